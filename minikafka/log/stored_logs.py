@@ -2,7 +2,7 @@
 
 A broker that shut down cleanly keeps its place in ISRs, because it has all that it had. So the
 broker must find damage before it registers: a leader with a damaged log would make the other
-replicas delete what it lacks.
+replicas delete what it lacks. DIVERGENCE(damaged-log): Kafka trusts a clean shutdown.
 
 A broker with partitions and without its metadata log does not start: it would be an empty
 cluster. Counterpart: LogManager.loadLogs.
@@ -27,6 +27,7 @@ from minikafka.log.clean_shutdown import (
 )
 from minikafka.log.directory import claimed_by
 from minikafka.log.log_memory import LogMemory
+from minikafka.log.missing_records import mark_missing_records
 from minikafka.log.opening import loaded_segments
 from minikafka.log.recovery import LostPart, read_log_start
 from minikafka.log.saved_log import SavedStorage
@@ -71,9 +72,11 @@ class StoredLogs:
             read_log_start(storage, name)
             segments = self._segments[name] = loaded_segments(storage, name, memory)
             extent = known.get(name)
+            changed = _change(extent, segments)
             if extent is not None:
                 segments.committed_below = extent.high_watermark
-            changed = _change(extent, segments)
+                if changed and not _lacks_only_its_end(extent, segments):
+                    mark_missing_records(storage, name, changed)
             if shutdown is not None and (segments.lost or changed):
                 is_whole = False
             if segments.lost:
@@ -121,6 +124,9 @@ def _change(known: LogExtent | None, segments: Segments) -> str:
     """Return how a log differs from what it was at the last clean shutdown, or an empty text."""
     if known is None:
         return ""
+    if _starts_later(known, segments):
+        start = segments.items[0].base_offset
+        return f"started at offset {known.log_start_offset}, and now at {start}"
     end = segments.active.next_offset if segments else 0
     if known.log_end_offset != end:
         return f"ended at offset {known.log_end_offset}, and now at {end}"
@@ -128,6 +134,22 @@ def _change(known: LogExtent | None, segments: Segments) -> str:
     if (known.size, known.checksum) != (segments.size_bytes, 0 if last is None else last.crc):
         return f"had {known.size} bytes, and has {segments.size_bytes} others now"
     return ""
+
+
+def _starts_later(known: LogExtent, segments: Segments) -> bool:
+    start = known.log_start_offset
+    return bool(segments) and start is not None and segments.items[0].base_offset > start
+
+
+def _lacks_only_its_end(known: LogExtent, segments: Segments) -> bool:
+    """Return True if a fetch from the end of a changed log restores it.
+
+    A missing file of a compacted log looks like a gap that compaction has left.
+    """
+    if not segments:
+        return True
+    is_shorter = segments.active.next_offset < known.log_end_offset
+    return is_shorter and not segments.gaps_below and not _starts_later(known, segments)
 
 
 def _warn_lost(parts: Sequence[LostPart]) -> None:

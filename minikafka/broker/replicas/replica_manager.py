@@ -27,6 +27,7 @@ from minikafka.log.directory import claim_directory, is_claim
 from minikafka.log.fail_stop import FailStopStorage
 from minikafka.log.log_memory import DamagedRecords, LogMemory
 from minikafka.log.log_observer import LogObserver
+from minikafka.log.missing_records import has_missing_records, unmark_missing_records
 from minikafka.log.partition_log import PartitionLog
 from minikafka.log.storage import Storage
 from minikafka.log.stored_logs import StoredLogs
@@ -392,12 +393,24 @@ class ReplicaManager:
             )
             partition = Partition(topic_partition, topic_id, log)
             self._partitions[topic_partition] = partition
+        if partition.leader is None and partition.follower is None:
+            self._handle_missing_records(partition.log, state.leader)
         if state.leader == self.node_id:
             self._lead(partition, state)
         else:
             self._follow(partition, state)
         self._on_role(partition)
         partition.wake_all()
+
+    def _handle_missing_records(self, log: PartitionLog, leader: BrokerId) -> None:
+        """Empty a follower's log that lacks records before its end; a leader keeps the rest.
+
+        This must precede the first fetch, with which the follower would join the ISR.
+        """
+        if leader != NO_LEADER and has_missing_records(self._storage, log.name):
+            if leader != self.node_id:
+                log.truncate_fully(0)
+            unmark_missing_records(self._storage, log.name)
 
     def _lead(self, partition: Partition, state: PartitionImage) -> None:
         now_ms = self.clock.steady_ms()

@@ -101,6 +101,8 @@ class InvariantObserver:
         expected.kept.pop(self._id, None)
         if old is not None and chain.end < old.end:
             expected.note_loss(self._id, chain.end, old.end)
+        if old is not None and losses > old.disk_losses and _may_lack_earlier(log, old.log):
+            expected.note_loss(self._id, 0, old.end)
 
     def appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
         """Add new batches to the model and check them."""
@@ -385,3 +387,9 @@ class InvariantObserver:
             return None
         partition = self._broker.replicas.partition(log.partition)
         return None if partition is None or partition.log is not log else partition
+
+
+def _may_lack_earlier(log: PartitionLog, old: PartitionLog) -> bool:
+    """Return True if a log that has shrunk may lack records before its end."""
+    starts_later = log.log_start_offset > old.log_start_offset
+    return log.size_bytes < old.size_bytes and (starts_later or log.gaps_below > 0)

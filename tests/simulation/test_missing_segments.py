@@ -1,0 +1,84 @@
+"""A broker whose disk has lost a file of a log copies the records before it leads again."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.sim.scenario import run
+from minikafka.sim.simulation import Simulation
+
+VALUES = [b"%03d" % number * 30 for number in range(8)]
+
+
+async def stopped_without(s: Simulation, files: list[int], policy: str, replicas: int = 3):
+    """Write one file for each value, stop the leader, and delete some of its files."""
+    config = {"internal.segment.bytes": 200, "cleanup.policy": policy, "min.insync.replicas": 2}
+    await s.cluster.create_topic("t", replication_factor=replicas, config=config)
+    for value in (b"replaced" * 10, *VALUES) if policy == "compact" else VALUES:
+        key = value[:3] if value in VALUES else b"000"
+        await s.cluster.client().produce("t", 0, [(key, value)])
+    if policy == "compact":
+        await s.sleep(1)
+        await s.cluster.compact("t")
+    broker = s.broker(s.cluster.leader("t", 0))
+    await broker.shut_down()
+    names = [name for name in broker.disk.list("t-0/") if name.endswith(".log")]
+    for index in files:
+        broker.disk.lose(names[index])
+    s.invariants.model.disk_damaged(broker.id)
+    return broker
+
+
+async def values_on(s: Simulation, broker) -> list[bytes]:
+    """Make the broker the only replica, and return what consumers get."""
+    await s.converged()
+    await s.cluster.reassign("t", 0, [broker.id])
+    assert all("missing" not in name for name in broker.disk.list("t-0/"))
+    return [record.value for record in s.cluster.records("t")]
+
+
+def outcome(scenario):
+    """Return what the scenario returns."""
+    result = run(scenario, seed=1, keep_trace=False)
+    assert result.error is None, result.text()
+    return result.value
+
+
+@pytest.mark.parametrize("policy", ["delete", "compact"])
+@pytest.mark.parametrize("files", [[0], [3], [0, -1], [3, -2, -1]], ids=str)
+def test_follower_copies_what_its_disk_has_lost(files: list[int], policy: str) -> None:
+    """The log may still end where it did."""
+
+    async def scenario(s: Simulation) -> list[bytes]:
+        broker = await stopped_without(s, files, policy)
+        broker.restart()
+        return await values_on(s, broker)
+
+    assert outcome(scenario) == VALUES
+
+
+def test_follower_copies_also_after_a_second_restart() -> None:
+    """Only the first start has the record of the clean shutdown to compare with."""
+
+    async def scenario(s: Simulation) -> list[bytes]:
+        broker = await stopped_without(s, [0], "delete")
+        s.network.partition(broker.host, [other.host for other in s.brokers])
+        broker.restart()
+        await s.sleep(1)
+        broker.crash("power")
+        s.network.heal()
+        broker.restart()
+        return await values_on(s, broker)
+
+    assert outcome(scenario) == VALUES
+
+
+def test_only_replica_keeps_the_other_files() -> None:
+    """There is no leader to copy from."""
+
+    async def scenario(s: Simulation) -> list[bytes]:
+        broker = await stopped_without(s, [0], "delete", replicas=1)
+        broker.restart()
+        return await values_on(s, broker)
+
+    assert outcome(scenario) == VALUES[1:]
