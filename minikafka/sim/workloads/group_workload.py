@@ -38,6 +38,7 @@ if TYPE_CHECKING:
 
 __all__ = ["GroupWorkload"]
 
+_DAY_MS = 86_400_000
 REQUEST_TIMEOUT_MS = 8_000
 METADATA_AGE_MS = 5_000
 """aiokafka 0.14 asks a former leader where a partition begins until its metadata is that old."""
@@ -191,6 +192,8 @@ class GroupWorkload:
         coordinator = self._coordinator(plan.name)
         if coordinator is None or coordinator.loading:
             return "no coordinator"
+        if self._waits_for_the_clock(plan.name):
+            return None
         if plan.protocol == "consumer":
             missing = unmet_consumers(coordinator.coordinator, plan, self._places)
             return missing or self._lag(coordinator, plan.name)
@@ -206,6 +209,25 @@ class GroupWorkload:
         if len(group.members) != plan.members:
             return f"it has the members {list(group.members)}, not {plan.members}"
         return self._not_shared(group) or self._lag(coordinator, plan.name)
+
+    def _waits_for_the_clock(self, group_id: str) -> bool:
+        """Return True if a group needs an assignment, and its last one is dated after the trial.
+
+        A coordinator whose clock was ahead has stored that time. As in Kafka, the assignment
+        interval counts from it.
+        """
+        coordinator = self._coordinator(group_id)
+        if coordinator is None:
+            return False
+        table = coordinator.coordinator.table
+        group = (
+            table.consumers.get(group_id)
+            or table.shares.get(group_id)
+            or table.streams.get(group_id)
+        )
+        if group is None or group.assignment_epoch >= group.epoch:
+            return False
+        return group.assigned_at_ms > self._simulation.loop.wall_ns() // 1_000_000 + _DAY_MS
 
     def _not_shared(self, group: ClassicGroup) -> str | None:
         owned = [
@@ -256,7 +278,7 @@ class GroupWorkload:
         image = model.image
         assert image is not None
         for plan in self._plans:
-            if not plan.by_hand:
+            if not plan.by_hand or self._waits_for_the_clock(plan.name):
                 continue
             processed = self.processed[plan.name]
             for topic in self.topics:

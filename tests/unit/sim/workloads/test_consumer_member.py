@@ -52,6 +52,30 @@ def test_members_share_all_partitions_and_commit_what_they_read(static: bool) ->
     assert values == {b"%d" % number for number in range(RECORDS)}
 
 
+@pytest.mark.parametrize(("ahead_s", "state"), [(20, "Stable"), (31_536_000, "Assigning")])
+def test_group_need_not_settle_if_its_assignment_is_a_year_ahead(ahead_s, state) -> None:
+    """The assignment interval counts from the stored time, as in Kafka."""
+
+    async def scenario(simulation: Simulation) -> str:
+        simulation.broker(1).clock_skew(ahead_s)
+        groups = GroupWorkload(simulation, {"t": 3}, (plan(1),), 0)
+        groups.start()
+        await groups.settled(60)
+        simulation.broker(1).clock_skew(0)
+        host = simulation.host("member-g0-0")
+        host.crash()
+        host.restart()
+        await produce(simulation)
+        await groups.settled(60)
+        assert groups.skipped() is None
+        groups.stop()
+        return simulation.cluster.group("g0").state
+
+    result = run(scenario, seed=1, brokers=1, topics={"t": 3}, config=CONFIG, keep_trace=False)
+    assert result.error is None, result.text()
+    assert result.value == state
+
+
 def _heartbeats(act: Callable[[Simulation, GroupWorkload], Any]) -> list[tuple[int, Any, Any]]:
     """Return epoch, owned and told of each answered heartbeat of two members."""
     seen: list[tuple[int, Any, Any]] = []
