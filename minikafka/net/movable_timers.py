@@ -46,6 +46,7 @@ class _MovableTimer:
 
     def _call(self) -> None:
         self._pending.pop(self, None)
+        self._set = None  # it refers back to this timer, and only a collection frees a cycle
         self._callback(*self._args)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import weakref
 
 from minikafka.net.movable_timers import MovableTimers
 from tests.support.manual_loop import ManualLoop
@@ -57,3 +58,13 @@ async def test_timer_keeps_its_context_if_it_is_moved() -> None:
     there.run(timers.call_later, 3600.0, lambda: over.set_result(WHERE.get("here")))
     timers.advance(3600.0)
     assert await over == "there"
+
+
+async def test_timer_that_has_fired_is_freed_without_a_collection() -> None:
+    """Brokers and simulated runs collect rarely."""
+    fired = asyncio.Event()
+    MovableTimers(asyncio.get_running_loop()).call_later(0, fired.set)
+    await fired.wait()
+    reference = weakref.ref(fired)
+    del fired
+    assert reference() is None
