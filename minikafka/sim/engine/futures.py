@@ -14,15 +14,13 @@ __all__ = ["SimFuture", "SimTask"]
 
 
 class _Numbered:
-    _number: int
+    _number = 0  # none yet: a loop counts from 1
 
     def __hash__(self) -> int:
-        try:
-            return self._number
-        except AttributeError:
-            number: int = self.get_loop().next_number()  # type: ignore[attr-defined]
-            self._number = number
-            return number
+        number = self._number
+        if not number:
+            number = self._number = self.get_loop().next_number()  # type: ignore[attr-defined]
+        return number
 
 
 class SimFuture(_Numbered, asyncio.Future[Any]):
