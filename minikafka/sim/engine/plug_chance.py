@@ -127,7 +127,7 @@ def made_at_import() -> list[random.Random]:
     if not _captured or _captured[0][0].newer():
         # Looking through all objects takes longer than many a run: once per set of modules.
         found = []
-        if 0 < gc.get_freeze_count() <= _frozen_max[0]:
+        if _frozen_max[0] and 0 < gc.get_freeze_count() <= _frozen_max[0]:  # counting is slow
             found = _captured[0][1]
         else:
             gc.unfreeze()  # what is frozen is not shown
