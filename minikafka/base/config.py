@@ -50,6 +50,12 @@ _CACHED_COUNT = 256
 """How many parsed configs are kept. All brokers of a later test mostly have the same ones again."""
 
 
+@lru_cache(maxsize=_CACHED_COUNT)
+def _broker_value(name: str, text: str | None) -> ConfigValue:
+    """Return the typed value of a broker config; each broker of a cluster asks for the same ones."""
+    return BROKER_KEYS[name].parse(text)
+
+
 def config_text(value: str | int | float | bool) -> str:
     """Return a config value as Kafka writes it: `true`, not `True`."""
     return str(value).lower() if isinstance(value, bool) else str(value)
@@ -225,7 +231,7 @@ class BrokerConfig(Struct, frozen=True):
 
     def value(self, name: str) -> ConfigValue:
         """Return the typed value of any config of Kafka 4.4, by Kafka's name."""
-        return BROKER_KEYS[name].parse(self.text(name))
+        return _broker_value(name, self.text(name))
 
     def whole(self, name: str) -> int:
         """Return the value of an integer config that has a default."""

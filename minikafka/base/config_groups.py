@@ -60,7 +60,7 @@ _ASSIGNOR = "streams.assignor.name"
 _TAGS = "streams.rack.aware.assignment.tags"
 _DEAD_LETTERS = "errors.deadletterqueue.topic.name"
 _OFFSET_RESET = "share.auto.offset.reset"
-_OFFSET_RESETS = re.compile(
+_OFFSET_RESETS = (
     r"latest|earliest|by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d{0,9})?S)?)?"
 )
 _CACHED_COUNT = 64
@@ -154,7 +154,7 @@ def _parsed(overrides: Mapping[str, str]) -> dict[str, ConfigValue]:
     if len(tags) != len(dict.fromkeys(tags)):
         raise ConfigError(f"{_TAGS} must not contain duplicate tag keys.")
     reset = overrides.get(_OFFSET_RESET)
-    if reset is not None and not _OFFSET_RESETS.fullmatch(reset.strip()):
+    if reset is not None and not re.fullmatch(_OFFSET_RESETS, reset.strip()):
         raise ConfigError(
             f"Invalid value {reset} for configuration {_OFFSET_RESET}: Invalid value `{reset}` for "
             f"configuration {_OFFSET_RESET}. The value must be either 'earliest', 'latest' or of "

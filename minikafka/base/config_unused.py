@@ -97,9 +97,7 @@ _SECURITY = frozenset(
 )
 """Configs of the groups `sasl.` and `ssl.` that have an effect."""
 
-_OF_LISTENER = re.compile(
-    r"listener\.name\.[^.]+\.(?:(?:plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\.)?(.+)"
-)
+_OF_LISTENER = r"listener\.name\.[^.]+\.(?:(?:plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\.)?(.+)"
 _PATTERNS = tuple(
     (pattern.removesuffix("*"), pattern.endswith("*"), part)
     for part, patterns in _PARTS.items()
@@ -122,7 +120,8 @@ def missing_part(name: str) -> str | None:
     >>> missing_part("listener.name.external.ssl.provider")
     'TLS and SASL of Java, and between brokers'
     """
-    name = _OF_LISTENER.sub(r"\1", name)
+    if "listener.name." in name:
+        name = re.sub(_OF_LISTENER, r"\1", name)
     if name in _SECURITY or name not in BROKER_KEYS:
         return None
     return next(

@@ -29,7 +29,7 @@ __all__ = [
 ]
 
 # All but the tab; and surrogates, which cannot be encoded.
-_CONTROL = re.compile("[\x00-\x08\x0a-\x1f\x7f-\x9f\ud800-\udfff]")
+_CONTROL = "[\x00-\x08\x0a-\x1f\x7f-\x9f\ud800-\udfff]"
 
 
 def on_terminal() -> bool:
@@ -43,7 +43,9 @@ def printable(text: str) -> str:
     >>> printable("a\n")
     'a\\n'
     """
-    return _CONTROL.sub(lambda found: ascii(found[0])[1:-1], text)
+    if text.isprintable():
+        return text
+    return re.sub(_CONTROL, lambda found: ascii(found[0])[1:-1], text)
 
 
 def printable_lines(text: str) -> str:

@@ -22,7 +22,7 @@ from minikafka.log.storage import Storage
 __all__ = ["claim_directory", "claimed_by", "is_claim", "read_topic_id"]
 
 _FILE = "partition.metadata"
-_OLD_FORMAT = re.compile(r"version: 0\ntopic_id: ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})")
+_OLD_FORMAT = r"version: 0\ntopic_id: ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})"
 
 
 def claim_directory(storage: Storage, log_name: str, topic_id: TopicId) -> None:
@@ -63,7 +63,7 @@ def read_topic_id(text: str, name: str) -> TopicId:
     Raises:
         UnreadableFile: a line is wrong or missing.
     """
-    old = _OLD_FORMAT.fullmatch(text)
+    old = re.fullmatch(_OLD_FORMAT, text)
     return decode_partition_metadata(text, name) if old is None else UUID(old[1])
 
 
