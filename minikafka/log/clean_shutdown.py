@@ -40,7 +40,6 @@ class LogExtent(Struct, frozen=True):
     log_end_offset: Offset
     size: int
     checksum: int
-    log_start_offset: Offset | None = None
 
 
 class CleanShutdown(msgspec.Struct, frozen=True, rename="camel"):

@@ -422,9 +422,14 @@ class PartitionLog(ReadableLog):
 
         DIVERGENCE(segments-deleted-at-once): Kafka does this in its next check.
         """
+        self._save_log_start()  # first, or after a crash the segments would count as lost
         self._segments.drop_first(self._segments.index_of(self.log_start_offset))
-        self._save_log_start()
 
     def _save_log_start(self) -> None:
-        inside = self.log_start_offset != self._segments.items[0].base_offset
-        write_log_start(self._storage, self.name, self.log_start_offset if inside else None)
+        """Store the log start offset, unless it is the base offset of the only segment.
+
+        With several segments, a start needs it to notice that the first one is missing.
+        """
+        start, segments = self.log_start_offset, self._segments
+        is_implied = len(segments) == 1 and start == segments.active.base_offset
+        write_log_start(self._storage, self.name, None if is_implied else start)

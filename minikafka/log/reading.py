@@ -55,13 +55,7 @@ class ReadableLog:
         """What the files have, for the record of a clean shutdown."""
         last = self._segments.last_header
         checksum = 0 if last is None else last.crc
-        return LogExtent(
-            self.high_watermark,
-            self.log_end_offset,
-            self.size_bytes,
-            checksum,
-            self.log_start_offset,
-        )
+        return LogExtent(self.high_watermark, self.log_end_offset, self.size_bytes, checksum)
 
     @property
     def gaps_below(self) -> Offset:

@@ -148,7 +148,7 @@ def restore_fix(log_name: str) -> str:
 
 
 def read_log_start(storage: Storage, log_name: str) -> Offset | None:
-    """Return the stored log start offset, or None if it is the first segment's base offset."""
+    """Return the stored log start offset, or None for the first segment's base offset."""
     name = f"{log_name}/{_LOG_START_FILE}"
     text = read_checkpoint(storage, name)
     if text is None:
@@ -163,16 +163,17 @@ def read_log_start(storage: Storage, log_name: str) -> Offset | None:
 
 
 def write_log_start(storage: Storage, log_name: str, log_start_offset: Offset | None) -> None:
-    """Store the log start offset durably; None if it is the first segment's base offset.
+    """Store the log start offset durably; None stands for the first segment's base offset.
 
     DIVERGENCE(log-start-file): Kafka has one file, of the same format, for all partitions.
     """
     name = f"{log_name}/{_LOG_START_FILE}"
     if log_start_offset is None:
         storage.delete(name)
-    else:
-        offsets = {_partition_of(log_name): log_start_offset}
-        write_checkpoint(storage, name, encode_offset_checkpoint(offsets))
+        return
+    text = encode_offset_checkpoint({_partition_of(log_name): log_start_offset})
+    if read_checkpoint(storage, name) != text:
+        write_checkpoint(storage, name, text)
 
 
 def _partition_of(log_name: str) -> TopicPartition:

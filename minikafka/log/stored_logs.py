@@ -2,7 +2,7 @@
 
 A broker that shut down cleanly keeps its place in ISRs, because it has all that it had. So the
 broker must find damage before it registers: a leader with a damaged log would make the other
-replicas delete what it lacks. DIVERGENCE(damaged-log): Kafka trusts a clean shutdown.
+replicas delete what it lacks. DIVERGENCE(damaged-log): Kafka does not notice a missing first file.
 
 A broker with partitions and without its metadata log does not start: it would be an empty
 cluster. Counterpart: LogManager.loadLogs.
@@ -29,7 +29,7 @@ from minikafka.log.directory import claimed_by
 from minikafka.log.log_memory import LogMemory
 from minikafka.log.missing_records import mark_missing_records
 from minikafka.log.opening import loaded_segments
-from minikafka.log.recovery import LostPart, read_log_start
+from minikafka.log.recovery import LostPart, read_log_start, write_log_start
 from minikafka.log.saved_log import SavedStorage
 from minikafka.log.segments import Segments
 from minikafka.log.storage import Storage
@@ -69,14 +69,19 @@ class StoredLogs:
         self._check_metadata(storage, known.get(_METADATA_LOG), names)
         for name in sorted((names | known.keys()) - {_METADATA_LOG}):
             self._topic_ids[name] = claimed_by(storage, name)
-            read_log_start(storage, name)
+            start = read_log_start(storage, name)
             segments = self._segments[name] = loaded_segments(storage, name, memory)
             extent = known.get(name)
-            changed = _change(extent, segments)
             if extent is not None:
                 segments.committed_below = extent.high_watermark
-                if changed and not _lacks_only_its_end(extent, segments):
-                    mark_missing_records(storage, name, changed)
+            changed = _change(extent, segments)
+            if segments and start is not None and start < segments.items[0].base_offset:
+                first = segments.items[0].base_offset
+                changed = f"started at offset {start}, and now at {first}"
+                mark_missing_records(storage, name, changed)
+                write_log_start(storage, name, first)
+            elif changed and extent is not None and not _lacks_only_its_end(extent, segments):
+                mark_missing_records(storage, name, changed)
             if shutdown is not None and (segments.lost or changed):
                 is_whole = False
             if segments.lost:
@@ -124,9 +129,6 @@ def _change(known: LogExtent | None, segments: Segments) -> str:
     """Return how a log differs from what it was at the last clean shutdown, or an empty text."""
     if known is None:
         return ""
-    if _starts_later(known, segments):
-        start = segments.items[0].base_offset
-        return f"started at offset {known.log_start_offset}, and now at {start}"
     end = segments.active.next_offset if segments else 0
     if known.log_end_offset != end:
         return f"ended at offset {known.log_end_offset}, and now at {end}"
@@ -136,11 +138,6 @@ def _change(known: LogExtent | None, segments: Segments) -> str:
     return ""
 
 
-def _starts_later(known: LogExtent, segments: Segments) -> bool:
-    start = known.log_start_offset
-    return bool(segments) and start is not None and segments.items[0].base_offset > start
-
-
 def _lacks_only_its_end(known: LogExtent, segments: Segments) -> bool:
     """Return True if a fetch from the end of a changed log restores it.
 
@@ -148,8 +145,7 @@ def _lacks_only_its_end(known: LogExtent, segments: Segments) -> bool:
     """
     if not segments:
         return True
-    is_shorter = segments.active.next_offset < known.log_end_offset
-    return is_shorter and not segments.gaps_below and not _starts_later(known, segments)
+    return segments.active.next_offset < known.log_end_offset and not segments.gaps_below
 
 
 def _warn_lost(parts: Sequence[LostPart]) -> None:

@@ -10,7 +10,9 @@ from minikafka.sim.simulation import Simulation
 VALUES = [b"%03d" % number * 30 for number in range(8)]
 
 
-async def stopped_without(s: Simulation, files: list[int], policy: str, replicas: int = 3):
+async def stopped_without(
+    s: Simulation, files: list[int], policy: str, replicas: int = 3, *, clean: bool = True
+):
     """Write one file for each value, stop the leader, and delete some of its files."""
     config = {"internal.segment.bytes": 200, "cleanup.policy": policy, "min.insync.replicas": 2}
     await s.cluster.create_topic("t", replication_factor=replicas, config=config)
@@ -21,7 +23,10 @@ async def stopped_without(s: Simulation, files: list[int], policy: str, replicas
         await s.sleep(1)
         await s.cluster.compact("t")
     broker = s.broker(s.cluster.leader("t", 0))
-    await broker.shut_down()
+    if clean:
+        await broker.shut_down()
+    else:
+        broker.crash()
     names = [name for name in broker.disk.list("t-0/") if name.endswith(".log")]
     for index in files:
         broker.disk.lose(names[index])
@@ -58,7 +63,7 @@ def test_follower_copies_what_its_disk_has_lost(files: list[int], policy: str) -
 
 
 def test_follower_copies_also_after_a_second_restart() -> None:
-    """Only the first start has the record of the clean shutdown to compare with."""
+    """Only the first start can compare the log with what it was."""
 
     async def scenario(s: Simulation) -> list[bytes]:
         broker = await stopped_without(s, [0], "delete")
@@ -67,6 +72,17 @@ def test_follower_copies_also_after_a_second_restart() -> None:
         await s.sleep(1)
         broker.crash("power")
         s.network.heal()
+        broker.restart()
+        return await values_on(s, broker)
+
+    assert outcome(scenario) == VALUES
+
+
+def test_killed_broker_notices_that_its_first_file_is_missing() -> None:
+    """It has no record of a clean shutdown, but the stored log start offset."""
+
+    async def scenario(s: Simulation) -> list[bytes]:
+        broker = await stopped_without(s, [0], "delete", clean=False)
         broker.restart()
         return await values_on(s, broker)
 

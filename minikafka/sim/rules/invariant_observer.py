@@ -89,6 +89,8 @@ class InvariantObserver:
         old = expected.chains.get(self._id)
         start = log.segments[0].base_offset
         root_hash = expected.committed_hash(start) or 0
+        if old is not None and start > expected.true_watermark and (last := old.at(start - 1)):
+            root_hash = last.prefix_hash  # the disk has lost a file with uncommitted records
         losses = self._model.disk_losses(self._id)
         chain = expected.chains[self._id] = Chain(log, start, root_hash, losses)
         batches, damaged = readable_batches(log)

@@ -9,6 +9,7 @@ import pytest
 from minikafka.base.ids import METADATA_PARTITION
 from minikafka.log.checkpoint import DamagedFile
 from minikafka.log.clean_shutdown import LogExtent, write_clean_shutdown
+from minikafka.log.missing_records import has_missing_records
 from minikafka.log.partition_log import PartitionLog
 from minikafka.log.storage import MemoryStorage
 from minikafka.log.stored_logs import StoredLogs
@@ -140,3 +141,15 @@ def test_torn_tail_of_the_metadata_log_is_removed_after_a_crash() -> None:
     assert storage.size(METADATA) == size + 20
     StoredLogs(storage)
     assert storage.size(METADATA) == size
+
+
+@pytest.mark.parametrize("start", [1, 2, 4, 6])
+def test_deleted_records_are_not_missing(start: int, caplog: pytest.LogCaptureFixture) -> None:
+    """Retention and DeleteRecords remove the first files, too."""
+    storage = _stopped(clean=False)
+    log = open_log(storage, segment_bytes=200)
+    log.advance_high_watermark(6)
+    log.advance_log_start(start)
+    StoredLogs(storage)
+    assert not has_missing_records(storage, "orders-0")
+    assert not caplog.text
