@@ -42,7 +42,7 @@ from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.runner.job import Report
 from minikafka.sim.scenario import prepare, run_scenario
-from minikafka.sim.simulation import Simulation
+from minikafka.sim.simulation import BrokerHost, Simulation
 from minikafka.sim.workloads.client_workload import ClientWorkload
 from minikafka.sim.workloads.group_workload import GroupWorkload
 from minikafka.sim.workloads.transaction_workload import TransactionWorkload
@@ -256,6 +256,8 @@ class Trial:
         transactions.start()
         upkeep = await self._begun_upkeep(end_s) if self._profile.upkeep else None
         await strike(end_s)
+        for broker in simulation.brokers:
+            broker.host.on_crash.append(partial(self._restart_if_halted, broker))
         if changes_voters and not await self._restored_voters():
             await workload.stop()
             await transactions.stop()
@@ -283,16 +285,19 @@ class Trial:
                 raise Violation(*wrong)
         await self._judge(upkeep)
 
+    def _restart_if_halted(self, broker: BrokerHost) -> None:
+        """Start a broker again that reads the damage of an earlier fault only now."""
+        simulation = self._simulation
+        if broker.id in simulation.hosting.halts and broker.disk.losses:
+            simulation.at(simulation.now + IDLE_S, broker.restart)
+
     async def _repair_damage(self) -> None:
-        """Find damage on the disks that no reader has met, and start the halted brokers again."""
+        """Find damage on the disks that no reader has met, and wait until it is repaired."""
         simulation = self._simulation
         while damaged_logs(simulation):
-            await simulation.sleep(IDLE_S)
-            halted = [broker for broker in simulation.brokers if not broker.up]
-            if not halted:
+            if not simulation.hosting.halts:
                 return  # no other replica has these records
-            for broker in halted:
-                broker.restart()
+            await simulation.sleep(IDLE_S)
             await simulation.converged(self._patience_s)
 
     async def _begun_upkeep(self, end_s: float) -> UpkeepWorkload:

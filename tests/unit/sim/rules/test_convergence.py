@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Callable, Coroutine
 from typing import Any
 
+import aiokafka  # noqa: F401 - clients are plugged if they are loaded before the run
 from msgspec.structs import replace
 
 from minikafka.broker.partition import Partition
 from minikafka.sim.model.log_chains import Entry
+from minikafka.sim.profiles import PROFILES
 from minikafka.sim.rules.convergence import (
     STEPS_PER_S_MAX,
     damaged_logs,
@@ -18,6 +21,7 @@ from minikafka.sim.rules.convergence import (
 )
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
+from minikafka.sim.trial import Trial, drawn_trial
 
 CONFIG = {"broker.session.timeout.ms": 2_000, "broker.heartbeat.interval.ms": 500}
 
@@ -221,3 +225,27 @@ def test_damage_that_a_start_does_not_read_is_found_and_repaired() -> None:
 
     config = {"log.memory.max.bytes": 2000}
     assert run(scenario, seed=1, topics={"t": 1}, config=config).error is None
+
+
+def test_trial_restarts_a_broker_that_reads_damage_after_the_last_fault() -> None:
+    """The cluster could not converge without it."""
+    profile = dataclasses.replace(PROFILES["calm"], consumers=0)
+    shape = dataclasses.replace(
+        drawn_trial(1, profile="calm").shape, topics={"t": 1}, acks=(), racks=None
+    )
+
+    async def scenario(s: Simulation) -> None:
+        follower = s.broker(min(s.cluster.isr("t", 0) - {1, s.cluster.leader("t", 0)}))
+
+        async def strike(end_s: float) -> None:
+            await s.cluster.create_topic("damaged")
+            for _ in range(20):
+                await s.cluster.client().produce("damaged", 0, [b"x" * 500])
+            follower.disk.rot("damaged-0/00000000000000000000.log", 900, 0)
+            s.at(s.now, damaged_logs, s)
+
+        await Trial(s, profile, shape, 60).run(strike, 1, changes_voters=False)
+        assert follower.host.incarnation.number == 2
+
+    result = run(scenario, seed=1, topics={"t": 1}, config={"log.memory.max.bytes": 2000})
+    assert result.error is None, result.text()
