@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any
 
 from minikafka.apis.dispatch import MANAGEMENT_CLIENT
@@ -11,10 +12,13 @@ from minikafka.cluster.observe import ClusterView
 from minikafka.net.channel import ChannelClosed
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["CLIENT_ID", "call"]
+__all__ = ["CLIENT_ID", "call", "call_controller"]
 
 CLIENT_ID = "minikafka-client"
 """The client id of `cluster.client()`."""
+
+_ELECTION_POLL_S = 0.05
+_ELECTION_POLLS_MAX = 600
 
 
 async def call(
@@ -47,3 +51,45 @@ async def call(
         raise KafkaError(
             ErrorCode.NETWORK_EXCEPTION, "the broker closed the connection"
         ) from error
+
+
+async def call_controller(view: ClusterView, key: ApiKey, version: int, request: Any) -> Any:
+    """Send a request through a broker that reaches the controller, and return the response.
+
+    If a cut or a pause has separated the controller from most voters, wait for their election.
+
+    Raises:
+        KafkaError: BROKER_NOT_AVAILABLE if no broker is running; see also `call`.
+    """
+    for _ in range(_ELECTION_POLLS_MAX):
+        broker = _forwarding_broker(view)
+        if broker is not None:
+            return await call(view, broker, key, version, request)
+        await asyncio.sleep(_ELECTION_POLL_S)
+    raise KafkaError(
+        ErrorCode.NOT_CONTROLLER,
+        "the voters have elected no controller: heal the network and resume paused brokers",
+    )
+
+
+def _forwarding_broker(view: ClusterView) -> int | None:
+    """Return the broker to send a request for the controller to; None until an election is over."""
+    voters = view.voter_set()
+    if voters is None:
+        raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, "no broker is running")
+    reached = {voter: view.connected_to(voter) for voter in voters.ids if voter in view.nodes}
+    electable = [
+        voter
+        for voter, brokers in reached.items()
+        if 2 * sum(broker in reached for broker in brokers) > len(voters)
+    ]
+    if not electable or all(len(brokers) == len(view.nodes) for brokers in reached.values()):
+        # The broker itself waits for a controller, or returns the error.
+        return min(view.nodes, key=lambda broker: (view.nodes[broker].paused, broker))
+    controller = view.controller()
+    if controller is None or controller not in electable:
+        return None
+    for broker in reached[controller]:
+        if view.nodes[broker].broker.metadata.controller_id == controller:
+            return broker
+    return None

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.cluster.calls import call
+from minikafka.cluster.calls import call_controller
 from minikafka.cluster.observe import ClusterView
 from minikafka.metadata.image_parts import CLIENT_METRICS_RESOURCE
 from minikafka.wire.shapes import Shape, build_request
@@ -122,18 +122,16 @@ async def _subscribe(
         ],
         "validate_only": False,
     }
-    if not view.nodes:
-        raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, "no broker is running")
     request = build_request(ApiKey.ALTER_CONFIGS, _VERSION, shape)
-    answer = await call(view, min(view.nodes), ApiKey.ALTER_CONFIGS, _VERSION, request)
+    answer = await call_controller(view, ApiKey.ALTER_CONFIGS, _VERSION, request)
     result = answer.responses[0]
     if result.error_code != ErrorCode.NONE:
         raise KafkaError(result.error_code, result.error_message)
 
 
 def _is_ready(view: ClusterView, name: str) -> Callable[[], bool]:
-    """Return a function: have all running brokers applied the subscription?"""
-    return lambda: all(name in node.broker.image.client_metrics for node in view.nodes.values())
+    """Return a function: have the connected brokers applied the subscription?"""
+    return lambda: all(name in image.client_metrics for image in view.connected_images())
 
 
 def _pushed(view: ClusterView, client_id: str | None) -> list[PushedMetrics]:

@@ -165,7 +165,7 @@ class AsyncCluster(
         self._listeners = self._secured(found, config, users)
         self._replication_factor_given = "default.replication.factor" in config
         self._nodes: dict[int, Node] = {}
-        self._view = ClusterView(self._nodes)
+        self._view = ClusterView(self._nodes, self._are_connected)
         self._changes = Changes()
         self._cluster_id = short_id(random_id(self._seeds.generator("cluster_id")))
         self._starts: dict[int, int] = {}
@@ -409,6 +409,9 @@ class AsyncCluster(
             raise RuntimeError("the cluster is not started: call start() or use `with`")
         return CheckedLinks(self._hosting.network, lambda: self._ids)
 
+    def _are_connected(self, a: int, b: int) -> bool:
+        return self._hosting is None or self._hosting.network.are_connected(a, b)
+
     @property
     def clock(self) -> ClusterClock:
         """The clock of the brokers, to let time pass at once: `clock.advance(minutes=5)`."""
@@ -473,12 +476,12 @@ class AsyncCluster(
         )
 
     async def delete_topic(self, name: str) -> None:
-        """Delete a topic and wait until every running broker has applied the deletion.
+        """Delete a topic and wait until the brokers that the controller reaches have applied that.
 
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION, TOPIC_DELETION_DISABLED; NOT_CONTROLLER or
                 REQUEST_TIMED_OUT if most voters are down.
-            TimeoutError: a running broker did not apply the deletion within 30 seconds.
+            TimeoutError: such a broker did not apply the deletion within 30 seconds.
         """
         with explaining_lost_majority(self._view):
             await cluster_topics.delete_topic(self._view, name)

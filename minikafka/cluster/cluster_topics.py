@@ -13,7 +13,7 @@ from minikafka.base.config import TOPIC_KEYS, config_text
 from minikafka.base.config_keys import ConfigInput
 from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.base.ids import TopicPartition
-from minikafka.cluster.calls import call
+from minikafka.cluster.calls import call_controller
 from minikafka.cluster.observe import ClusterView, unknown_topic
 from minikafka.wire.shapes import Shape, build_request
 from minikafka.wire.versions import ApiKey
@@ -55,9 +55,7 @@ async def create_topic(
         "validate_only": False,
     }
     request = build_request(ApiKey.CREATE_TOPICS, _CREATE_TOPICS_VERSION, shape)
-    answer = await call(
-        view, _any_broker(view), ApiKey.CREATE_TOPICS, _CREATE_TOPICS_VERSION, request
-    )
+    answer = await call_controller(view, ApiKey.CREATE_TOPICS, _CREATE_TOPICS_VERSION, request)
     result = answer.topics[0]
     if result.error_code == ErrorCode.INVALID_CONFIG:
         raise KafkaError(result.error_code, _with_hint(result.error_message, config or {}))
@@ -75,9 +73,7 @@ async def delete_topic(view: ClusterView, name: str) -> None:
     """
     shape: Shape = {"topics": [{"name": name, "topic_id": None}], "timeout": _TIMEOUT_MS}
     request = build_request(ApiKey.DELETE_TOPICS, _DELETE_TOPICS_VERSION, shape)
-    answer = await call(
-        view, _any_broker(view), ApiKey.DELETE_TOPICS, _DELETE_TOPICS_VERSION, request
-    )
+    answer = await call_controller(view, ApiKey.DELETE_TOPICS, _DELETE_TOPICS_VERSION, request)
     result = answer.responses[0]
     if result.error_code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
         raise unknown_topic(name, view.image())
@@ -86,11 +82,11 @@ async def delete_topic(view: ClusterView, name: str) -> None:
 
 
 def topic_is_ready(view: ClusterView, name: str, topic_id: UUID) -> Callable[[], bool]:
-    """Return a function: have all running brokers applied the topic, and do its leaders lead?"""
+    """Return a function: have the connected brokers applied the topic, and do its leaders lead?"""
 
     def ready() -> bool:
-        for broker in sorted(view.nodes):
-            topic = view.nodes[broker].broker.image.topics.get(name)
+        for image in view.connected_images():
+            topic = image.topics.get(name)
             if topic is None or topic.topic_id != topic_id:
                 return False
         return all(_leads(view, name, number) for number in view.partitions(name))
@@ -99,10 +95,8 @@ def topic_is_ready(view: ClusterView, name: str, topic_id: UUID) -> Callable[[],
 
 
 def topic_is_gone(view: ClusterView, name: str) -> Callable[[], bool]:
-    """Return a function: have all running brokers applied the deletion?"""
-    return lambda: all(
-        name not in view.nodes[broker].broker.image.topics for broker in sorted(view.nodes)
-    )
+    """Return a function: have the connected brokers applied the deletion?"""
+    return lambda: all(name not in image.topics for image in view.connected_images())
 
 
 def _with_hint(message: str, config: Iterable[str]) -> str:
@@ -122,9 +116,3 @@ def _leads(view: ClusterView, topic: str, number: int) -> bool:
         return False
     replica = view.nodes[leader].broker.replicas.partition(TopicPartition(topic, number))
     return replica is not None and replica.leader is not None
-
-
-def _any_broker(view: ClusterView) -> int:
-    if not view.nodes:
-        raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, "no broker is running")
-    return min(view.nodes)

@@ -89,6 +89,10 @@ class Links(Protocol):
         """Repair all links: no cuts and no delays."""
         ...
 
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is paused, and neither direction is cut."""
+        ...
+
 
 class Hosting(Protocol):
     """Finds a place for each start of each broker."""

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.cluster.calls import call
+from minikafka.cluster.calls import call_controller
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
 from minikafka.metadata.image_parts import QuotaEntity
@@ -117,8 +117,6 @@ async def _alter(
     Raises:
         KafkaError: INVALID_REQUEST, BROKER_NOT_AVAILABLE.
     """
-    if not view.nodes:
-        raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, "no broker is running")
     kinds = {"user": entity.user, "client-id": entity.client_id, "ip": entity.ip}
     entry = {
         "entity": [
@@ -134,7 +132,7 @@ async def _alter(
     request = build_request(
         ApiKey.ALTER_CLIENT_QUOTAS, _VERSION, {"entries": [entry], "validate_only": False}
     )
-    answer = await call(view, min(view.nodes), ApiKey.ALTER_CLIENT_QUOTAS, _VERSION, request)
+    answer = await call_controller(view, ApiKey.ALTER_CLIENT_QUOTAS, _VERSION, request)
     result = answer.entries[0]
     if result.error_code != ErrorCode.NONE:
         raise KafkaError(result.error_code, result.error_message)
@@ -143,8 +141,7 @@ async def _alter(
 def _is_applied(
     view: ClusterView, entity: QuotaEntity, wanted: Mapping[str, float]
 ) -> Callable[[], bool]:
-    """Return a function: have all running brokers applied the quotas?"""
+    """Return a function: have the connected brokers applied the quotas?"""
     return lambda: all(
-        node.broker.image.client_quotas.get(entity, {}) == wanted
-        for node in view.nodes.values()
+        image.client_quotas.get(entity, {}) == wanted for image in view.connected_images()
     )

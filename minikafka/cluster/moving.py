@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 
 from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.base.ids import TopicPartition
-from minikafka.cluster.calls import call
+from minikafka.cluster.calls import call_controller
 from minikafka.cluster.observe import ClusterView
 from minikafka.wire.shapes import Shape, build_request
 from minikafka.wire.versions import ApiKey
@@ -40,7 +40,7 @@ async def begin_move(
         "topics": [{"name": topic, "partitions": [asked]}],
     }
     key, version = ApiKey.ALTER_PARTITION_REASSIGNMENTS, _REASSIGNMENTS_VERSION
-    answer = await call(view, _anyone(view), key, version, build_request(key, version, shape))
+    answer = await call_controller(view, key, version, build_request(key, version, shape))
     for told in (answer, *(each for of in answer.responses for each in of.partitions)):
         if told.error_code != ErrorCode.NONE:
             raise KafkaError(told.error_code, told.error_message)
@@ -67,12 +67,6 @@ async def unregister(view: ClusterView, broker: int) -> None:
     """
     key, version = ApiKey.UNREGISTER_BROKER, _UNREGISTER_VERSION
     request = build_request(key, version, {"broker_id": broker})
-    answer = await call(view, _anyone(view), key, version, request)
+    answer = await call_controller(view, key, version, request)
     if answer.error_code != ErrorCode.NONE:
         raise KafkaError(answer.error_code, answer.error_message)
-
-
-def _anyone(view: ClusterView) -> int:
-    if not view.nodes:
-        raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, "no broker is running")
-    return min(view.nodes)

@@ -55,10 +55,16 @@ class ClusterView:
 
     Args:
         nodes: the running brokers by id. This is the cluster's own table, so it is current.
+        are_connected: returns False for two brokers if a cut or a pause separates them.
     """
 
-    def __init__(self, nodes: Mapping[int, Node]) -> None:
+    def __init__(
+        self,
+        nodes: Mapping[int, Node],
+        are_connected: Callable[[int, int], bool] = lambda a, b: True,
+    ) -> None:
         self.nodes = nodes
+        self._are_connected = are_connected
 
     def image(self) -> MetadataImage:
         """Return the newest metadata that a running broker has applied.
@@ -216,6 +222,19 @@ class ClusterView:
         quorums = {broker: node.broker.quorum for broker, node in sorted(self.nodes.items())}
         active = [broker for broker, quorum in quorums.items() if quorum.controller is not None]
         return max(active, key=lambda broker: quorums[broker].machine.epoch, default=None)
+
+    def connected_to(self, broker: int) -> list[int]:
+        """Return the running brokers that can exchange data with `broker`, itself included."""
+        return [other for other in sorted(self.nodes) if self._are_connected(broker, other)]
+
+    def connected_images(self) -> list[MetadataImage]:
+        """Return the metadata of each broker that the controller reaches.
+
+        If there is no controller, or it is paused, all running brokers count.
+        """
+        controller = self.controller()
+        brokers = [] if controller is None else self.connected_to(controller)
+        return [self.nodes[broker].broker.image for broker in brokers or sorted(self.nodes)]
 
     def voter_set(self) -> VoterSet | None:
         """Return the voters of the metadata quorum, or None if no broker is running.

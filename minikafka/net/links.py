@@ -119,6 +119,10 @@ class LinkTable:
         link = self._links.get((source, target))
         return link is not None and link.cut
 
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is paused, and neither direction is cut."""
+        return not (self._is_frozen(a, b) or self.is_cut(a, b) or self.is_cut(b, a))
+
     def meet(self, client_id: str) -> None:
         """Note a client that has sent a request."""
         self.clients[client_id] = None

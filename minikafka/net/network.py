@@ -125,3 +125,7 @@ class Network:
     def heal(self) -> None:
         """Remove all cuts and delays."""
         self.links.heal()
+
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is paused, and neither direction is cut."""
+        return self.links.are_connected(a, b)

@@ -98,6 +98,13 @@ class SimLinks:
         self._network.heal()
         self._network.clear_links()
 
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is paused, and neither direction is cut."""
+        network = self._network
+        one, other = network.host(host_name(a)), network.host(host_name(b))
+        is_cut = network.is_cut(one, other) or network.is_cut(other, one)
+        return not (is_cut or one.paused or other.paused)
+
 
 class SimHosting:
     """The hosts and disks of a simulated cluster's brokers.

@@ -152,6 +152,30 @@ async def test_change_without_a_majority_names_the_voters_that_are_down(
             assert raised.value.message == f"the metadata quorum has no majority {message}"
 
 
+@pytest.mark.parametrize("fault", ["cut", "cut one way", "pause"])
+@pytest.mark.parametrize("broker", [1, 2, 3])
+async def test_changes_succeed_without_any_one_broker(broker: int, fault: str) -> None:
+    """One of the three is the controller. The broker applies the changes when it is back."""
+    others = [other for other in (1, 2, 3) if other != broker]
+    async with AsyncCluster(3, SMALL, seed=1) as cluster:
+        await cluster.create_topic("old")
+        if fault == "pause":
+            cluster.pause(broker)
+        else:
+            cluster.network.partition([broker], others, oneway=fault != "cut")
+        await cluster.create_topic("orders", partitions=3)
+        assert {cluster.leader("orders", each) for each in range(3)} <= set(others)
+        await cluster.delete_topic("old")
+        await cluster.reassign("orders", 0, others)
+        await cluster.set_quotas(client_id="shop", producer_byte_rate=1)
+        await cluster.subscribe_client_metrics()
+        if fault == "pause":
+            cluster.resume(broker)
+        cluster.network.heal()
+        returned = cluster._view.nodes[broker].broker
+        await cluster.wait_until(lambda: list(returned.image.topics) == ["orders"])
+
+
 async def test_error_keeps_its_message_while_most_voters_are_up() -> None:
     """A controller that is slow or moves is another problem, even if a voter is down."""
     async with AsyncCluster(3, SMALL, seed=1) as cluster:

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.cluster.calls import call
+from minikafka.cluster.calls import call_controller
 from minikafka.cluster.hosting import Hosting
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
@@ -91,11 +91,8 @@ class VotingCluster:
         await self._ask(ApiKey.REMOVE_RAFT_VOTER, shape)
 
     async def _ask(self, key: ApiKey, shape: Shape) -> None:
-        nodes = self._view.nodes
-        if not nodes:
-            raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, "no broker is running")
         request = build_request(key, _VERSION, shape)
         with explaining_lost_majority(self._view):
-            answer: Any = await call(self._view, min(nodes), key, _VERSION, request)
+            answer: Any = await call_controller(self._view, key, _VERSION, request)
             if answer.error_code != ErrorCode.NONE:
                 raise KafkaError(ErrorCode(int(answer.error_code)), answer.error_message)
