@@ -101,7 +101,7 @@ def simulate(
         outcome.situations = loop.situations
         outcome.events = loop.trace.events
         _tear_down(loop, collects=collects)
-        if collects and outcome.error is not None:
+        if collects:
             mute_clients(loop)
     return outcome
 

@@ -40,8 +40,8 @@ def plug_aiokafka(loop: SimLoop, patches: Patches) -> None:
 def mute_clients(loop: SimLoop) -> None:
     """Mark the clients of a run that has ended as closed.
 
-    The traceback of a failed run keeps its clients. When it is freed, perhaps in another test, they
-    would warn that they are unclosed.
+    The result of a run can keep its clients, for example in a traceback. When it is freed, perhaps
+    in another test, they would warn that they are unclosed.
     """
     if "aiokafka" not in sys.modules:
         return

@@ -88,19 +88,22 @@ def test_names_that_are_replaced_are_there_and_put_back(owner: Any, name: str) -
     assert len(during) == 1
 
 
-def test_clients_of_a_failed_run_do_not_warn_later() -> None:
-    """The traceback keeps them until another test runs, in which pytest would show the warnings."""
+@pytest.mark.parametrize("fails", [True, False])
+def test_clients_of_a_run_do_not_warn_later(fails: bool) -> None:
+    """The result keeps them until another test runs, in which pytest would show the warnings."""
 
-    async def scenario(simulation: Simulation) -> None:
+    async def scenario(simulation: Simulation) -> object:
         servers = simulation.bootstrap
         producer = aiokafka.AIOKafkaProducer(bootstrap_servers=servers)
         await producer.start()
         consumer = aiokafka.AIOKafkaConsumer("t", bootstrap_servers=servers)
         await consumer.start()
-        raise LookupError("the clients are not stopped")
+        if fails:
+            raise LookupError("the clients are not stopped")
+        return producer, consumer
 
     result = run(scenario, seed=1, topics={"t": 1}, random_faults=False)
-    assert isinstance(result.error, LookupError)
+    assert isinstance(result.error, LookupError) if fails else result.error is None
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("always")
         del result
