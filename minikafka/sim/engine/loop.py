@@ -212,6 +212,13 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         situations: whether each situation that the test wants to reach has occurred, by name.
     """
 
+    # CPython looks up attributes and methods more slowly if an object has 30 or more in its dict.
+    __slots__ = (
+        "_collect_at", "_disturbed", "_fatal", "_lengths", "_livelock_at", "_numbers", "_random",
+        "_runnable", "_sequence", "_time_limit_ns", "_timers", "_timers_cancelled", "current",
+        "driver", "lag_ns", "network", "now_ns", "steps", "trace",
+    )  # fmt: skip
+
     def __init__(
         self,
         seed: int | str,

@@ -303,7 +303,8 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         if self._peer_reset:
             self._reset(BrokenPipeError(errno.EPIPE, "Broken pipe"))
             return
-        data = bytes(data)
+        if type(data) is not bytes:
+            data = bytes(data)
         network, loop = self._network, self._loop
         if self._tls:
             network.record("tx", f"{self.label} tls {len(data)}")

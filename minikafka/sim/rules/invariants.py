@@ -9,8 +9,10 @@ this folder.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias, get_args
+
+import msgspec
 
 from minikafka.base.deferred import Deferred
 from minikafka.base.errors import ErrorCode, KafkaError
@@ -270,7 +272,7 @@ class Transacted(NamedTuple):
     idle_ms: int = 0
 
 
-class Answer(NamedTuple):
+class Answer(msgspec.Struct, frozen=True):
     """A response that a broker is about to send."""
 
     broker: Broker
@@ -280,7 +282,7 @@ class Answer(NamedTuple):
     request: Any
     response: Any
     from_broker: bool
-    history: MetadataHistory = field(default_factory=MetadataHistory)
+    history: MetadataHistory = msgspec.field(default_factory=MetadataHistory)
 
 
 class Upkept(NamedTuple):
