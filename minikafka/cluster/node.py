@@ -388,7 +388,7 @@ class Node:
     def pause(self) -> None:
         """Stop receiving, answering and sending until `resume`.
 
-        TimerSource still fire, but others see their effects only after `resume`. In a process that is
+        Timers still fire, but others see their effects only after `resume`. In a process that is
         really frozen they would all fire then. Further calls have no effect.
         """
         if self._resumed is None:
