@@ -20,6 +20,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Sequence
+from importlib.metadata import version
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -51,7 +52,7 @@ TITLES = {
     "rss_mib": "resident when empty, MiB",
     "up_ratio": "CPU until the first line of `minikafka up` ÷ CPU of `python -c pass`",
     "fixture_ms": "CPU of the first fixture `kafka`, without bytecode, ms",
-    "plugin_ms": "CPU of the plugin in `pytest --co`, ms",
+    "plugin_ms": "CPU of the installed package in `pytest --co`, ms",
 }
 
 # Ends the process when `minikafka up` writes its first line.
@@ -80,13 +81,20 @@ def processes(count: int, console: Console) -> tuple[list[float], list[float]]:
 def cpu_ms(arguments: Sequence[str], folder: Path, **variables: str) -> float:
     """Run Python in a folder; return the processor time that it used, in milliseconds."""
     environment = {**os.environ, "PYTHONPATH": str(ROOT), **variables}
-    if not variables:
+    if "PYTHONDONTWRITEBYTECODE" not in variables:
         environment.pop("PYTHONDONTWRITEBYTECODE", None)
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     command = [sys.executable, *arguments]
     subprocess.run(command, cwd=folder, env=environment, stdout=subprocess.DEVNULL, check=True)
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
     return 1000 * (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime)
+
+
+def installed(folder: Path, *arguments: str) -> str:
+    """Install packages into a folder with pip, and return its path."""
+    pip = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
+    subprocess.run([*pip, "--target", str(folder), *arguments], check=True)
+    return str(folder)
 
 
 def processor_times(count: int, console: Console) -> dict[str, list[float]]:
@@ -102,6 +110,12 @@ def processor_times(count: int, console: Console) -> dict[str, list[float]]:
         shutil.copytree(ROOT / "minikafka", source / "minikafka", ignore=without)
         fresh = {"PYTHONPATH": str(source), "PYTHONDONTWRITEBYTECODE": "1"}
         cpu_ms(["-c", UNTIL_FIRST_LINE], folder)  # writes the bytecode
+        # pytest reads the list of a plugin's installed files, also with `-p no:minikafka`. An
+        # editable installation has no such list. `-S` hides the packages of this environment.
+        alone = installed(folder / "runner", f"pytest=={version('pytest')}")
+        both = os.pathsep.join([alone, installed(folder / "plugin", "--no-deps", str(ROOT))])
+        collect = ["-S", *pytest, "--co", "test_empty.py"]
+        cpu_ms(collect, folder, PYTHONPATH=both)
         for _ in track(range(count), "processor time", console=console, transient=True):
             empty = cpu_ms(["-c", "pass"], folder)
             found["up_ratio"].append(cpu_ms(["-c", UNTIL_FIRST_LINE], folder) / empty)
@@ -109,11 +123,8 @@ def processor_times(count: int, console: Console) -> dict[str, list[float]]:
             found["fixture_ms"].append(
                 used - cpu_ms([*pytest, "test_empty.py"], folder, **fresh)
             )
-            collect = [*pytest, "--co", "test_empty.py"]
-            with_plugin = cpu_ms(collect, folder)
-            found["plugin_ms"].append(
-                with_plugin - cpu_ms([*collect, "-p", "no:minikafka"], folder)
-            )
+            with_plugin = cpu_ms(collect, folder, PYTHONPATH=both)
+            found["plugin_ms"].append(with_plugin - cpu_ms(collect, folder, PYTHONPATH=alone))
     return found
 
 
