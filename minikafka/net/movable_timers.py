@@ -6,29 +6,24 @@ import contextvars
 from collections.abc import Callable
 from typing import Any
 
+from msgspec import Struct
+
 from minikafka.base.clock import Timer, TimeSource
 
 __all__ = ["MovableTimers"]
 
 
-class _MovableTimer:
+class _MovableTimer(Struct, eq=False):
     """One call that is due later; `when` is on the clock below."""
 
-    __slots__ = ("_args", "_callback", "_context", "_pending", "_set", "_when")
+    _pending: dict[_MovableTimer, None]
+    _when: float
+    _callback: Callable[..., Any]
+    _args: tuple[Any, ...]
+    _context: contextvars.Context
+    _set: Timer | None = None
 
-    def __init__(
-        self,
-        pending: dict[_MovableTimer, None],
-        when: float,
-        callback: Callable[..., Any],
-        args: tuple[Any, ...],
-    ) -> None:
-        self._pending = pending
-        self._when = when
-        self._callback = callback
-        self._args = args
-        self._context = contextvars.copy_context()
-        self._set: Timer | None = None
+    __repr__ = object.__repr__
 
     def arm(self, time: TimeSource, seconds: float = 0.0) -> None:
         """Set the timer, `seconds` earlier than it was set before."""
@@ -51,7 +46,7 @@ class _MovableTimer:
 
 
 class MovableTimers:
-    """TimerSource on a clock that only passes, which `advance` brings nearer."""
+    """Timers on a clock that only passes, which `advance` brings nearer."""
 
     def __init__(self, time: TimeSource) -> None:
         self._time = time
@@ -62,7 +57,7 @@ class MovableTimers:
     ) -> _MovableTimer:
         """Call `callback(*args)` after `delay` seconds."""
         when = self._time.time() + delay
-        timer = _MovableTimer(self._pending, when, callback, args)
+        timer = _MovableTimer(self._pending, when, callback, args, contextvars.copy_context())
         timer.arm(self._time)
         return timer
 

@@ -45,7 +45,9 @@ class Voter(NamedTuple):
     def is_same(self, node_id: BrokerId, directory_id: uuid.UUID) -> bool:
         """Return True if a node with this disk is this voter."""
         return self.voter_id == node_id and (
-            self.directory_id == directory_id or ZERO_ID in (self.directory_id, directory_id)
+            self.directory_id is directory_id  # UUIDs compare in Python, which is slow
+            or self.directory_id == directory_id
+            or ZERO_ID in (self.directory_id, directory_id)
         )
 
 

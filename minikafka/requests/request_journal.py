@@ -100,8 +100,7 @@ class RequestJournal:
         """Forget the oldest requests until the journal keeps its limits."""
         exchanges = self.exchanges
         while len(exchanges) > ENTRIES_MAX or (self._size > BYTES_MAX and len(exchanges) > 1):
-            *_, size = exchanges.popleft()
-            self._size -= size
+            self._size -= exchanges.popleft()[-1]
 
     def clear(self) -> None:
         """Forget all requests."""

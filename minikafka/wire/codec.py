@@ -13,6 +13,8 @@ from functools import cache, lru_cache
 from struct import Struct
 from typing import Any, NamedTuple, TypeAlias
 
+import msgspec
+
 from minikafka.wire.broker_messages import BrokerMessage
 from minikafka.wire.framing import LENGTH_BYTES, FrameError, UnsupportedVersion
 from minikafka.wire.primitives import Buffer, legacy_string, skip_tagged_fields
@@ -105,7 +107,7 @@ def _writer(schema: EntityClass) -> Callable[[bytearray, Any], None]:
     return struct_writer(schema)
 
 
-class RequestHeader(NamedTuple):
+class RequestHeader(msgspec.Struct, frozen=True):
     """The header of a request."""
 
     api_key: int

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
+from msgspec import Struct
+
 from minikafka.base.deferred import Deferred
 from minikafka.base.ids import CLUSTER_METADATA_TOPIC
 from minikafka.broker.fetch.fetch_sessions import FetchSession, ParkedFetch, TargetKey
@@ -36,7 +38,7 @@ READ_COMMITTED = 1
 """The isolation level read_committed; read_uncommitted is 0."""
 
 
-class _Gathered:
+class _Gathered(Struct):
     """What one pass over the targets found.
 
     Attributes:
@@ -46,14 +48,11 @@ class _Gathered:
         refused: True if a partition has an error.
     """
 
-    __slots__ = ("found", "quiet", "refused", "size", "urgent")
-
-    def __init__(self) -> None:
-        self.found: list[tuple[TargetKey, FetchTarget, FetchPartitionResponse]] = []
-        self.quiet: list[tuple[TargetKey, FetchTarget]] = []
-        self.size = 0
-        self.urgent = False
-        self.refused = False
+    found: list[tuple[TargetKey, FetchTarget, FetchPartitionResponse]]
+    quiet: list[tuple[TargetKey, FetchTarget]]
+    size: int = 0
+    urgent: bool = False
+    refused: bool = False
 
 
 class FetchOperation(ParkedFetch):
@@ -151,7 +150,7 @@ class FetchOperation(ParkedFetch):
             self._respond(self._gather(last_look=False))
 
     def _gather(self, *, last_look: bool) -> _Gathered:
-        gathered = _Gathered()
+        gathered = _Gathered([], [])
         replicas, left = self._replicas, self._max_bytes
         committed_only = self._request.isolation_level == READ_COMMITTED
         at_least_one = True

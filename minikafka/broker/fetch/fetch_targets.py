@@ -321,7 +321,7 @@ def read_target(
 def _client_end(log: PartitionLog, offset: Offset, committed_only: bool) -> Offset:
     """Return where a client's records end: Kafka sends those of one segment."""
     committed = log.last_stable_offset if committed_only else log.high_watermark
-    return min(committed, log.end_of_segment(offset))
+    return min(committed, log.end_of_segment(offset)) if offset < committed else committed
 
 
 def waiting_bytes(

@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
+from msgspec.structs import astuple
 
 from minikafka.base.ids import ZERO_ID
 from minikafka.wire.codec import (
@@ -65,7 +66,7 @@ def test_request_survives_the_wire(api_key: int) -> None:
             client_id = chance.choice((None, text(chance)))
             frame = one_frame(encode_request(api_key, version, 77, client_id, request))
             header = decode_header(frame)
-            assert header[:4] == (api_key, version, 77, client_id)
+            assert astuple(header)[:4] == (api_key, version, 77, client_id)
             body = written(entity)
             assert bytes(frame[header.body_position :]) == body
             assert decode_request(api_key, version, frame, header.body_position) == request
@@ -107,13 +108,13 @@ def test_api_versions_response_has_header_v0() -> None:
 def test_header_of_an_unserved_version_is_still_read() -> None:
     """ApiVersions in a version of the future needs its correlation id answered."""
     header = decode_header(frame_of(b"\0\x12\0\x7f\0\0\0\x05\0\2me\0rest"))
-    assert header == (18, 127, 5, "me", 13)
+    assert astuple(header) == (18, 127, 5, "me", 13)
 
 
 def test_client_id_may_be_any_bytes() -> None:
     """What is no UTF-8 is replaced, as Java does: the id is for people only."""
     header = decode_header(frame_of(b"\0\x12\0\0\0\0\0\x05\0\3a\xff\xfe"))
-    assert header == (18, 0, 5, "a\ufffd\ufffd", 13)
+    assert astuple(header) == (18, 0, 5, "a\ufffd\ufffd", 13)
 
 
 @pytest.mark.parametrize("api_key", [-1, 4, 5, 1000])
