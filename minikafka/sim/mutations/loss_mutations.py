@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.sim.mutations.mutation import Mutation, Patch
-from minikafka.sim.mutations.transaction_coordinator_mutations import ends_without_a_new_epoch
+from minikafka.sim.mutations.transaction_coordinator_mutations import accepts_late_ends
 
 __all__ = ["LOSS_MUTATIONS"]
 
@@ -55,8 +55,8 @@ LOSS_MUTATIONS: dict[str, Mutation] = {
     ),
     "late-end-amid-losses": Mutation(
         "a late EndTxn ends the next transaction, while another topic has lost records",
-        ("atomicity", "read-committed", "T2", "T3", "T5", "L6"),
-        ends_without_a_new_epoch,
+        ("atomicity", "read-committed", "T2", "T3", "T5"),
+        accepts_late_ends,
         ("application_pause", "unclean_topic"),
         ancestor="KAFKA-17754, KIP-890",
         profile="transactions",

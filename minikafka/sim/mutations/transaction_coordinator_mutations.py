@@ -6,33 +6,14 @@ from typing import Any
 
 from minikafka.sim.mutations.mutation import RESTLESS, Mutation, Patch
 
-__all__ = ["TRANSACTION_MUTATIONS", "ends_without_a_new_epoch", "transactional"]
+__all__ = ["TRANSACTION_MUTATIONS", "accepts_late_ends", "transactional"]
 
 
-def ends_without_a_new_epoch() -> list[Patch]:
-    """Let a transaction end in the epoch in which the next one begins."""
-    from msgspec.structs import replace
-
-    from minikafka.transactions.metadata import TransactionMetadata
-
-    real = TransactionMetadata.prepared
-
-    def prepared(
-        self: Any, state: Any, version: int, next_producer_id: int, timestamp_ms: int
-    ) -> Any:
-        after = real(self, state, version, next_producer_id, timestamp_ms)
-        return replace(after, producer_epoch=self.producer_epoch)
-
-    return [(TransactionMetadata, "prepared", prepared), *_takes_old_ends()]
-
-
-def _takes_old_ends() -> list[Patch]:
+def accepts_late_ends() -> list[Patch]:
+    """Let an EndTxn with the previous epoch end a transaction that is ongoing."""
     from minikafka.transactions import ending
 
-    def answer_v2(known: Any, command: Any, pending: bool) -> Any:
-        return ending._answer_v1(known, command, pending)
-
-    return [(ending, "_answer_v2", answer_v2)]
+    return [(ending, "_V2_RETRY", ending._V1)]
 
 
 def _times_out_without_fencing() -> list[Patch]:
@@ -183,7 +164,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M55": transactional(
         "a late EndTxn ends the next transaction",
         ("atomicity", "read-committed", "T2", "T3", "T5"),
-        ends_without_a_new_epoch,
+        accepts_late_ends,
         ("application_pause", "kill"),
         ancestor="KAFKA-17754, KIP-890",
         tier=1,

@@ -51,16 +51,16 @@ def _counts_markers_that_may_be_lost() -> list[Patch]:
 
 
 def _forgets_what_was_aborted() -> list[Patch]:
-    from minikafka.log.producer_state import ProducerStates
+    from minikafka.log.partition_log import PartitionLog
 
-    real = ProducerStates.__init__
+    real = PartitionLog._open
 
-    def init(self: Any, batches: Any = ()) -> None:
-        real(self, batches)
-        self.transactions.aborted.clear()
-        self.transactions._last_offsets.clear()
+    def open_log(self: Any) -> None:
+        real(self)
+        self.producers.transactions.aborted.clear()
+        self.producers.transactions._last_offsets.clear()
 
-    return [(ProducerStates, "__init__", init)]
+    return [(PartitionLog, "_open", open_log)]
 
 
 def _shows_offsets_of_open_transactions() -> list[Patch]:
