@@ -10,6 +10,7 @@ from typing import Any, Protocol
 import pytest
 
 from minikafka import Cluster
+from tests.support.aiokafka_stop import stop_consumer
 from tests.support.external import BOOTSTRAP_VARIABLE, external_bootstrap
 from tests.support.patience import PATIENCE_S
 
@@ -154,7 +155,7 @@ class AioKafka:
 
     def close(self) -> None:
         async def close() -> None:
-            await self.consumer.stop()
+            await stop_consumer(self.consumer)
             await self.producer.stop()
 
         self.runner.run(close())

@@ -15,6 +15,8 @@ from typing import Any, ClassVar
 
 import pytest
 
+from tests.support.aiokafka_stop import stop_consumer
+
 __all__ = [
     "CLIENTS",
     "ConsumerProtocolMember",
@@ -301,7 +303,7 @@ class AiokafkaMember(Member):
 
     def close(self) -> None:
         """Leave the group."""
-        self._loop.run_until_complete(self._consumer.stop())
+        self._loop.run_until_complete(stop_consumer(self._consumer))
         self._loop.close()
 
     def die(self) -> None:
