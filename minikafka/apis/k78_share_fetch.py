@@ -200,7 +200,7 @@ def _shape(
         place = each.target.place
         told = True
         if session is not None and epoch != INITIAL_EPOCH:
-            told = session.must_tell(
+            told = session.includes(
                 place, has_records=bool(each.acquired), has_error=each.error is not None
             )
         if told:

@@ -57,7 +57,7 @@ async def alter_share_group_offsets(request: Any, context: RequestContext) -> Sh
                 offsets[known.topic_id, each.partition_index] = each.start_offset
     found: dict[tuple[TopicId, int], KafkaError | None] = {}
     if request.topics:
-        found = await context.broker.share_groups.begin_anew(request.group_id, offsets)
+        found = await context.broker.share_groups.reset_offsets(request.group_id, offsets)
     responses: list[Shape] = []
     for topic in request.topics:
         known = image.topics.get(topic.topic_name)

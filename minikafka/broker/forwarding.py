@@ -12,7 +12,7 @@ from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices
 from minikafka.net.channel import Channel, ChannelClosed
-from minikafka.wire.answers import says
+from minikafka.wire.answers import has_error
 from minikafka.wire.versions import ApiKey
 
 __all__ = ["forward"]
@@ -51,7 +51,7 @@ async def forward(
         except ChannelClosed as error:
             problem = KafkaError(ErrorCode.REQUEST_TIMED_OUT, str(error))
         else:
-            if not says(response, ErrorCode.NOT_CONTROLLER):
+            if not has_error(response, ErrorCode.NOT_CONTROLLER):
                 return response
             problem = KafkaError(ErrorCode.NOT_CONTROLLER)
         pause_ms = config.controller_quorum_retry_backoff_ms
@@ -70,6 +70,6 @@ async def _enclosed(
 
     envelope = enclosed(api_key, version, request, client)
     response = await settled(channel.request(ApiKey.ENVELOPE, 0, envelope))
-    if says(response, ErrorCode.NOT_CONTROLLER):
+    if has_error(response, ErrorCode.NOT_CONTROLLER):
         return response
     return opened_response(api_key, version, response)

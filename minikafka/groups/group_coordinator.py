@@ -94,7 +94,6 @@ T = TypeVar("T")
 
 _CLEANUP = ("cleanup",)
 # The first parts of the names of timers.
-_SESSIONS = ("heartbeat", "session")
 _REBALANCES = ("join", "sync", "revocation")
 _SESSIONS = ("heartbeat", "session")  # of classic members, and of all others
 
@@ -107,14 +106,14 @@ class GroupCoordinator:
         seeds: unique for this partition and coordinator epoch, so that member ids never repeat.
 
     Attributes:
-        hear: if set, it is called with each accepted command of a member.
+        on_command: if set, it is called with each accepted command of a member.
     """
 
     def __init__(self, limits: GroupLimits, seeds: Seeds) -> None:
         self.table = self._table = GroupTable(limits, seeds)
         self._written = OffsetTable()
         self._committed = OffsetTable()
-        self.hear: Callable[[MemberCommand, Moment], None] | None = None
+        self.on_command: Callable[[MemberCommand, Moment], None] | None = None
         self._skipped = 0
         self._committed_consumers: dict[str, ConsumerGroup] = {}
         self._committed_shares: dict[str, ShareGroup] = {}
@@ -344,8 +343,8 @@ class GroupCoordinator:
         return self._heard(command, now, decision)
 
     def _heard(self, command: MemberCommand, now: Moment, decision: Decision[T]) -> Decision[T]:
-        if self.hear is not None:
-            self.hear(command, now)
+        if self.on_command is not None:
+            self.on_command(command, now)
         return decision
 
     def consumer_heartbeat(

@@ -48,9 +48,9 @@ class Listener:
         self._queue: asyncio.Queue[Event | None] = asyncio.Queue()
         self._gone = False
         self.offsets = offsets
-        self.tell(first)
+        self.put(first)
 
-    def tell(self, event: Event | None) -> None:
+    def put(self, event: Event | None) -> None:
         """Add an event; None ends the queue."""
         if self._gone or (event is not None and not self._wants(event)):
             return
@@ -131,10 +131,10 @@ class Feed:
         first = [*self._past, hello] if past else [hello]
         listener = Listener(first[0], offsets=offsets)
         for event in first[1:]:
-            listener.tell(event)
+            listener.put(event)
         where = moved(None, state)
         if where is not None:
-            listener.tell(_at(state, where))
+            listener.put(_at(state, where))
         self._listeners.append(listener)
         if not self._polls:
             self._task = asyncio.get_running_loop().create_task(self._poll())
@@ -163,7 +163,7 @@ class Feed:
     async def close(self) -> None:
         """Disconnect all listeners and stop polling; may be called again."""
         for listener in self._listeners:
-            listener.tell(None)
+            listener.put(None)
         self._listeners.clear()
         for task in (self._task, self._watching):
             if task is not None:
@@ -178,7 +178,7 @@ class Feed:
         if event.kind not in ("watermark", "offsets"):
             self._past.append(event)
         for listener in self._listeners:
-            listener.tell(event)
+            listener.put(event)
 
     @property
     def _polls(self) -> bool:
@@ -221,7 +221,7 @@ class Feed:
                 took = loop.time() - began
         finally:
             for listener in self._listeners:
-                listener.tell(None)
+                listener.put(None)
             self._listeners.clear()
 
 

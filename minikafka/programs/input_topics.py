@@ -8,7 +8,7 @@ from contextlib import suppress
 from typing import Any
 
 from minikafka.base.errors import KafkaError
-from minikafka.programs.live_journal import hear_requests
+from minikafka.programs.live_journal import watch_requests
 from minikafka.programs.program_process import ProgramFailed, ProgramProcess
 from minikafka.programs.program_supervisor import environment, program_cluster
 from minikafka.wire.shapes import optional
@@ -32,7 +32,7 @@ async def input_topics(command: Sequence[str], partitions: int) -> dict[str, int
     named: dict[str, None] = {}
     read: dict[str, None] = {}
 
-    def hear(_: int, api: int, request: Any, response: Any, faults: object) -> None:
+    def on_request(_: int, api: int, request: Any, response: Any, faults: object) -> None:
         if api == ApiKey.METADATA:
             named.update((topic.name, None) for topic in request.topics or () if topic.name)
         elif api == ApiKey.OFFSET_FETCH and response is not None:
@@ -45,7 +45,7 @@ async def input_topics(command: Sequence[str], partitions: int) -> dict[str, int
                         read[name] = None
 
     async with program_cluster() as cluster:
-        hear_requests(cluster, hear)
+        watch_requests(cluster, on_request)
         process = await ProgramProcess.start(command, environment(cluster), lambda _: None)
         created = 0
         end_s = asyncio.get_running_loop().time() + READY_S

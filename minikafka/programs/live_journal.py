@@ -11,26 +11,26 @@ from minikafka.requests.request_journal import RequestJournal
 from minikafka.wire.codec import RequestHeader
 from minikafka.wire.primitives import Buffer
 
-__all__ = ["Hear", "hear_requests"]
+__all__ = ["RequestCallback", "watch_requests"]
 
-Hear: TypeAlias = Callable[[int, int, Any, Any, Sequence[ActiveFault]], None]
+RequestCallback: TypeAlias = Callable[[int, int, Any, Any, Sequence[ActiveFault]], None]
 """Gets the broker's id, the API key, the request, the response or None, and the faults that changed it."""
 
 
-def hear_requests(cluster: AsyncCluster, hear: Hear) -> None:
-    """Call `hear` for each request that comes over a socket. `cluster.requests` stays empty.
+def watch_requests(cluster: AsyncCluster, on_request: RequestCallback) -> None:
+    """Call `on_request` for each request that comes over a socket. `cluster.requests` stays empty.
 
     The call comes before the program can react to the response.
     """
-    cluster._traffic.journal = _LiveJournal(hear)
+    cluster._traffic.journal = _LiveJournal(on_request)
 
 
 class _LiveJournal(RequestJournal):
-    __slots__ = ("_hear",)
+    __slots__ = ("_on_request",)
 
-    def __init__(self, hear: Hear) -> None:
+    def __init__(self, on_request: RequestCallback) -> None:
         super().__init__()
-        self._hear = hear
+        self._on_request = on_request
 
     def add_frame(
         self,
@@ -43,7 +43,7 @@ class _LiveJournal(RequestJournal):
         faults: Sequence[ActiveFault] = (),
     ) -> None:
         """Pass a request on."""
-        self._hear(broker, header.api_key, request, response, faults)
+        self._on_request(broker, header.api_key, request, response, faults)
 
     def add_call(
         self,

@@ -94,7 +94,7 @@ class FaultTrigger:
         self._left = fault.number
         self._cause = cause
         if self._left:
-            steps.heard.append(self._hear)
+            steps.on_step.append(self._on_step)
         else:
             cause()
 
@@ -102,8 +102,8 @@ class FaultTrigger:
         """Return True if the fault waits for a step of this kind."""
         return self._left > 0 and self._kind == kind
 
-    def _hear(self, step: RunStep) -> None:
+    def _on_step(self, step: RunStep) -> None:
         self._left -= step.kind == self._kind
         if not self._left:
-            self._steps.heard.remove(self._hear)
+            self._steps.on_step.remove(self._on_step)
             self._cause()

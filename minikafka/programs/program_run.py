@@ -11,7 +11,7 @@ from minikafka.check.application_run import ApplicationRun, Position
 from minikafka.check.input_records import input_record, record_names, record_prefix
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.programs.aborted_input import write_aborted
-from minikafka.programs.live_journal import hear_requests
+from minikafka.programs.live_journal import watch_requests
 from minikafka.programs.program_baseline import Baseline, CheckedProgram
 from minikafka.programs.program_faults import FaultTrigger, ProgramFault, planned_fault
 from minikafka.programs.program_process import ProgramFailed
@@ -130,7 +130,7 @@ class ProgramRun:
             lambda topic_id: cluster._view.image().topic_names.get(topic_id),  # noqa: PLW0108 - the image changes
             prints=not self._known.outputs,
         )
-        hear_requests(cluster, steps.answered)
+        watch_requests(cluster, steps.answered)
         return steps
 
     # --- input and faults ----------------------------------------------------------------------

@@ -60,7 +60,7 @@ class ProgramSteps:
         names: the argument.
         steps: oldest first.
         last_s: when the newest step happened.
-        heard: called with each new step, after the request that caused it.
+        on_step: called with each new step, after the request that caused it.
         inputs: where each input record is.
         aborted: the input records of aborted transactions.
         located: the input partitions for which the program knows its first offset.
@@ -108,7 +108,7 @@ class ProgramSteps:
         }
         self.steps: list[RunStep] = []
         self.last_s = now()
-        self.heard: list[Callable[[RunStep], None]] = []
+        self.on_step: list[Callable[[RunStep], None]] = []
         self.inputs: dict[str, Position] = {}
         self.aborted: dict[str, None] = {}
         self.located: set[tuple[str, int]] = set()
@@ -146,12 +146,12 @@ class ProgramSteps:
             self._last_end += 1
         self._news.append(step)
 
-    def tell(self) -> None:
+    def publish(self) -> None:
         """Pass the new steps on."""
         news, self._news = self._news, []
         for step in news:
-            for hear in tuple(self.heard):
-                hear(step)
+            for callback in tuple(self.on_step):
+                callback(step)
 
     def started(self) -> None:
         """Add a new start of the program."""
@@ -179,7 +179,7 @@ class ProgramSteps:
             self.stored[OUTPUT].update(names)
             self._results += 1
             self.add("sent", names, text=OUTPUT, number=self._results)
-            self.tell()
+            self.publish()
 
     def finished(self) -> list[RunStep]:
         """Return the steps, with the names of the records that the program received."""
@@ -210,7 +210,7 @@ class ProgramSteps:
             self._produced(request, response, is_lost=is_lost)
         elif response is not None and api in self._readers:
             self._readers[api](request, response)
-        self.tell()
+        self.publish()
 
     def _offsets_listed(self, _: Any, response: Any) -> None:
         for topic in response.topics:

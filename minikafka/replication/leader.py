@@ -242,7 +242,7 @@ class PartitionLeader:
                     progress.last_caught_up_ms = now_ms
             else:
                 keep = (
-                    (progress.heard or self._is_caught_up(progress, now_ms))
+                    (progress.has_fetched or self._is_caught_up(progress, now_ms))
                     and may_join(
                         progress.log_end_offset,
                         self.log.high_watermark,
@@ -282,7 +282,7 @@ class PartitionLeader:
             self._take_replicas(replicas)
         for replica, progress in self.progress.items():
             if replica in self.isr and replica not in isr:
-                progress.heard = False
+                progress.has_fetched = False
         self.isr = isr
         self.partition_epoch = partition_epoch
         self.pending_isr = None

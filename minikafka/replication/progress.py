@@ -18,7 +18,7 @@ class FollowerProgress:
             in this leader epoch, so that an outdated report never counts (R6).
         log_start_offset: first offset the follower still has; `NO_OFFSET` if unknown.
         last_caught_up_ms: monotonic time when it last had the whole log of the leader.
-        heard: False from its removal from the ISR until its next fetch.
+        has_fetched: False from its removal from the ISR until its next fetch.
     """
 
     __slots__ = (
@@ -26,7 +26,7 @@ class FollowerProgress:
         "_last_fetch_ms",
         "broker_epoch",
         "broker_id",
-        "heard",
+        "has_fetched",
         "last_caught_up_ms",
         "log_end_offset",
         "log_start_offset",
@@ -38,7 +38,7 @@ class FollowerProgress:
         self.log_end_offset: Offset = NO_OFFSET
         self.log_start_offset: Offset = NO_OFFSET
         self.last_caught_up_ms = last_caught_up_ms
-        self.heard = True
+        self.has_fetched = True
         self._last_fetch_leader_end: Offset = 0
         self._last_fetch_ms = 0
 
@@ -59,7 +59,7 @@ class FollowerProgress:
             self.last_caught_up_ms = max(self.last_caught_up_ms, now_ms)
         elif fetch_offset >= self._last_fetch_leader_end and self._last_fetch_ms:
             self.last_caught_up_ms = max(self.last_caught_up_ms, self._last_fetch_ms)
-        self.heard = True
+        self.has_fetched = True
         moved = fetch_offset != self.log_end_offset
         self.log_end_offset = fetch_offset
         self.log_start_offset = log_start_offset

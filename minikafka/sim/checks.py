@@ -1,7 +1,7 @@
 """Checks for `Simulation.check`: the logs hold what the brokers acknowledged.
 
 Each check gets the simulation and returns the first problem as text, or None. Records that the
-settings allow a power loss to destroy may be missing (`PartitionModel.licensed`).
+settings allow a power loss to destroy may be missing (`PartitionModel.permitted_losses`).
 """
 
 from __future__ import annotations
@@ -48,8 +48,8 @@ def no_acked_lost(simulation: Simulation) -> str | None:
             if record.offset < starts[record.partition]:
                 continue  # retention, or DeleteRecords
             partition = models.get(record.partition)
-            licensed = partition is not None and partition.may_have_lost_at(record.offset)
-            if found.get(place) != record.value and not licensed:
+            may_have_lost = partition is not None and partition.may_have_lost_at(record.offset)
+            if found.get(place) != record.value and not may_have_lost:
                 there = "another record" if place in found else "no record"
                 return Problem(
                     f"{topic}-{place[0]} has {there} at offset {place[1]}, where brokers "
@@ -95,10 +95,10 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
         for record in simulation.acked(topic):
             place = (record.partition, record.offset)
             partition = models.get(record.partition)
-            licensed = partition is not None and partition.may_have_lost_at(record.offset)
+            may_have_lost = partition is not None and partition.may_have_lost_at(record.offset)
             identity = (record.key, record.value, record.timestamp_ms)
             known = promised.setdefault(place, identity)
-            if known != identity and not licensed:
+            if known != identity and not may_have_lost:
                 text = f"{topic}-{place[0]}: brokers acknowledged two records at {place[1]}"
                 return Problem(text, TopicPartition(topic, record.partition), record.offset)
     return None

@@ -343,7 +343,7 @@ class Simulation:
 
     def _note_answer(self, answer: Answer) -> None:
         if answer.api_key == ApiKey.PRODUCE and answer.response is not None:
-            self._acked.hear(answer)
+            self._acked.record(answer)
 
     def acked(self, topic: str, *, acks: int = -1) -> list[Record]:
         """Return the records of a topic that brokers have acknowledged, oldest response first.

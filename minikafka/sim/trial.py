@@ -24,7 +24,7 @@ from minikafka.check.history import History
 from minikafka.sim.checks import no_acked_lost, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
 from minikafka.sim.faults.group_faults import GROUP_KINDS
-from minikafka.sim.faults.quorum_faults import QUORUM_KINDS, nobody_can_lead, restore_voters
+from minikafka.sim.faults.quorum_faults import QUORUM_KINDS, no_node_can_lead, restore_voters
 from minikafka.sim.faults.transaction_faults import TRANSACTION_KINDS
 from minikafka.sim.mutations.all_mutations import planted_bug
 from minikafka.sim.profiles import (
@@ -393,7 +393,7 @@ class Trial:
             return True
         brokers = simulation.invariants.model.brokers
         machines = [brokers[broker.id].quorum.machine for broker in simulation.brokers]
-        if not nobody_can_lead(machines):
+        if not no_node_can_lead(machines):
             simulation.violated("L1", f"the voters stay {simulation.cluster.voter_set}")
         simulation.note("nobody can be elected: who has the latest voters has no vote")
         return False

@@ -58,7 +58,7 @@ class TransactionCoordinator:
             coordinator aborts.
 
     Attributes:
-        hear: called for each valid EndTransaction before it is decided; for checks.
+        on_command: called for each valid EndTransaction before it is decided; for checks.
     """
 
     def __init__(self, limits: TransactionLimits, version: Callable[[], int]) -> None:
@@ -71,7 +71,7 @@ class TransactionCoordinator:
         # The partitions of decided transactions that still lack their marker, if some have it.
         self._unmarked: dict[str, tuple[TopicPartition, ...]] = {}
         self._is_loaded = False
-        self.hear: Callable[[EndTransaction], None] | None = None
+        self.on_command: Callable[[EndTransaction], None] | None = None
         self._timed_out: deque[str] = deque()
         self._next_abort_check_ms = 0
         self._next_expiry_check_ms = 0
@@ -206,8 +206,8 @@ class TransactionCoordinator:
         )
         if after is None:
             return Decision((), ProducerIdentity(known.producer_id, known.producer_epoch))
-        if self.hear is not None:
-            self.hear(command)
+        if self.on_command is not None:
+            self.on_command(command)
         return self._step(transactional_id, after, ProducerIdentity(*after.told))
 
     def mark(self, owed: MarkersOwed, left: tuple[TopicPartition, ...]) -> None:

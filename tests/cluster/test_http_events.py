@@ -126,7 +126,7 @@ async def test_listener_that_does_not_keep_up_is_let_go() -> None:
     """What waits for it has a bound; the end comes after what it was told."""
     listener = Listener(Event("hello", {}))
     for number in range(feed.QUEUE_EVENTS_MAX + 5):
-        listener.tell(Event("n", {"number": number}))
+        listener.put(Event("n", {"number": number}))
     assert listener.gone
     assert len(await listener.take(1)) == feed.QUEUE_EVENTS_MAX
     assert await listener.take(1) == []

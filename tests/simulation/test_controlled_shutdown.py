@@ -221,6 +221,6 @@ def test_unclean_election_costs_what_the_old_leader_must_cut_away() -> None:
         assert (state(s).leader, counts(s).unclean) == (3, 1)
         s.network.heal()
         await s.converged()
-        assert (broker(s, 2).replicas.records_lost, model.licensed_losses) == (1, 1)
+        assert (broker(s, 2).replicas.records_lost, model.permitted_losses) == (1, 1)
 
     ran(scenario, min_isr=1)

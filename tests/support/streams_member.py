@@ -84,7 +84,7 @@ async def streams_member(
         ApiKey.STREAMS_GROUP_HEARTBEAT,
         draws,
         shape=member.shape,
-        hear=member.hear,
+        on_response=member.on_response,
         gone=member.gone,
     )
     try:
@@ -120,7 +120,7 @@ class _StreamsMember:
             },
         }
 
-    def hear(self, answer: Any) -> None:
+    def on_response(self, answer: Any) -> None:
         """Follow the assignment, and report that at once."""
         changed = answer.active_tasks is not None or answer.member_epoch != self._epoch
         self._epoch = answer.member_epoch

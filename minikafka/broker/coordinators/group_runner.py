@@ -52,7 +52,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
     ) -> None:
         self._observer = observer
         if observer is not None:
-            coordinator.hear = partial(observer.commanded, self)
+            coordinator.on_command = partial(observer.commanded, self)
         super().__init__(
             partition, coordinator, _CODEC, replicas, commit_timeout_ms=commit_timeout_ms
         )

@@ -71,7 +71,7 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
             limits, lambda: services.metadata.image.feature_level("transaction.version")
         )
         if self._on_end_asked is not None:
-            coordinator.hear = self._on_end_asked
+            coordinator.on_command = self._on_end_asked
         return TransactionCoordinatorRunner(
             partition,
             coordinator,

@@ -21,8 +21,8 @@ from minikafka.broker.fetch.fetch_targets import (
     note_follower,
     read_target,
     response_order,
-    tell_watermark,
     waiting_bytes,
+    watermark_response,
 )
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.wire.fetch import (
@@ -283,7 +283,7 @@ class FetchOperation(ParkedFetch):
         session = self._session
         committed_only = self._request.isolation_level == READ_COMMITTED
         for key, target in gathered.quiet:
-            gathered.found.append((key, target, tell_watermark(target, committed_only)))
+            gathered.found.append((key, target, watermark_response(target, committed_only)))
         if self._from_replica and self._replicas.throttles.leader.active:
             self._record_throttled(gathered)
         if gathered.refused:

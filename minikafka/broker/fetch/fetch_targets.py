@@ -38,8 +38,8 @@ __all__ = [
     "note_follower",
     "read_target",
     "response_order",
-    "tell_watermark",
     "waiting_bytes",
+    "watermark_response",
 ]
 
 
@@ -243,7 +243,7 @@ def knows_watermark(target: FetchTarget) -> bool:
     return target.partition.log.high_watermark == target.cached_high_watermark
 
 
-def tell_watermark(target: FetchTarget, committed_only: bool) -> FetchPartitionResponse:
+def watermark_response(target: FetchTarget, committed_only: bool) -> FetchPartitionResponse:
     """Return the response for a quiet target: the same as a read would return."""
     assert target.partition is not None
     log = target.partition.log
@@ -289,7 +289,7 @@ def read_target(
     aborted: list[tuple[ProducerId, Offset]] = []
     if target.rack is not None and _is_sent_elsewhere(replicas, partition, target, response):
         offset = log.high_watermark  # no records are read
-    elif may_part and not _tell_parting(partition, target, response):
+    elif may_part and not _report_divergence(partition, target, response):
         # The fetcher has no offset to truncate to and must look for one.
         return _out_of_range(response, log, from_replica)
     if response.diverging_epoch is None and response.snapshot_id is None:
@@ -346,13 +346,13 @@ def waiting_bytes(
     return math.inf if distance is None else min(distance, target.max_bytes)
 
 
-def _tell_parting(
+def _report_divergence(
     partition: Partition, target: FetchTarget, response: FetchPartitionResponse
 ) -> bool:
     """Name the offset where the fetcher's log diverges; False if there is none."""
     leader, log, offset = partition.leader, partition.log, target.fetch_offset
     if isinstance(leader, MetadataLeader):
-        leader.tell_parting(offset, target.last_fetched_epoch, response)
+        leader.report_divergence(offset, target.last_fetched_epoch, response)
         return True
     epoch, end = log.epochs.end_offset_for(target.last_fetched_epoch, log.log_end_offset)
     if epoch < target.last_fetched_epoch or end < offset:

@@ -132,7 +132,7 @@ class AppliedMetadata:
         image, _ = MetadataImage.empty(self._config).apply(
             [decode_record(payload) for payload in payloads], *snapshot
         )
-        self._snapshots.begin_anew()
+        self._snapshots.reset()
         delta = difference(self._metadata.image, image)
         self._take(image, delta, delta)
 
@@ -194,7 +194,7 @@ class SnapshotKeeper:
                 self._retention_bytes, self._retention_ms, self._clock.wall_ms()
             )
 
-    def begin_anew(self) -> None:
+    def reset(self) -> None:
         """Reset the limits after a new snapshot."""
         self._bytes = 0
         self._since_ms = self._clock.monotonic_ms()
@@ -202,7 +202,7 @@ class SnapshotKeeper:
     def _write(self, image: MetadataImage, timestamp_ms: int) -> None:
         from minikafka.metadata.snapshot import image_records
 
-        self.begin_anew()
+        self.reset()
         machine = self._machine
         snapshot = SnapshotId(image.offset, image.epoch)
         voters = machine.history.below(image.offset)

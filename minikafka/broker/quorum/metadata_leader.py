@@ -73,7 +73,7 @@ class MetadataLeader(PartitionLeader):
         self._on_progress()
         return True
 
-    def tell_parting(
+    def report_divergence(
         self, fetch_offset: Offset, last_fetched_epoch: int, response: FetchPartitionResponse
     ) -> None:
         """Add to a response where the fetcher's log diverges, or the snapshot that it needs."""

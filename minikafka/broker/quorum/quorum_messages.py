@@ -29,7 +29,7 @@ __all__ = [
     "end_epoch_request",
     "fetch_snapshot_request",
     "is_meant_for",
-    "leader_told",
+    "leader_in_response",
     "only_partition",
     "quorum_response",
     "snapshot_piece",
@@ -153,7 +153,7 @@ def snapshot_piece(response: Any) -> Any:
     return partition
 
 
-def leader_told(response: Any) -> tuple[BrokerId, int]:
+def leader_in_response(response: Any) -> tuple[BrokerId, int]:
     """Return the leader and epoch in a response to BeginQuorumEpoch or EndQuorumEpoch."""
     told = _accepted(response)
     return told.leader_id, told.leader_epoch

@@ -99,7 +99,7 @@ class QuorumSender:
         self._under_way -= 1
         self.answered.wake()
         try:
-            leader_id, epoch = messages.leader_told(done.result())
+            leader_id, epoch = messages.leader_in_response(done.result())
         except (ChannelClosed, KafkaError):
             leader_id, epoch = -1, -1
         now_ms = self._services.clock.steady_ms()

@@ -102,7 +102,7 @@ class ShareGroupState:
             # The next coordinator or a later heartbeat tries again.
             return
 
-    async def begin_anew(
+    async def reset_offsets(
         self, group_id: str, offsets: Mapping[tuple[TopicId, int], Offset]
     ) -> dict[tuple[TopicId, int], KafkaError | None]:
         """Reset share-partitions of a group without members to these offsets.
@@ -136,7 +136,7 @@ class ShareGroupState:
         """Delete the share state of topics of a group without members.
 
         Raises:
-            KafkaError: as `begin_anew`.
+            KafkaError: as `reset_offsets`.
 
         Returns:
             The topics that had share state, each with its error or None.

@@ -48,7 +48,7 @@ class ShareSession:
         for place in forgotten:
             self.places.pop(place, None)
 
-    def must_tell(self, place: Place, *, has_records: bool, has_error: bool) -> bool:
+    def includes(self, place: Place, *, has_records: bool, has_error: bool) -> bool:
         """Return whether a response names a partition, and update the session."""
         owed = self.places.get(place, False)
         if place in self.places:

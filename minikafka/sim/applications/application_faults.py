@@ -87,17 +87,17 @@ class ApplicationFaults:
         reached = asyncio.get_running_loop().create_future()
         left = count
 
-        def hear(step: RunStep) -> None:
+        def on_step(step: RunStep) -> None:
             nonlocal left
             left -= step.kind == kind
             if not left and not reached.done():
                 reached.set_result(None)
 
-        self._recorder.heard.append(hear)
+        self._recorder.on_step.append(on_step)
         try:
             await reached
         finally:
-            self._recorder.heard.remove(hear)
+            self._recorder.on_step.remove(on_step)
 
     async def _wait_a_little(self) -> None:
         """Let half of the faults hit right after the step, and the others between two steps."""

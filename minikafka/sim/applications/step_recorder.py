@@ -32,7 +32,7 @@ class StepRecorder:
 
     Attributes:
         steps: oldest first.
-        heard: called with each new step.
+        on_step: called with each new step.
         committing: number of commits that the application waits for.
         commits_automatically: False if the application's consumers have no auto-commit.
         committed: the group's latest offset of each partition.
@@ -60,7 +60,7 @@ class StepRecorder:
         self._commits_ending = self._ended_ending = False
         self.names = names
         self.steps: list[RunStep] = []
-        self.heard: list[Callable[[RunStep], None]] = []
+        self.on_step: list[Callable[[RunStep], None]] = []
         self.committing = 0
         self.commits_automatically = True
         self.committed: dict[tuple[str, int], int] = {}
@@ -86,8 +86,8 @@ class StepRecorder:
         """Add a step that happens now."""
         step = RunStep(self._now(), kind, records, position, text, number, automatic, ending)
         self.steps.append(step)
-        for hear in self.heard:
-            hear(step)
+        for callback in self.on_step:
+            callback(step)
 
     def started(self) -> None:
         """Add a new start of the application's process."""

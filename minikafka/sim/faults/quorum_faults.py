@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 __all__ = [
     "QUORUM_KINDS",
     "changed_voters",
-    "nobody_can_lead",
+    "no_node_can_lead",
     "replaced_disk",
     "restore_voters",
 ]
@@ -112,7 +112,7 @@ async def restore_voters(simulation: Simulation, timeout_s: float) -> bool:
     return True
 
 
-def nobody_can_lead(machines: Sequence[QuorumMachine]) -> bool:
+def no_node_can_lead(machines: Sequence[QuorumMachine]) -> bool:
     """Return True if these nodes can never elect a quorum leader again, as in Kafka.
 
     A node uses the latest voters in its log, committed or not (KIP-853). Suppose that a leader

@@ -158,7 +158,7 @@ class OffsetsModel:
         consumers: the groups of the consumer protocol and the streams groups.
         refused_ms: when the ISR was last smaller than acks=all needs, so that nothing could be
             written.
-        licensed: records were lost, as the settings permit; the rules no longer apply.
+        may_have_lost: records were lost, as the settings permit; the rules no longer apply.
     """
 
     def __init__(self) -> None:
@@ -170,7 +170,7 @@ class OffsetsModel:
         self.shown: dict[Label, int] = {}
         self.histories: dict[str, GroupHistory] = {}
         self.emptied_ms: dict[str, int] = {}
-        self.licensed = False
+        self.may_have_lost = False
         self.consumers = ConsumerGroupModel()
         self.refused_ms = -(2**62)
         self._folded: Offset = 0
@@ -337,11 +337,11 @@ class GroupModel:
         """Return one partition."""
         return self.partitions.setdefault(index, OffsetsModel())
 
-    def committed(self, log: PartitionLog, end: Offset, *, licensed: bool) -> None:
+    def committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
         """Apply the records of a partition that are committed, up to `end`. `log` contains
         them.
         """
         found = self.of(log.partition.partition)
-        found.licensed = found.licensed or licensed
-        if not found.licensed:
+        found.may_have_lost = found.may_have_lost or may_have_lost
+        if not found.may_have_lost:
             found.fold(log, end)

@@ -76,7 +76,7 @@ class PartitionModel:
         latest: highest latest offset that ListOffsets has returned, by leader epoch.
         ends: by epoch, the leader's log end offset at each ISR check, oldest first, with the
             time and the registrations of the followers.
-        licensed: committed batches whose loss the settings permit.
+        permitted_losses: committed batches whose loss the settings permit.
         lost: the offsets of these batches, as ranges with an exclusive end.
         promises: from which offset on records were committed with at least how many in-sync
             replicas, ordered by offset. The number is min.insync.replicas, or the controller's
@@ -117,7 +117,7 @@ class PartitionModel:
     promises: list[tuple[Offset, int]] = field(default_factory=list)
     unclean: dict[BrokerId, Offset] = field(default_factory=dict)
     unclean_elections: dict[LeaderEpoch, str] = field(default_factory=dict)
-    licensed: int = 0
+    permitted_losses: int = 0
     lost: list[tuple[Offset, Offset]] = field(default_factory=list)
     generation: LeaderEpoch = 0
     unclean_count: int = 0
@@ -160,7 +160,7 @@ class PartitionModel:
     @property
     def may_have_lost(self) -> bool:
         """True if the settings in force permitted a loss of committed records."""
-        return self.licensed > 0 or self.unclean_count > 0 or self.revived
+        return self.permitted_losses > 0 or self.unclean_count > 0 or self.revived
 
     def may_have_lost_at(self, offset: Offset) -> bool:
         """Return True if the settings permitted the loss of a record at this offset."""
@@ -243,7 +243,7 @@ class PartitionModel:
             if entry.next_offset > self.true_watermark
             or self.committed_below(entry.next_offset) != entry
         ]
-        self.licensed += len(gone)
+        self.permitted_losses += len(gone)
         self.lost += [(entry.base_offset, entry.next_offset) for entry in gone]
 
     def forget_lacking(self, chain: Chain, epoch: LeaderEpoch) -> int:
@@ -265,7 +265,7 @@ class PartitionModel:
         end = self.true_watermark
         self.exposed = {base: known for base, known in self.exposed.items() if base < end}
         self.latest.clear()
-        self.licensed += lost
+        self.permitted_losses += lost
         return lost
 
 
@@ -432,9 +432,9 @@ class ClusterModel:
         )
 
     @property
-    def licensed_losses(self) -> int:
+    def permitted_losses(self) -> int:
         """Number of committed batches that were lost as the settings permit."""
-        return sum(partition.licensed for partition in self.partitions.values())
+        return sum(partition.permitted_losses for partition in self.partitions.values())
 
     @property
     def may_have_lost(self) -> bool:

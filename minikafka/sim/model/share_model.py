@@ -92,14 +92,14 @@ class ShareModel:
         outspoken: groups whose members report acknowledgements beforehand. The model does not
             know which records members of other groups have acquired.
         wrong: violations in committed records, for the next rule that runs.
-        licensed: state was lost, as the settings permit; the rules no longer apply.
+        may_have_lost: state was lost, as the settings permit; the rules no longer apply.
     """
 
     def __init__(self) -> None:
         self.shares: dict[ShareKey, TrueShare] = {}
         self.outspoken: dict[str, None] = {}
         self.wrong: list[str] = []
-        self.licensed = False
+        self.may_have_lost = False
         self._folded: dict[int, Offset] = {}
 
     def of(self, key: ShareKey) -> TrueShare:
@@ -114,12 +114,12 @@ class ShareModel:
 
     # --- the log ---------------------------------------------------------------------------
 
-    def committed(self, log: PartitionLog, end: Offset, *, licensed: bool) -> None:
+    def committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
         """Apply the records of a state partition that are committed, up to `end`. `log`
         contains them.
         """
-        self.licensed = self.licensed or licensed
-        if self.licensed:
+        self.may_have_lost = self.may_have_lost or may_have_lost
+        if self.may_have_lost:
             return
         index = log.partition.partition
         start, self._folded[index] = self._folded.get(index, 0), end

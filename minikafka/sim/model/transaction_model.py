@@ -62,7 +62,7 @@ class TransactionModel:
             carry.
         asked: requested ends of transactions, as producer id, epoch and True for a commit.
         initialized: committed producer ids and epochs.
-        licensed: records were lost, as the settings permit; the rules no longer apply.
+        may_have_lost: records were lost, as the settings permit; the rules no longer apply.
     """
 
     def __init__(self) -> None:
@@ -71,13 +71,13 @@ class TransactionModel:
         self.decided: dict[tuple[ProducerId, int], Decided] = {}
         self.asked: dict[tuple[ProducerId, int, bool], None] = {}
         self.initialized: dict[tuple[ProducerId, int], None] = {}
-        self.licensed = False
+        self.may_have_lost = False
         self._ends: dict[int, Offset] = {}
         self._used_ms: dict[str, int] = {}
 
-    def heed(self, *, may_have_lost: bool) -> None:
+    def note_loss(self, *, may_have_lost: bool) -> None:
         """Stop checking if a partition of `__transaction_state` may have lost records."""
-        self.licensed = self.licensed or may_have_lost
+        self.may_have_lost = self.may_have_lost or may_have_lost
 
     def committed(self, log: PartitionLog, end: Offset) -> Iterator[TransactionStep]:
         """Apply the committed records of one partition up to `end`, step by step. `log`
@@ -85,7 +85,7 @@ class TransactionModel:
         """
         index = log.partition.partition
         start, self._ends[index] = self._ends.get(index, 0), end
-        while start < end and not self.licensed:
+        while start < end and not self.may_have_lost:
             batch = log.read(start, 1, end, at_least_one=True).batches[0]
             start = batch.next_offset
             for record in () if batch.is_control else decode_records(batch):

@@ -30,7 +30,7 @@ class Acked:
     def __init__(self) -> None:
         self._sent: list[_Sent] = []
 
-    def hear(self, answer: Answer) -> None:
+    def record(self, answer: Answer) -> None:
         """Store the records that a produce response acknowledges."""
         for partition, base_offset, data in acknowledged(answer):
             index, acks = partition.topic_partition.partition, answer.request.acks

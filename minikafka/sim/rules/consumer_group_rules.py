@@ -389,7 +389,7 @@ def _truth(answer: Answer, group_id: str) -> TrueGroup | None:
     offsets = answer.model.groups.of(index)
     if partition is None or answer.model.partition(partition.log).may_have_lost:
         return None
-    return None if offsets.licensed else offsets.consumers.truth.get(group_id, TrueGroup())
+    return None if offsets.may_have_lost else offsets.consumers.truth.get(group_id, TrueGroup())
 
 
 def _assigned(response: Mapping[str, Any]) -> Partitions | TargetTasks | None:

@@ -81,7 +81,7 @@ class Asked:
     def __init__(self) -> None:
         self.partitions: dict[tuple[TopicId | None, int], FetchPartition] = {}
 
-    def hear(self, request: Any) -> None:
+    def record(self, request: Any) -> None:
         """Apply a fetch request. The first request of a session replaces all partitions."""
         if request.session_epoch <= 0:
             self.partitions.clear()
@@ -107,7 +107,7 @@ def _followers_read_what_continues_their_log(answer: Answer) -> str | None:
     if known is None:
         known = sessions[key] = Asked()
     if request.topics or request.forgotten or request.session_epoch <= 0:
-        known.hear(request)
+        known.record(request)
     for topic in answer.response.topics:
         for told in topic.partitions:
             if told.batches and topic.topic_id != CLUSTER_METADATA_TOPIC_ID:

@@ -165,11 +165,11 @@ class InvariantObserver:
             expected.committed += chain.between(expected.true_watermark, log.high_watermark)
             if log.partition.topic == OFFSETS_TOPIC:
                 self._model.groups.committed(
-                    log, expected.true_watermark, licensed=expected.may_have_lost
+                    log, expected.true_watermark, may_have_lost=expected.may_have_lost
                 )
             elif log.partition.topic == SHARE_STATE_TOPIC:
                 self._model.shares.committed(
-                    log, expected.true_watermark, licensed=expected.may_have_lost
+                    log, expected.true_watermark, may_have_lost=expected.may_have_lost
                 )
             elif log.partition.topic == TRANSACTIONS_TOPIC:
                 self._transacted(log, expected)
@@ -177,7 +177,7 @@ class InvariantObserver:
     def _transacted(self, log: PartitionLog, expected: PartitionModel) -> None:
         """Follow what is committed of transactional ids."""
         transactions = self._model.transactions
-        transactions.heed(may_have_lost=expected.may_have_lost)
+        transactions.note_loss(may_have_lost=expected.may_have_lost)
         for step in transactions.committed(log, expected.true_watermark):
             self._run("transacted", Transacted(*step[:4], self._model, step.idle_ms))
 
@@ -237,7 +237,7 @@ class InvariantObserver:
         expected.begun.setdefault(replica.epoch, expected.true_watermark)
         if log.partition.topic == TRANSACTIONS_TOPIC:
             # A coordinator goes on with what it has before anything more is committed.
-            self._model.transactions.heed(may_have_lost=expected.may_have_lost)
+            self._model.transactions.note_loss(may_have_lost=expected.may_have_lost)
 
     def applied(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Store the newest committed metadata and check it."""
@@ -327,12 +327,12 @@ class InvariantObserver:
         partition = groups.partition
         offsets = self._model.groups.of(partition.topic_partition.partition)
         if self._model.partition(partition.log).may_have_lost:
-            offsets.licensed = True
+            offsets.may_have_lost = True
         before = offsets.tenure
         latest = partition.leader is not None and offsets.enter(
             groups.tenure, partition.leader.leader_epoch
         )
-        return offsets, latest and not offsets.licensed, offsets.tenure is not before
+        return offsets, latest and not offsets.may_have_lost, offsets.tenure is not before
 
     def answered(
         self,

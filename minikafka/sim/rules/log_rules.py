@@ -141,7 +141,7 @@ def _leader_completeness(replica: Replica) -> str | None:
     if last is None or chain.holds(last) or not replica.leads:
         return None
     missing = [entry for entry in expected.committed if not chain.holds(entry)]
-    if _is_licensed(replica, missing):
+    if _loss_is_permitted(replica, missing):
         expected.forget_lacking(chain, replica.epoch)
         return None
     return Problem(
@@ -153,7 +153,7 @@ def _leader_completeness(replica: Replica) -> str | None:
     )
 
 
-def _is_licensed(replica: Replica, missing: Sequence[Entry]) -> bool:
+def _loss_is_permitted(replica: Replica, missing: Sequence[Entry]) -> bool:
     """Say whether the committed entries that a new leader lacks may be gone."""
     expected = replica.expected
     # Who was elected may never have heard of it, and be elected again, cleanly by then.

@@ -50,7 +50,7 @@ def _told(answer: Answer, group_id: str) -> _Told | None:
     if partition is None or answer.model.partition(partition.log).may_have_lost:
         return None
     epoch = -1 if partition.leader is None else partition.leader.leader_epoch
-    return None if offsets.licensed else _Told(offsets, epoch)
+    return None if offsets.may_have_lost else _Told(offsets, epoch)
 
 
 # --- generations ---------------------------------------------------------------------------

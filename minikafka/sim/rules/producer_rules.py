@@ -215,7 +215,7 @@ def _identities_are_given_once(answer: Answer) -> str | None:
     """No two producers are given the same id and epoch, while what was given is known for sure."""
     if answer.api_key != ApiKey.INIT_PRODUCER_ID or answer.response["error_code"]:
         return None
-    if answer.request.transactional_id and answer.model.transactions.licensed:
+    if answer.request.transactional_id and answer.model.transactions.may_have_lost:
         return None
     identity = answer.response["producer_id"], answer.response["producer_epoch"]
     if identity in answer.model.identities:

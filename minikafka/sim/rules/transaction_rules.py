@@ -91,7 +91,7 @@ def _producers_begin_when_all_has_ended(answer: Answer) -> str | None:
     if answer.api_key != ApiKey.INIT_PRODUCER_ID:
         return None
     request, response, transactions = answer.request, answer.response, answer.model.transactions
-    if response["error_code"] or not request.transactional_id or transactions.licensed:
+    if response["error_code"] or not request.transactional_id or transactions.may_have_lost:
         return None
     identity = response["producer_id"], response["producer_epoch"]
     if identity in transactions.initialized:
@@ -118,7 +118,7 @@ def _appended(replica: Replica) -> Batch | None:
     latest = max(replica.expected.leaders, default=0)
     if replica.expected.internal or not replica.leads or replica.epoch < latest:
         return None
-    if replica.model.transactions.licensed:
+    if replica.model.transactions.may_have_lost:
         return None
     batch = replica.log.segments[-1].batches[-1]
     return batch if batch.producer_id >= 0 and batch.is_transactional else None

@@ -100,7 +100,7 @@ class ConsumerProtocolClient:
             self._HEARTBEAT,
             draws,
             shape=self._shape,
-            hear=self._hear,
+            on_response=self._on_response,
             gone=self._give_up_all,
             refused=self._refused,
         )
@@ -133,7 +133,7 @@ class ConsumerProtocolClient:
 
     # --- heartbeats ------------------------------------------------------------------------
 
-    def _shape(self, tells_all: bool) -> dict[str, object]:
+    def _shape(self, sends_all_fields: bool) -> dict[str, object]:
         """Return what is to be said now: all, or what has changed."""
         shape: dict[str, object] = {
             "group_id": self._plan.name,
@@ -143,11 +143,11 @@ class ConsumerProtocolClient:
             "rebalance_timeout": -1,
             "topic_partitions": None,
         }
-        if tells_all:
+        if sends_all_fields:
             shape["rebalance_timeout"] = self._plan.rebalance_ms
             shape["subscribed_topic_names"] = list(self._groups.topics)
             shape["server_assignor"] = self._plan.assignor
-        if tells_all or self._tells_owned:
+        if sends_all_fields or self._tells_owned:
             shape["topic_partitions"] = self._said()
         self._tells_owned = False
         return shape
@@ -160,7 +160,7 @@ class ConsumerProtocolClient:
             )
         return [{"topic_id": each, "partitions": found[each]} for each in found]
 
-    def _hear(self, answer: Any) -> None:
+    def _on_response(self, answer: Any) -> None:
         self._epoch = answer.member_epoch
         if answer.assignment is not None:
             self._target = tuple(

@@ -154,7 +154,7 @@ class GroupWorkload:
         model = self._simulation.invariants.model
         topic = None if model.image is None else model.image.topics.get(OFFSETS_TOPIC)
         return sum(
-            partition.licensed + partition.unclean_count
+            partition.permitted_losses + partition.unclean_count
             for (topic_id, _), partition in model.partitions.items()
             if topic is not None and topic_id == topic.topic_id
         )

@@ -30,7 +30,7 @@ class Heartbeats:
 
     Args:
         shape: returns the fields of the request; with True all fields, as after an error.
-        hear: called with each successful response.
+        on_response: called with each successful response.
         gone: called if the coordinator does not know the member.
         refused: called with the error of each response that has one, before the others.
     """
@@ -42,7 +42,7 @@ class Heartbeats:
         draws: Random,
         *,
         shape: Callable[[bool], Shape],
-        hear: Callable[[Any], None],
+        on_response: Callable[[Any], None],
         gone: Callable[[], None],
         refused: Callable[[ErrorCode], None] | None = None,
     ) -> None:
@@ -50,7 +50,7 @@ class Heartbeats:
         self._key = key
         self._draws = draws
         self._shape = shape
-        self._hear = hear
+        self._on_response = on_response
         self._gone = gone
         self._refused = refused
         self._due = asyncio.Event()
@@ -62,25 +62,25 @@ class Heartbeats:
     async def run(self) -> None:
         """Send heartbeats until another member has taken over the instance id."""
         backoff = Backoff(self._draws)
-        tells_all = True
+        sends_all_fields = True
         while True:
             self._due.clear()
             try:
-                answer = await self._link.ask(self._key, self._shape(tells_all))
+                answer = await self._link.ask(self._key, self._shape(sends_all_fields))
                 code = ErrorCode(answer.error_code)
             except (ConnectionLost, KafkaError):
                 code = ErrorCode.COORDINATOR_NOT_AVAILABLE
             if code is ErrorCode.NONE:
-                tells_all = False
+                sends_all_fields = False
                 backoff.over()
-                self._hear(answer)
+                self._on_response(answer)
                 await self._until_due(answer.heartbeat_interval.total_seconds())
                 continue
             if self._refused is not None:
                 self._refused(code)
             if code is ErrorCode.FENCED_INSTANCE_ID:
                 return
-            tells_all = True
+            sends_all_fields = True
             if code in _GONE:
                 self._gone()
             elif code in LOOK_ELSEWHERE:

@@ -80,7 +80,7 @@ class MemberViews:
         model = self._simulation.invariants.model
         broker = next(iter(model.brokers.values()))
         offsets = model.groups.of(broker.groups.partition_for(self._group_id))
-        return None if offsets.licensed else offsets
+        return None if offsets.may_have_lost else offsets
 
     # --- how far they are ------------------------------------------------------------------
 

@@ -93,7 +93,7 @@ class ShareGroupClient:
             ApiKey.SHARE_GROUP_HEARTBEAT,
             draws,
             shape=self._shape,
-            hear=self._hear,
+            on_response=self._on_response,
             gone=self._begin_anew,
         )
         self._epoch = JOIN_EPOCH
@@ -154,15 +154,15 @@ class ShareGroupClient:
 
     # --- heartbeats ------------------------------------------------------------------------
 
-    def _shape(self, tells_all: bool) -> dict[str, object]:
+    def _shape(self, sends_all_fields: bool) -> dict[str, object]:
         return {
             "group_id": self._plan.name,
             "member_id": self._member_id,
             "member_epoch": self._epoch,
-            "subscribed_topic_names": list(self._groups.topics) if tells_all else None,
+            "subscribed_topic_names": list(self._groups.topics) if sends_all_fields else None,
         }
 
-    def _hear(self, answer: Any) -> None:
+    def _on_response(self, answer: Any) -> None:
         self._epoch = answer.member_epoch
         if answer.assignment is not None:
             self._assigned = tuple(

@@ -103,7 +103,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
 
     # --- heartbeats ------------------------------------------------------------------------
 
-    def _shape(self, tells_all: bool) -> dict[str, object]:
+    def _shape(self, sends_all_fields: bool) -> dict[str, object]:
         shape: dict[str, object] = {
             "group_id": self._plan.name,
             "member_id": self._member_id,
@@ -117,7 +117,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
             shape |= self._application()
         elif self._draws.random() < _REPORTS:
             shape |= self._offsets()
-        if tells_all or self._tells_owned or self._epoch == JOIN_EPOCH:
+        if sends_all_fields or self._tells_owned or self._epoch == JOIN_EPOCH:
             shape |= _shown(self._tasks)
         self._tells_owned = False
         return shape
@@ -170,7 +170,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
             "task_end_offsets": [{**each, "offset": _STATE_MAX} for each in found],
         }
 
-    def _hear(self, answer: Any) -> None:
+    def _on_response(self, answer: Any) -> None:
         self._epoch = answer.member_epoch
         self._endpoint_epoch = answer.endpoint_information_epoch
         if answer.active_tasks is not None:

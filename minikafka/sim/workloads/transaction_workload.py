@@ -135,7 +135,7 @@ class TransactionWorkload:
     def unmet(self) -> str | None:
         """Return what has not converged, or None."""
         model = self.simulation.invariants.model
-        if model.transactions.licensed:
+        if model.transactions.may_have_lost:
             return None
         undecided = model.transactions.undecided()
         if undecided is not None:

@@ -71,6 +71,6 @@ def overdue(simulation: Simulation) -> str | None:
                 offsets = living.groups.at(index).coordinator.offsets()
                 if offsets:
                     return f"the offsets of empty groups have not expired: {list(offsets)}"
-    if model.transactions.known and not model.transactions.licensed:
+    if model.transactions.known and not model.transactions.may_have_lost:
         return f"transactional ids have not expired: {list(model.transactions.known)}"
     return None

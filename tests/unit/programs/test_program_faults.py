@@ -38,7 +38,7 @@ def test_fault_comes_once_after_its_step() -> None:
     for kind in ("sent", "committed", "sent", "sent"):
         assert trigger.awaits("sent") == (not seen)
         steps.add(kind)
-        steps.tell()
+        steps.publish()
     assert seen == [3]
 
 

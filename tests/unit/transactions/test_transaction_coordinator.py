@@ -68,7 +68,7 @@ def test_who_looks_on_hears_of_an_end_that_is_decided() -> None:
     """Not of one that was decided before, or is refused."""
     heard: list[bool] = []
     desk = Desk(version=2)
-    desk.machine.hear = lambda command: heard.append(command.committed)
+    desk.machine.on_command = lambda command: heard.append(command.committed)
     producer = desk.producer()
     desk.add(producer)
     desk.end(producer)

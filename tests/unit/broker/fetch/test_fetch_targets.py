@@ -17,7 +17,7 @@ from minikafka.broker.fetch.fetch_targets import (
     knows_watermark,
     may_come_true,
     read_target,
-    tell_watermark,
+    watermark_response,
 )
 from minikafka.wire.fetch import FetchPartitionResponse
 from tests.support.replica_cell import BROKER_EPOCH, Cell, asked, topic_id
@@ -192,7 +192,7 @@ def test_target_is_quiet_once_all_is_told_and_loud_with_every_change(cell: Cell)
     cell[1].replicas.on_follower_fetch(cell[1].partition(), 2, 1, 0, BROKER_EPOCH + 2, 0)
     assert is_quiet(made, from_replica=True)
     assert not knows_watermark(made), "it has moved"
-    assert tell_watermark(made, False) == read(cell, made, from_replica=True)
+    assert watermark_response(made, False) == read(cell, made, from_replica=True)
     made.high_watermark = 0
     assert not is_quiet(made, from_replica=True), "it tells its own, an older one"
     made.high_watermark = made.cached_high_watermark = 1

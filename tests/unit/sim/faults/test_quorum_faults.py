@@ -9,7 +9,7 @@ import pytest
 
 from minikafka.quorum.messages import LogEnd
 from minikafka.quorum.voters import Voter, VoterSet
-from minikafka.sim.faults.quorum_faults import nobody_can_lead
+from minikafka.sim.faults.quorum_faults import no_node_can_lead
 
 OLD, NEW = (2, 3), (2,)
 
@@ -43,4 +43,4 @@ def test_quorum_stands_still_where_who_has_a_vote_lacks_the_record_of_who_has_no
 ) -> None:
     """Of brokers 1 to 3, 2 and 3 had a vote."""
     nodes = [Node(1, third.voter_set.ids, 43), Node(2, OLD, 43), third]
-    assert nobody_can_lead(cast("Any", nodes)) is stands_still
+    assert no_node_can_lead(cast("Any", nodes)) is stands_still

@@ -84,7 +84,7 @@ def test_log_that_begins_behind_an_entry_is_not_held_against_it() -> None:
     assert rest.holds(whole.entries[1])
 
 
-def test_licensed_loss_forgets_what_was_committed_and_seen() -> None:
+def test_permitted_loss_forgets_what_was_committed_and_seen() -> None:
     """What is gone with a licence may be written anew, and is counted."""
     expected = PartitionModel("t-0", internal=False)
     log = chain(batch(0), batch(1), batch(2))
@@ -93,7 +93,7 @@ def test_licensed_loss_forgets_what_was_committed_and_seen() -> None:
     assert expected.forget_lacking(chain(batch(0)), epoch=7) == 2
     assert expected.true_watermark == 1
     assert list(expected.exposed) == [0]
-    assert expected.licensed == 2
+    assert expected.permitted_losses == 2
     assert expected.generation == 7
 
 
@@ -103,6 +103,6 @@ def test_what_a_former_leader_commits_is_lost_unless_the_present_history_has_it(
     expected = PartitionModel("t-0", internal=False)
     expected.committed = list(other.entries)
     expected.lost_late(one.entries)
-    assert (expected.licensed, expected.may_have_lost) == (1, True)
+    assert (expected.permitted_losses, expected.may_have_lost) == (1, True)
     expected.lost_late(other.entries)
-    assert expected.licensed == 1
+    assert expected.permitted_losses == 1

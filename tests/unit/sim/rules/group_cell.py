@@ -44,7 +44,7 @@ class GroupCell:
         self.model.groups.partitions[0] = self.offsets
         self.model.image = cast("Any", SimpleNamespace(partition=lambda name: "it is there"))
         self.first = True
-        self.desk.coordinator.hear = self.hear
+        self.desk.coordinator.on_command = self.hear
 
     def stable(self, *members: str | None) -> list[JoinAnswer]:
         """Let a group come together, and look at it."""

@@ -51,7 +51,7 @@ class ConsumerCell(GroupCell):
     def fail_over(self) -> None:
         """Let another broker coordinate."""
         self.table.fail_over()
-        self.table.coordinator.hear = self.hear
+        self.table.coordinator.on_command = self.hear
         self.offsets.consumers.seen = {}
         self.first = True
 
@@ -254,7 +254,7 @@ def test_member_that_is_told_of_what_is_not_committed_breaks_g10() -> None:
 def test_what_may_be_lost_is_not_judged() -> None:
     """An unclean election may have taken anything."""
     cell = ConsumerCell()
-    cell.offsets.licensed = True
+    cell.offsets.may_have_lost = True
     cell.told(99, (0,))
     assert cell.wrong == []
     assert cast("Any", cell.model.image).partition(TopicPartition("t", 0))

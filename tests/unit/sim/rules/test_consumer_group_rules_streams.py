@@ -55,7 +55,7 @@ class StreamsCell(GroupCell):
     def fail_over(self) -> None:
         """Let another broker coordinate."""
         self.streams.fail_over()
-        self.streams.coordinator.hear = self.hear
+        self.streams.coordinator.on_command = self.hear
         self.offsets.consumers.seen = {}
         self.first = True
 

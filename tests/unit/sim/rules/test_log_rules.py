@@ -158,7 +158,7 @@ def lost(reason: str | None, min_isr: int = 1, *failed: int) -> tuple[World, Rep
 
 
 @pytest.mark.parametrize(
-    ("reason", "min_isr", "failed", "licensed"),
+    ("reason", "min_isr", "failed", "permitted"),
     [
         (None, 1, (2,), False),  # who is elected cleanly has everything (KIP-966)
         (None, 2, (1, 2), False),
@@ -170,14 +170,14 @@ def lost(reason: str | None, min_isr: int = 1, *failed: int) -> tuple[World, Rep
         ("its topic", 2, (), True),
     ],
 )
-def test_loss_is_licensed_by_an_unclean_election_after_enough_failures(
-    reason: str | None, min_isr: int, failed: tuple[int, ...], licensed: bool
+def test_loss_is_permitted_by_an_unclean_election_after_enough_failures(
+    reason: str | None, min_isr: int, failed: tuple[int, ...], permitted: bool
 ) -> None:
     """Then the committed log goes back to what the leader has, and the loss is counted."""
     world, event = lost(reason, min_isr, *failed)
-    assert wrong("led", event) == ([] if licensed else ["R3"])
-    assert (world.expected.true_watermark, world.expected.licensed) == (
-        (1, 1) if licensed else (2, 0)
+    assert wrong("led", event) == ([] if permitted else ["R3"])
+    assert (world.expected.true_watermark, world.expected.permitted_losses) == (
+        (1, 1) if permitted else (2, 0)
     )
 
 
@@ -189,7 +189,7 @@ def test_no_more_replicas_have_to_fail_than_there_are_left() -> None:
     assert wrong("led", event) == []
 
 
-def test_leader_that_is_not_alone_has_no_licence() -> None:
+def test_leader_that_is_not_alone_may_lose_nothing() -> None:
     """After an unclean election nobody else is in sync."""
     _, event = lost("its topic")
     assert wrong("led", event._replace(isr=(2, 3))) == ["R3"]

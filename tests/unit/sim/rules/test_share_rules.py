@@ -211,7 +211,7 @@ def test_who_is_not_the_latest_leader_or_may_have_lost_something_is_not_judged(
     cell.lead(StateBatch(0, 0, 0, 1))
     match why:
         case "lost":
-            cell.partition.licensed = 1
+            cell.partition.permitted_losses = 1
         case "deposed":
             cell.live.leader_epoch = 2
         case "taken over":
@@ -220,7 +220,7 @@ def test_who_is_not_the_latest_leader_or_may_have_lost_something_is_not_judged(
             lost = cell.model.partitions[UUID(int=9), 0] = PartitionModel(
                 "__share_group_state-0", internal=True
             )
-            lost.licensed = 1
+            lost.permitted_losses = 1
     if why != "taken over":
         cell.give("b", 0, 0)
     assert cell.wrong == []

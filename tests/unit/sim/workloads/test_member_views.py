@@ -59,7 +59,7 @@ def test_partition_is_free_without_its_owner(way: str) -> None:
         case "put out":
             world.offsets.consumers.fold(CurrentAssignment("g", "a", None))
         case _:
-            world.offsets.licensed = True
+            world.offsets.may_have_lost = True
     world.views.take("b", "b", [PLACE])
     assert (world.wrong, world.views.moves) == ([], 2)
 

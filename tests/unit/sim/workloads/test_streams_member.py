@@ -66,7 +66,7 @@ def test_threads_share_all_tasks_and_commit_what_they_read(static: bool) -> None
 
 def test_thread_that_has_missed_its_tasks_joins_again(monkeypatch: pytest.MonkeyPatch) -> None:
     """The coordinator does not repeat an assignment whose response was lost."""
-    hear, missed = StreamsGroupClient._hear, []
+    hear, missed = StreamsGroupClient._on_response, []
 
     def hear_late(client: StreamsGroupClient, answer: Any) -> None:
         if answer.active_tasks and not missed:
@@ -75,7 +75,7 @@ def test_thread_that_has_missed_its_tasks_joins_again(monkeypatch: pytest.Monkey
         else:
             hear(client, answer)
 
-    monkeypatch.setattr(StreamsGroupClient, "_hear", hear_late)
+    monkeypatch.setattr(StreamsGroupClient, "_on_response", hear_late)
 
     async def scenario(simulation: Simulation) -> None:
         await produce(simulation)
