@@ -54,10 +54,6 @@ class RunProgress:
             if record not in self._steps.aborted
         }
 
-    def has_results(self) -> bool:
-        """Return True if each input record has its results."""
-        return all(map(self._has_results, self._steps.inputs))
-
     def is_committed(self) -> bool:
         """Return True if the offset of each input record is committed."""
         return all(map(self._is_committed, self._steps.inputs.values()))

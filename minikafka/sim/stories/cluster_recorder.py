@@ -5,7 +5,7 @@ one. Create it as soon as the simulation exists, or after the checks of the run 
 
     recorder = ClusterRecorder(simulation.loop, simulation.invariants)
     ...
-    for step in recorder.record_steps(TopicPartition("orders", 0), 6):
+    for step in recorder.steps:
         print(step.at_s, step.kind, step.broker)
 
 `run` creates one if it keeps the trace, as it does for the second run of a failed seed.
@@ -14,8 +14,6 @@ Names for other modules:
 
 - `ClusterStep` is one step; `StepKind` has the kinds, each with its meaning.
 - `ClusterRecorder.steps` has all steps, oldest first.
-- `ClusterRecorder.record_steps(partition, offset)` returns the steps that concern one record.
-- `ClusterRecorder.broker_steps(broker)` returns what happened to the process of a broker.
 """
 
 from __future__ import annotations
@@ -143,20 +141,6 @@ class ClusterRecorder:
         invariants.add("recorder", "coordinated", self._coordinated)
         invariants.add("recorder", "transacted", self._transacted)
         invariants.on_answer.append(self._answered)
-
-    # --- results -----------------------------------------------------------------------------
-
-    def record_steps(self, partition: TopicPartition, offset: Offset) -> list[ClusterStep]:
-        """Return the steps of the record at an offset, and those of its partition's leaders."""
-        return [
-            step for step in self.steps if step.partition == partition and step.concerns(offset)
-        ]
-
-    def broker_steps(self, broker: BrokerId) -> list[ClusterStep]:
-        """Return when and why the process of a broker ended and started."""
-        return [
-            step for step in self.steps if step.kind in PROCESS_KINDS and step.broker == broker
-        ]
 
     # --- logs --------------------------------------------------------------------------------
 

@@ -7,7 +7,7 @@ import errno
 from minikafka.base.ids import TopicPartition
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
-from minikafka.sim.stories.cluster_recorder import ClusterRecorder
+from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterRecorder
 
 PLACE = TopicPartition("t", 0)
 
@@ -28,10 +28,24 @@ async def _produced(s: Simulation) -> None:
     await s.sleep(1)
 
 
+def record_steps(recorder, offset):
+    """Return the steps of the record at an offset, and those of its partition's leaders."""
+    return [
+        step for step in recorder.steps if step.partition == PLACE and step.concerns(offset)
+    ]
+
+
+def broker_steps(recorder, broker):
+    """Return when and why the process of a broker ended and started."""
+    return [
+        step for step in recorder.steps if step.kind in PROCESS_KINDS and step.broker == broker
+    ]
+
+
 def test_steps_of_a_record_are_its_life() -> None:
     """The leader stores it, the followers copy it, it is committed, then acknowledged."""
     recorder = recorded(_produced)
-    steps = [step for step in recorder.record_steps(PLACE, 2) if step.start >= 0]
+    steps = [step for step in record_steps(recorder, 2) if step.start >= 0]
     assert [step.kind for step in steps] == [
         "stored", "copied", "copied", "committed", "acknowledged",
     ]  # fmt: skip
@@ -59,9 +73,9 @@ def test_records_lost_with_the_power_are_named() -> None:
         await s.converged()
 
     recorder = recorded(scenario, brokers=1)
-    kinds = [step.kind for step in recorder.record_steps(PLACE, 2)]
+    kinds = [step.kind for step in record_steps(recorder, 2)]
     assert "missing" in kinds
-    assert [step.kind for step in recorder.broker_steps(1)] == ["power", "restarted"]
+    assert [step.kind for step in broker_steps(recorder, 1)] == ["power", "restarted"]
 
 
 def test_new_leader_and_truncation_are_recorded() -> None:
@@ -79,7 +93,7 @@ def test_new_leader_and_truncation_are_recorded() -> None:
         await s.converged()
 
     recorder = recorded(scenario)
-    steps = recorder.record_steps(PLACE, 3)
+    steps = record_steps(recorder, 3)
     stored = next(step for step in steps if step.kind == "stored")
     (elected,) = [step for step in steps if step.kind == "elected" and step.epoch > 0]
     (removed,) = [step for step in steps if step.kind == "truncated"]
@@ -97,7 +111,7 @@ def test_broker_that_halts_has_a_reason() -> None:
         s.broker(2).restart()
         await s.converged()
 
-    halted, restarted = recorded(scenario).broker_steps(2)
+    halted, restarted = broker_steps(recorded(scenario), 2)
     assert (halted.kind, restarted.kind) == ("halted", "restarted")
     assert "No space left" in halted.text
 
@@ -120,6 +134,6 @@ def test_broker_that_cannot_start_has_a_reason() -> None:
         s.broker(2).restart()
         await s.converged()
 
-    steps = recorded(scenario).broker_steps(2)
+    steps = broker_steps(recorded(scenario), 2)
     assert [step.kind for step in steps][:3] == ["killed", "restarted", "unstarted"]
     assert steps[2].text == "ValueError: no start of 2"
