@@ -1,3 +1,4 @@
-"""The model: what really happened in a run, recorded apart from the brokers. The rules
-compare brokers with it.
+"""The model: the true history of a run, recorded independently of the brokers.
+
+The rules compare brokers with this model.
 """

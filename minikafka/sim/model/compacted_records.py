@@ -1,9 +1,9 @@
-"""Which records of a log must survive compaction.
+"""The records of a log that must survive compaction.
 
 The newest record of each key survives. A tombstone survives until `delete.retention.ms` is
-over. A replica that copies the log later misses the tombstone and keeps the records that it
-deleted.
-Apache Kafka behaves the same, for example if a clock jumps by more than `delete.retention.ms`.
+over. A replica that copies the log later misses the tombstone and keeps the records that the
+tombstone deleted. Apache Kafka behaves the same, for example if a clock jumps by more than
+`delete.retention.ms`.
 """
 
 from __future__ import annotations
@@ -23,8 +23,9 @@ __all__ = ["gone", "misses", "newest_values"]
 def gone(
     log: PartitionLog, sources: Iterable[Segment]
 ) -> Iterator[tuple[Batch, DecodedRecord]]:
-    """Yield the newest committed record of each key whose last record a compaction has
-    removed.
+    """Yield each record that a compaction removed although it was the newest of its key.
+
+    Only committed records count. Each record comes with its batch.
 
     Args:
         sources: the segments before the compaction.
@@ -45,8 +46,9 @@ def gone(
 def misses(
     forgotten: Iterable[Offset], batches: Sequence[Batch], start: Offset, end: Offset
 ) -> bool:
-    """Return True if a copy of the offsets from `start` to `end`, exclusive, lacks one of
-    `records`.
+    """Return True if `batches` lack a record at one of the `forgotten` offsets.
+
+    The batches are a copy of the offsets from `start` to `end`, exclusive.
     """
     passed = [offset for offset in forgotten if start <= offset < end]
     if not passed:
@@ -83,7 +85,10 @@ def _aborted(batches: Iterable[Batch]) -> dict[Offset, None]:
 def _by_key(
     batches: Iterable[Batch], end_offset: Offset, aborted: Mapping[Offset, None]
 ) -> dict[bytes, tuple[Batch, DecodedRecord]]:
-    """Return the last record of each key that counts, and its batch."""
+    """Return the last data record of each key below `end_offset`, with its batch.
+
+    Records of aborted transactions do not count.
+    """
     return {
         record.key: (batch, record)
         for batch in batches

@@ -2,7 +2,7 @@
 
 It holds their committed records, the responses that members got, and the state of each group
 after the coordinator's last step. The rules in `consumer_group_rules` compare coordinators with
-it.
+this model.
 """
 
 from __future__ import annotations
@@ -81,7 +81,7 @@ class SeenConsumer:
 
     Attributes:
         heard_ms: time of its last heartbeat, from which its session timeout counts.
-        revoking_ms: since when it has partitions or tasks to give up; None if it has none.
+        revoking_ms: when it began to revoke partitions or tasks; None if it is not revoking.
     """
 
     member: _Member
@@ -139,8 +139,9 @@ class ConsumerGroupModel:
             group.stood.setdefault(label, []).append(stood)
 
     def commanded(self, command: ConsumerHeartbeat | StreamsHeartbeat, now_ms: int) -> None:
-        """Store the time of a heartbeat. The absence of a static member counts from its last
-        heartbeat.
+        """Store the time of a heartbeat.
+
+        The absence of a static member counts from its last heartbeat.
         """
         seen = self.seen.get(command.group_id)
         known = None if seen is None else seen.members.get(command.member_id)
@@ -190,7 +191,7 @@ def _look(
         if known is not None:
             heard_ms = known.heard_ms
         elif joined is not None and joined[0] == member_id:
-            heard_ms = joined[1]  # writing it down may have taken a while
+            heard_ms = joined[1]  # the write of the join may have taken time
         else:
             heard_ms = now_ms
         members[member_id] = SeenConsumer(member, heard_ms, revoking_ms)
@@ -204,7 +205,7 @@ def _is_revoking(member: _Member) -> bool:
 
 
 def owners(members: Iterable[_Member]) -> dict[Place, tuple[str, ...]]:
-    """Return the member that has each partition or active task, or has not given it up yet."""
+    """Return the members that own each partition or active task, or are still revoking it."""
     found: dict[Place, tuple[str, ...]] = {}
     for member in members:
         for place in held(member):
@@ -213,7 +214,7 @@ def owners(members: Iterable[_Member]) -> dict[Place, tuple[str, ...]]:
 
 
 def held(member: _Member) -> Iterator[Place]:
-    """Yield the partitions or active tasks that a member has or has not given up yet."""
+    """Yield the partitions or active tasks that a member owns or is still revoking."""
     for assigned in (member.assigned, member.pending_revocation):
         if isinstance(assigned, AssignedTasks):
             yield from assigned.active

@@ -1,4 +1,4 @@
-"""What a disk still has of a log after it has lost data."""
+"""The intact part of each log on a disk that has lost data."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class _Files(Protocol):
 
 
 def sound_ends(disk: _Files) -> dict[str, Offset]:
-    """Return the end offset of each log, by directory: of its batches without damage or gap."""
+    """Return the end offset of each log before its first damage or gap, by directory."""
     ends: dict[str, Offset] = {}
     broken: dict[str, None] = {}
     for name in disk.list(""):
@@ -42,7 +42,7 @@ def sound_ends(disk: _Files) -> dict[str, Offset]:
 
 
 def _read(rest: memoryview, end: Offset) -> tuple[Offset, bool]:
-    """Return where the sound batches of a file end, and whether they are all of it."""
+    """Return the end offset of a file's valid batches, and whether they fill the file."""
     while rest:
         size = PREFIX_BYTES + int.from_bytes(rest[8:PREFIX_BYTES], signed=True)
         if not HEADER_BYTES <= size <= len(rest):

@@ -2,8 +2,7 @@
 
 For each partition of `__consumer_offsets` it holds the committed records, the responses that
 members got, and the state of each group after the coordinator's last step. The rules in
-`group_rules` and
-`offset_rules` compare coordinators with it.
+`group_rules` and `offset_rules` compare coordinators with this model.
 """
 
 from __future__ import annotations
@@ -51,7 +50,7 @@ Label: TypeAlias = tuple[str, TopicPartition]
 
 
 class _PendingCommits:
-    """Offsets in transactions that go on, by producer id."""
+    """Offsets in open transactions, by producer id."""
 
     def __init__(self) -> None:
         self._open: dict[ProducerId, list[tuple[Label, Offset, CommittedOffset | None]]] = {}
@@ -63,13 +62,13 @@ class _PendingCommits:
         place: Offset,
         value: CommittedOffset | None,
     ) -> None:
-        """Keep one until its marker comes."""
+        """Store an offset until the marker of its transaction arrives."""
         self._open.setdefault(producer_id, []).append((label, place, value))
 
     def end(
         self, batch: Batch, commit: Callable[[Label, Offset, CommittedOffset | None], None]
     ) -> None:
-        """Commit what a marker ends, or let it go."""
+        """Commit the producer's offsets at a COMMIT marker; otherwise drop them."""
         marker, found = decode_marker(batch), self._open.pop(batch.producer_id, [])
         if marker is not None and marker.committed:
             for each in found:
@@ -123,11 +122,10 @@ class SeenGroup:
     """A group after the coordinator's last step.
 
     Attributes:
-        since_ms: since when it is in its state.
+        since_ms: when it entered its current state.
         began_ms: when its generation began.
         join_ms, sync_ms: how long members had to send JoinGroup and SyncGroup: the longest
-        rebalance
-            timeout among the members at that time.
+            rebalance timeout among the members at that time.
         sent: the assignments that the group's leader has sent, by generation and member id.
         fenced: ids of static members that other members have replaced.
     """
@@ -203,16 +201,16 @@ class OffsetsModel:
                     self._take_group(found)
 
     def _take_group(self, record: GroupMetadata) -> None:
-        """Store since when a group is empty, by the clock of its coordinator."""
+        """Store when a group became empty, by the clock of its coordinator."""
         self.emptied_ms.pop(record.group_id, None)
         if record.value is None:
-            # It begins anew, if it comes back.
+            # The group is deleted. A new group with this id starts without a history.
             self.histories.pop(record.group_id, None)
         elif not record.value.members:
             self.emptied_ms[record.group_id] = record.value.state_timestamp_ms
 
     def _commit(self, label: Label, place: Offset, value: CommittedOffset | None) -> None:
-        """Take over an offset that counts now; what lies later in the log wins (KAFKA-5247)."""
+        """Apply a committed offset, unless a later record has set the offset (KAFKA-5247)."""
         if place > self._places.get(label, -1):
             self._places[label] = place
             self.commits.setdefault(label, []).append(value)
@@ -224,8 +222,9 @@ class OffsetsModel:
         }
 
     def enter(self, tenure: object, epoch: LeaderEpoch) -> bool:
-        """Return True if a coordinator is the latest one; drop the state that describes its
-        predecessor.
+        """Return True if a coordinator is the latest one.
+
+        A new coordinator clears the stored state of its predecessor.
         """
         if epoch < self.epoch:
             return False
@@ -265,7 +264,7 @@ class OffsetsModel:
                     seen.fenced[member_id] = None
 
     def _asked(self, seen: SeenGroup, group: ClassicGroup, command: SyncGroup) -> None:
-        """Keep who has asked for its assignment, and what the leader of the group has sent."""
+        """Store that a member has sent SyncGroup, and the assignments if it is the leader."""
         if command.generation_id != group.generation_id:
             return
         member = seen.members.get(command.member_id)
@@ -300,7 +299,8 @@ class OffsetsModel:
             known = former.get(member_id)
             joining = member.awaiting_join is not None
             syncing = member.awaiting_sync is not None
-            # Who takes a static member's place while the group is stable is heard once (KIP-345).
+            # A static member that replaces its predecessor in a stable group renews its session
+            # only with the request, not again with the response (KIP-345).
             joined = group.state is not GroupState.STABLE
             if (
                 known is None
@@ -338,9 +338,7 @@ class GroupModel:
         return self.partitions.setdefault(index, OffsetsModel())
 
     def committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
-        """Apply the records of a partition that are committed, up to `end`. `log` contains
-        them.
-        """
+        """Apply the committed records of `log` up to `end`."""
         found = self.of(log.partition.partition)
         found.may_have_lost = found.may_have_lost or may_have_lost
         if not found.may_have_lost:

@@ -65,7 +65,7 @@ class Chain:
     def append(self, batch: Batch) -> Entry:
         """Add a batch at the end; return its entry."""
         before = self.entries[-1].prefix_hash if self.entries else self.root_hash
-        # Numbers hash alike in every process.
+        # Python's hash of integers is the same in every process.
         mixed = hash(
             (before, batch.base_offset, batch.last_offset, batch.leader_epoch, batch.crc)
         )
@@ -82,10 +82,9 @@ class Chain:
         self._gone.update(dict.fromkeys(offsets if all_gone else offsets[:-1]))
 
     def thin(self, start: Offset, end: Offset, left: Iterable[Offset]) -> None:
-        """Store which batches between `start` and `end` remain after a compaction: those at
-        `left`.
+        """Store that only the batches at `left` remain between `start` and `end`.
 
-        The removed batches stay entries, because the log still represents them.
+        The batches that compaction removed stay entries, because the log still represents them.
         """
         first, last = (
             bisect_left(self._base_offsets, start),
@@ -101,7 +100,7 @@ class Chain:
         return [offset for offset in self._base_offsets[first:] if offset not in self._gone]
 
     def cut(self, end: Offset) -> list[Entry]:
-        """Remove the batches that reach `end`; return those that compaction had not removed."""
+        """Truncate the chain to `end`; return the removed batches, except compacted ones."""
         count = bisect_left(self._base_offsets, end)
         while count and self.entries[count - 1].next_offset > end:
             count -= 1
@@ -125,7 +124,7 @@ class Chain:
         """Return True if this log is equal to another one up to and including its `entry`."""
         found = self.at(entry.base_offset)
         if found is None:
-            # Retention and DeleteRecords take away the beginning.
+            # Retention and DeleteRecords remove the start of a log.
             return self.root >= entry.next_offset
         return found.prefix_hash == entry.prefix_hash
 

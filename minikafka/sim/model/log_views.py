@@ -1,4 +1,4 @@
-"""What a log had at the previous look, to see what retention and expiry have removed since."""
+"""A log at the previous check, for detecting the removals by retention and expiry."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ __all__ = ["LogView", "SegmentView"]
 
 
 class SegmentView(NamedTuple):
-    """One segment; `timestamp_ms` is that of its newest record."""
+    """One segment; `timestamp_ms` is the timestamp of its newest record."""
 
     base_offset: Offset
     next_offset: Offset
@@ -35,7 +35,7 @@ class LogView(NamedTuple):
 
     @classmethod
     def of(cls, log: PartitionLog) -> LogView:
-        """Return what a log has now."""
+        """Return a view of the log's current state."""
         segments = tuple(
             SegmentView(each.base_offset, each.next_offset, each.size, each.max_timestamp_ms)
             for each in log.segments

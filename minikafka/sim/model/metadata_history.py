@@ -49,9 +49,7 @@ class Recorded:
     settled: MetadataImage
 
     def change(self) -> tuple[str, PartitionImage, PartitionImage] | None:
-        """Return the name, old state and new state of the partition that the record changes,
-        or None.
-        """
+        """Return the name, old state and new state of the changed partition, or None."""
         if not isinstance(self.record, PartitionChanged):
             return None
         topic = self.before.topic_by_id(self.record.topic_id)
@@ -84,9 +82,7 @@ class MetadataHistory:
     def read(
         self, model: ClusterModel, broker: BrokerId, log: PartitionLog, image: MetadataImage
     ) -> Iterator[Recorded]:
-        """Yield the records that `broker`, whose metadata is now `image`, is the first to
-        apply.
-        """
+        """Yield the records that `broker` is the first to apply, up to its new `image`."""
         if self.image is None:
             self.image = MetadataImage.empty(image.static_config)
         for batch in committed_batches(log, self.image.offset, image.offset):
@@ -132,9 +128,9 @@ class MetadataHistory:
 def note_election(recorded: Recorded) -> None:
     """Store an unclean election, after which another history of the partition is valid.
 
-    The record itself counts, because the next election may come before any broker has applied
-    it. The
-    function also stores a smaller number of replicas: fewer failures can then lose a record.
+    The model uses the record itself, because the next election may come before any broker has
+    applied this one. The function also stores a smaller number of replicas: fewer failures can
+    then lose a record.
     """
     record, change = recorded.record, recorded.change()
     if change is None or not isinstance(record, PartitionChanged):

@@ -1,7 +1,6 @@
-"""The model of partitions and brokers: every batch ever written, and which batches were
-committed.
+"""The model of partitions and brokers: all batches ever written, and the committed logs.
 
-The checks in `invariants` compare brokers with it.
+The checks in `minikafka.sim.rules` compare brokers with this model.
 """
 
 from __future__ import annotations
@@ -41,10 +40,10 @@ _SHARE_STATE = "__share_group_state-"
 _EXPIRY_IN_RUNS_MS = 60_000
 
 LAST_KNOWN_LEADER = "last known leader"
-"""Why a leader from outside ISR and ELR was elected though nobody allowed it (KIP-966)."""
+"""The reason for an election from outside ISR and ELR without a config or request (KIP-966)."""
 
 Key: TypeAlias = tuple[TopicId, int]
-"""One partition of one topic, by its id: a topic made anew is another one."""
+"""A topic id and a partition number. A topic that is created again has other keys."""
 
 
 _ALL: Offset = 2**63 - 1
@@ -67,8 +66,8 @@ class PartitionModel:
             epoch.
         committed: the batches of the committed log.
         exposed: the records that consumers have received, by base offset.
-        losses: by broker, until it has caught up again.
-        kept: by broker whose disk has lost something, where the rest of its log ends; until the
+        losses: the data that each broker's disk has lost, until the broker has caught up.
+        kept: end offset of the intact log on a disk that has lost data, by broker; until the
             broker opens the log.
         leaders: the leader of each epoch.
         begun: exclusive end of the committed log when the leader of an epoch started.
@@ -80,9 +79,8 @@ class PartitionModel:
         lost: the offsets of these batches, as ranges with an exclusive end.
         promises: from which offset on records were committed with at least how many in-sync
             replicas, ordered by offset. The number is min.insync.replicas, or the controller's
-            number if that
-            was lower: as in Kafka, a leader may still count a member that the controller has
-            removed after an unclean shutdown.
+            number if that was lower: as in Kafka, a leader may still count a member that the
+            controller has removed after an unclean shutdown.
         unclean: log end offsets of brokers that have shut down uncleanly and not rejoined the
             ISR.
         unclean_elections: the reason for each election from outside the ISR and ELR, by leader
@@ -94,9 +92,9 @@ class PartitionModel:
         compacted_below: a replica has compacted its log up to this offset. A log that lacks
             records below it still represents the committed log. The compaction itself is
             checked separately.
-        forgotten: offsets of tombstones that a compaction has removed, with the time.
+        forgotten: offsets of tombstones that a compaction has removed.
         revived: a replica has copied the log after such a tombstone was removed, and has kept
-            the records that it deleted.
+            the records that the tombstone deleted.
     """
 
     name: str
@@ -127,8 +125,9 @@ class PartitionModel:
     revived: bool = False
 
     def followed(self, chain: Chain, batch: Batch, source: Chain | None = None) -> list[Entry]:
-        """Add a batch to a replica's log; return the batches that compaction had removed
-        before it, and it.
+        """Add a batch to a replica's chain; return the new entries.
+
+        The entries of preceding batches that compaction has removed come first.
 
         Args:
             source: the log that the batch comes from: the leader's, or the replica's own log
@@ -145,7 +144,7 @@ class PartitionModel:
         return [chain.append(batch)]
 
     def _skipped(self, chain: Chain, start: Offset, source: Chain | None) -> list[Entry]:
-        """Let a chain stand for what compaction has taken from the end of what it has seen."""
+        """Add and return the entries that compaction removed between a chain and `start`."""
         if chain.end >= start:
             return []
         for history in (self.committed, () if source is None else source.entries):
@@ -172,9 +171,7 @@ class PartitionModel:
         return self.committed[-1].next_offset if self.committed else 0
 
     def committed_by(self, epoch: LeaderEpoch) -> Offset:
-        """Return the end of the log that was committed before a leader of a later epoch
-        started.
-        """
+        """Return the end of the committed log before any leader of a later epoch started."""
         later = [offset for other, offset in self.begun.items() if other > epoch]
         return min((*later, self.true_watermark))
 
@@ -187,9 +184,7 @@ class PartitionModel:
         return entry.prefix_hash if entry.next_offset == offset else None
 
     def note_promise(self, offset: Offset, min_isr: int) -> None:
-        """Store the minimum number of in-sync replicas with which records from `offset` on
-        are committed.
-        """
+        """Store the minimum ISR size with which records from `offset` on are committed."""
         if not self.promises or self.promises[-1][1] != min_isr:
             self.promises.append((offset, min_isr))
 
@@ -209,12 +204,12 @@ class PartitionModel:
         return min_isr - sum(end >= entry.next_offset for end in self.unclean.values())
 
     def disk_lost(self, broker: BrokerId, entry: Entry) -> bool:
-        """Return True if the disk of a replica has lost a batch and not got it back since."""
+        """Return True if a replica has lost a batch from its disk and has not caught up."""
         loss = self.losses.get(broker)
         return loss is not None and loss.from_offset < entry.next_offset <= loss.end
 
     def note_loss(self, broker: BrokerId, from_offset: Offset, end: Offset) -> None:
-        """Store what the disk of a replica has lost, beside what it lacks from earlier losses."""
+        """Store the range that a replica's disk has lost, merged with its earlier losses."""
         before = self.losses.get(broker)
         if before is not None:
             from_offset, end = min(before.from_offset, from_offset), max(before.end, end)
@@ -232,10 +227,9 @@ class PartitionModel:
         )
 
     def lost_late(self, entries: Iterable[Entry]) -> None:
-        """Add records that a former leader commits in a history that has ended.
+        """Count a deposed leader's commits as lost if the committed log lacks them.
 
-        The unclean election that started the new leader permits the loss of records that it
-        lacks.
+        The unclean election of the new leader permits the loss of the records that it lacks.
         """
         gone = [
             entry
@@ -247,8 +241,7 @@ class PartitionModel:
         self.lost += [(entry.base_offset, entry.next_offset) for entry in gone]
 
     def forget_lacking(self, chain: Chain, epoch: LeaderEpoch) -> int:
-        """Remove committed records that `chain` lacks, after a permitted loss; return their
-        number.
+        """Remove and count the committed batches that `chain` lacks after a permitted loss.
 
         Args:
             epoch: the epoch of the leader that has this log.
@@ -274,7 +267,7 @@ class ClusterModel:
 
     Attributes:
         brokers: the last start of each broker, running or not.
-        controller_since_ms: since when the newest metadata has the same controller epoch.
+        controller_since_ms: when a broker first applied the current controller epoch.
         applied_ms: when each broker applied its newest metadata, on its own clock.
         disk_losses: returns how often the disk of a broker has lost data.
         asked: the partitions that each follower fetches from each leader in each fetch session,
@@ -338,7 +331,7 @@ class ClusterModel:
                 partition.unclean[broker] = max(before, chain.end)
 
     def disk_changed(self, broker: BrokerId, ends: Mapping[str, Offset]) -> None:
-        """Store what a disk still has after a loss: the end offsets of its logs, by directory."""
+        """Store the end offsets of a disk's logs after a loss; `ends` is by directory."""
         for partition in self.partitions.values():
             if broker in partition.chains:
                 partition.kept[broker] = ends.get(partition.name, 0)
@@ -398,9 +391,7 @@ class ClusterModel:
         return partition
 
     def complete(self, topic_id: TopicId, index: int) -> int:
-        """Return how many replicas have all records according to the controller: ISR and
-        ELR.
-        """
+        """Return the size of ISR plus ELR: the replicas that count as complete."""
         image = self.image
         topic = None if image is None else image.topic_by_id(topic_id)
         if topic is None:
@@ -416,9 +407,7 @@ class ClusterModel:
         )
 
     def may_have_lost_group(self, group_id: str) -> bool:
-        """Return True if a permitted loss may have removed members or delivery state of a share
-        group.
-        """
+        """Return True if a permitted loss may affect a share group's members or state."""
         topic = None if self.image is None else self.image.topics.get(_OFFSETS_TOPIC)
         code = java_hash(group_id)
         index = 0 if topic is None or code == -(1 << 31) else abs(code) % len(topic.partitions)
@@ -443,7 +432,7 @@ class ClusterModel:
 
 
 def _up_to(history: Sequence[Entry], start: Offset, batch: Batch) -> list[Entry]:
-    """Return what a history has from `start` up to and with a batch; nothing if it lacks that."""
+    """Return the entries from `start` through `batch`; none if `history` lacks the batch."""
     first = bisect_left(history, start, key=lambda entry: entry.base_offset)
     last = bisect_right(history, batch.base_offset, key=lambda entry: entry.base_offset)
     entries = list(history[first:last])

@@ -36,9 +36,7 @@ _DONE = (RecordState.ACKNOWLEDGED, RecordState.ARCHIVING, RecordState.ARCHIVED)
 
 
 class Hold(NamedTuple):
-    """A record that a leader gave to a member, in a session, until a time on that broker's
-    clock.
-    """
+    """A record that a member has acquired in a session, until a time on the leader's clock."""
 
     member_id: str
     live: SharePartitionRunner
@@ -89,8 +87,8 @@ class ShareModel:
 
     Attributes:
         shares: by key.
-        outspoken: groups whose members report acknowledgements beforehand. The model does not
-            know which records members of other groups have acquired.
+        outspoken: groups whose members report acknowledgements to the model before they send
+            them. The model does not track the acquired records of other groups.
         wrong: violations in committed records, for the next rule that runs.
         may_have_lost: state was lost, as the settings permit; the rules no longer apply.
     """
@@ -115,9 +113,7 @@ class ShareModel:
     # --- the log ---------------------------------------------------------------------------
 
     def committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
-        """Apply the records of a state partition that are committed, up to `end`. `log`
-        contains them.
-        """
+        """Apply the committed records of a state partition's `log` up to `end`."""
         self.may_have_lost = self.may_have_lost or may_have_lost
         if self.may_have_lost:
             return
@@ -140,7 +136,7 @@ class ShareModel:
             share.state_epoch = state_epoch
             share.start_offset, share.states = -1, {}
         if isinstance(value, StoredShare) and not value.leader_epoch and not value.batches:
-            # It is initialized, perhaps again: the leader epoch begins at 0.
+            # The share-partition is initialized, possibly again: the leader epoch starts at 0.
             share.leader_epoch = 0
         self._compare(record, share, state_epoch, start)
         share.leader_epoch = max(share.leader_epoch, value.leader_epoch)

@@ -1,7 +1,6 @@
-"""The model of transactions: the committed records of `__transaction_state`, and where
-markers are.
+"""The model of transactions: the committed `__transaction_state` and the written markers.
 
-The rules in `transaction_rules` compare brokers with it.
+The rules in `transaction_rules` compare brokers with this model.
 """
 
 from __future__ import annotations
@@ -38,7 +37,7 @@ class Decided:
 
 
 class TransactionStep(NamedTuple):
-    """One committed record of a transactional id; None for an unknown or expired id.
+    """One committed record of a transactional id. An unknown or expired id has state None.
 
     Args:
         asked: a client has requested the commit or abort; always True for other steps.
@@ -80,9 +79,7 @@ class TransactionModel:
         self.may_have_lost = self.may_have_lost or may_have_lost
 
     def committed(self, log: PartitionLog, end: Offset) -> Iterator[TransactionStep]:
-        """Apply the committed records of one partition up to `end`, step by step. `log`
-        contains them.
-        """
+        """Apply the committed records of `log` up to `end`, and yield a step for each."""
         index = log.partition.partition
         start, self._ends[index] = self._ends.get(index, 0), end
         while start < end and not self.may_have_lost:
