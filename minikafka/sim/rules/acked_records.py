@@ -15,7 +15,7 @@ __all__ = ["Acked"]
 
 
 class _Sent(NamedTuple):
-    """The batches of one partition in one produce request, as they were answered."""
+    """The acknowledged batches of one partition in one produce request."""
 
     topic_id: TopicId
     partition: int
@@ -40,8 +40,7 @@ class Acked:
         """Return the acknowledged records of a topic.
 
         Args:
-            acks: the least acks setting of the records to return: -1 for acks=all, 1 for acks=1
-                too.
+            acks: -1 for the records sent with acks=all; 1 for all acknowledged records.
         """
         found: list[Record] = []
         for sent in self._sent:
@@ -49,7 +48,7 @@ class Acked:
                 continue
             for batch in split_batches(sent.data):
                 if batch.base_offset != sent.base_offset:
-                    # It was there before, so the bytes that came again have no place.
+                    # The broker did not append this duplicate, so it has no offset yet.
                     batch = Batch(memoryview(bytearray(batch.view)))
                     stamp(batch, sent.base_offset, NO_LEADER_EPOCH)
                 place = TopicPartition(topic, sent.partition)

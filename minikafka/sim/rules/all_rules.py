@@ -1,4 +1,4 @@
-"""Registers all rules by importing them."""
+"""The list of all rules. Importing this module registers their checks."""
 
 from __future__ import annotations
 
@@ -47,4 +47,4 @@ ALL_RULES = tuple(
     )
     for rule in module.REGISTERED_HERE
 )
-"""The names that docs/invariants.md has them under."""
+"""The ids of the rules, as in docs/invariants.md."""

@@ -23,9 +23,7 @@ ALL = -1
 
 
 def acknowledged(answer: Answer) -> Iterator[tuple[Partition, int, memoryview]]:
-    """Yield partition, base offset and sent bytes of each batch that a produce response
-    acknowledges.
-    """
+    """Yield partition, base offset and sent bytes of each acknowledged batch."""
     image = answer.broker.image
     for topic, sent in zip(answer.response.topics, answer.request.topics, strict=False):
         name = topic.name
@@ -43,14 +41,14 @@ def acknowledged(answer: Answer) -> Iterator[tuple[Partition, int, memoryview]]:
 
 @check("W4", "failed")
 def _handlers_raise_errors_of_kafka(failed: Failed) -> str | None:
-    """A handler refuses a request with an error of Kafka, and raises no other exception."""
+    """A handler rejects a request only with a Kafka error, and raises no other exception."""
     name = next(key.name for key in ApiKey if key == failed.api_key)
     return f"broker {failed.broker}: the handler of {name} failed with {failed.error!r}"
 
 
 @check("R11", "answered", ApiKey.PRODUCE)
 def _acknowledged_is_durable(answer: Answer) -> str | None:
-    """acks=all says: every in-sync replica holds it. acks=1 says: the leader does."""
+    """An acknowledged batch is on the leader, and with acks=all on every in-sync replica."""
     if answer.api_key != ApiKey.PRODUCE or answer.response is None:
         return None
     for partition, base_offset, _ in acknowledged(answer):
@@ -66,8 +64,8 @@ def _acknowledged_is_durable(answer: Answer) -> str | None:
         leader = partition.leader
         epoch = entry.epoch if leader is None else leader.leader_epoch
         if epoch < expected.generation:
-            # Its history has ended with an unclean election, and nobody has told it; or it has
-            # just heard, and answers what was settled before.
+            # An unclean election has ended this leader's history. The broker has not applied
+            # the election yet, or has just applied it and sends a response decided earlier.
             continue
         if answer.request.acks == ALL:
             wrong = _not_everywhere(answer, partition, expected, entry)
@@ -105,19 +103,19 @@ def _fetched(answer: Answer) -> Iterator[tuple[PartitionModel, Partition, Batch]
         name = topic.name
         if name is None and topic.topic_id is not None:
             name = answer.broker.image.topic_names.get(topic.topic_id)
-        for told in topic.partitions:
-            if name is None or not told.batches:
+        for result in topic.partitions:
+            if name is None or not result.batches:
                 continue
-            partition = answer.broker.replicas.partition(TopicPartition(name, told.index))
+            partition = answer.broker.replicas.partition(TopicPartition(name, result.index))
             if partition is not None:
                 expected = answer.model.partition(partition.log)
-                for batch in told.batches:
+                for batch in result.batches:
                     yield expected, partition, batch
 
 
 @check("R16", "answered", ApiKey.FETCH)
 def _consumers_read_what_is_committed(answer: Answer) -> str | None:
-    """What a consumer is sent lies below the high watermark, and is what the log holds."""
+    """A consumer receives only batches that are in the log and below the high watermark."""
     if answer.api_key != ApiKey.FETCH or answer.request.replica_id >= 0:
         return None
     for expected, partition, batch in _fetched(answer):
@@ -143,31 +141,31 @@ def _consumers_read_what_is_committed(answer: Answer) -> str | None:
 
 @check("R16", "answered", ApiKey.FETCH)
 def _consumers_are_sent_to_replicas_in_sync(answer: Answer) -> str | None:
-    """Only a member of the ISR is named as the replica to read from (KAFKA-14372)."""
+    """A leader names only a member of the ISR as the preferred read replica (KAFKA-14372)."""
     if answer.api_key != ApiKey.FETCH or answer.request.replica_id >= 0:
         return None
     for topic in answer.response.topics:
         name = topic.name
         if name is None and topic.topic_id is not None:
             name = answer.broker.image.topic_names.get(topic.topic_id)
-        for told in topic.partitions:
-            if name is None or told.preferred_read_replica < 0:
+        for result in topic.partitions:
+            if name is None or result.preferred_read_replica < 0:
                 continue
-            partition = answer.broker.replicas.partition(TopicPartition(name, told.index))
+            partition = answer.broker.replicas.partition(TopicPartition(name, result.index))
             leader = None if partition is None else partition.leader
-            if leader is not None and told.preferred_read_replica not in leader.isr:
+            if leader is not None and result.preferred_read_replica not in leader.isr:
                 return (
-                    f"broker {answer.broker.node_id} redirects a consumer of {name}-{told.index} to "
-                    f"broker {told.preferred_read_replica}, which is not in the ISR {leader.isr}"
+                    f"broker {answer.broker.node_id} redirects a consumer of {name}-{result.index} to "
+                    f"broker {result.preferred_read_replica}, which is not in the ISR {leader.isr}"
                 )
     return None
 
 
-def _is_about_to_be_cut(expected: PartitionModel, entry: Entry) -> bool:
-    """Say whether a follower may hold an entry of a history that has ended: it has not compared.
+def _may_be_truncated(expected: PartitionModel, entry: Entry) -> bool:
+    """Return True if a follower's entry may be from a history that an unclean election ended.
 
-    It knows its new leader, but not yet what that one lacks (KIP-392 reads go up to its own
-    watermark).
+    The follower has applied its new leader, but has not compared logs with it yet. It serves
+    consumers up to its own high watermark (KIP-392).
     """
     generation = expected.generation
     return entry.epoch < generation and entry.base_offset >= expected.begun.get(generation, 0)
@@ -175,7 +173,7 @@ def _is_about_to_be_cut(expected: PartitionModel, entry: Entry) -> bool:
 
 @check("R19", "answered", ApiKey.FETCH)
 def _reads_are_repeatable(answer: Answer) -> str | None:
-    """What one consumer was sent at an offset, every other one is sent there, too."""
+    """All consumers receive the same batch at an offset."""
     if answer.api_key != ApiKey.FETCH or answer.request.replica_id >= 0:
         return None
     for expected, partition, batch in _fetched(answer):
@@ -183,7 +181,7 @@ def _reads_are_repeatable(answer: Answer) -> str | None:
         role = partition.leader or partition.follower
         if entry is None or role is None or role.leader_epoch < expected.generation:
             continue
-        if partition.leader is None and _is_about_to_be_cut(expected, entry):
+        if partition.leader is None and _may_be_truncated(expected, entry):
             continue
         known = expected.exposed.setdefault(batch.base_offset, entry.prefix_hash)
         if known != entry.prefix_hash:

@@ -12,7 +12,7 @@ REGISTERED_HERE = ("S4",)
 
 
 LATE_MS = 60_000
-"""How long a compaction may take: its process may have been stopped."""
+"""The longest time that a compaction may take, because a fault can pause its process."""
 
 
 @check("S4", "compacted")
@@ -41,7 +41,7 @@ def _tombstones_have_time_to_be_read(event: CompactedLog) -> str | None:
 
 @check("S4", "compacted")
 def _compaction_spares_the_newest(event: CompactedLog) -> str | None:
-    """Of each key the newest committed record is still there, or it was an old tombstone."""
+    """Compaction keeps the newest committed record of each key, except an expired tombstone."""
     now_timestamp_ms = event.clock.wall_ms()
     for batch, record in gone(event.log, event.sources):
         horizon_ms = batch.delete_horizon_ms
@@ -58,8 +58,8 @@ def _compaction_spares_the_newest(event: CompactedLog) -> str | None:
 
 
 @check("S4", "compacted")
-def _compaction_changes_what_it_has_read(event: CompactedLog) -> str | None:
-    """All other batches are still there, and no deleted one has come back (KAFKA-6264)."""
+def _compaction_changes_no_other_batch(event: CompactedLog) -> str | None:
+    """The log has exactly the batches that no compaction has removed (KAFKA-6264)."""
     segments = event.log.segments
     if event.chain is None or not all(segment.is_in_memory for segment in segments):
         return None

@@ -42,7 +42,7 @@ _HEARTBEATS = (ConsumerHeartbeat, StreamsHeartbeat)
 
 
 class _Changed(NamedTuple):
-    """A group as it was, and as it is."""
+    """A group before and after a step of its coordinator."""
 
     before: SeenConsumers
     group: Group
@@ -71,7 +71,10 @@ def _session_ms(event: Coordinated, group: Group) -> int:
 
 @check("G1", "coordinated")
 def _epochs_only_grow(event: Coordinated) -> str | None:
-    """Of a group, and of each member for as long as it is one; but for a static one that is away."""
+    """The epochs of a group and of its members never decrease.
+
+    A static member that has left temporarily is exempt: its epoch is negative.
+    """
     if not event.latest:
         return None
     for before, group in _changed(event):
@@ -93,7 +96,7 @@ def _epochs_only_grow(event: Coordinated) -> str | None:
 
 @check("G1", "coordinated")
 def _coordinators_begin_with_the_true_group(event: Coordinated) -> str | None:
-    """What a coordinator has read is the fold of all that is committed."""
+    """A new coordinator has loaded exactly the groups of the committed log."""
     if not event.first or not event.latest:
         return None
     found = {
@@ -131,9 +134,9 @@ def _coordinators_begin_with_the_true_group(event: Coordinated) -> str | None:
 
 @check("G3", "commanded")
 def _only_owners_commit(event: Commanded) -> str | None:
-    """A member in its own epoch, or in an older one for partitions that it has kept since.
+    """A member commits in its epoch, or in an older one for partitions that it has kept since.
 
-    Others may commit while the group has no members.
+    Other clients may commit while the group has no members.
     """
     command = event.command
     if not isinstance(command, CommitOffsets) or not event.latest:
@@ -171,7 +174,7 @@ def _place(group: Group, offset: OffsetToCommit) -> Place:
 
 
 def _has_kept(true: TrueGroup, member_id: str, epoch: int, place: Place) -> bool:
-    """Say whether a member had a partition or a task in an epoch, and has it still."""
+    """Return True if a member had a partition or a task in an epoch, and still has it."""
     current = true.members.get(member_id)
     if current is None:
         return False
@@ -194,8 +197,9 @@ def _contains(assigned: Partitions | AssignedTasks | TargetTasks, place: Place) 
 
 @check("G5", "coordinated")
 def _partitions_are_given_up_first(event: Coordinated) -> str | None:
-    """Nobody is granted what another may still read: not before that one has said that it is
-    rid of it, or is out of the group (NoDoubleClientAssignment).
+    """A partition or task has one owner, until that member confirms the revocation or leaves.
+
+    This is the invariant NoDoubleClientAssignment.
     """
     if not event.latest:
         return None
@@ -221,7 +225,7 @@ def _partitions_are_given_up_first(event: Coordinated) -> str | None:
 
 
 def _gave_up(event: Coordinated, group: Group, member_id: str, place: Place) -> bool:
-    """Say whether a member is out, away, or says just now that it has something no more."""
+    """Return True if a member has left, even temporarily, or now confirms the revocation."""
     member = group.members.get(member_id)
     if member is None or member.epoch < 0:
         return True
@@ -231,22 +235,22 @@ def _gave_up(event: Coordinated, group: Group, member_id: str, place: Place) -> 
     return command.owned is not None and not _contains(command.owned, place)
 
 
-# --- who is put out ------------------------------------------------------------------------
+# --- removal of members --------------------------------------------------------------------
 
 
 @check("G6", "coordinated")
-def _nobody_is_put_out_too_early(event: Coordinated) -> str | None:
-    """Who is put out was silent for its session, or has not given up in time what it had to."""
+def _members_are_not_removed_early(event: Coordinated) -> str | None:
+    """The coordinator removes a member only if its session or its revocation has timed out."""
     if not event.latest:
         return None
     command = event.offsets.command
-    speaks = command.member_id if isinstance(command, _HEARTBEATS) else None
+    sender = command.member_id if isinstance(command, _HEARTBEATS) else None
     for before, group in _changed(event):
         session_ms = _session_ms(event, group)
         for member_id, known in before.members.items():
             instance_id = known.member.instance_id
             replaced = instance_id is not None and instance_id in group.static_members
-            if member_id in group.members or replaced or speaks == member_id:
+            if member_id in group.members or replaced or sender == member_id:
                 continue
             silent_ms = event.now_ms - known.heard_ms
             if silent_ms < session_ms and not _is_late(known, event.now_ms):
@@ -265,10 +269,10 @@ def _is_late(known: SeenConsumer, now_ms: int, more_ms: int = 0) -> bool:
 
 
 @check("L7", "coordinated")
-def _what_has_to_go_goes_or_who_has_it(event: Coordinated) -> str | None:
-    """Nobody keeps what is another's for longer than for its rebalance timeout.
+def _revocations_end_in_time(event: Coordinated) -> str | None:
+    """A member revokes its partitions within its rebalance timeout, or is removed.
 
-    But for as long as the log takes nothing, and so not that somebody is put out.
+    The rule does not apply while the log accepts no writes, because a removal needs a record.
     """
     if not event.latest or event.groups.waiting_count:
         return None
@@ -290,7 +294,7 @@ def _what_has_to_go_goes_or_who_has_it(event: Coordinated) -> str | None:
 
 @check("L7", "coordinated")
 def _silent_members_go(event: Coordinated) -> str | None:
-    """Nobody stays who is silent for much longer than its session, while the log takes records."""
+    """A member is removed soon after its session expires, if the log accepts writes."""
     if not event.latest or event.groups.waiting_count:
         return None
     if event.now_ms - event.offsets.refused_ms < LATE_MS:
@@ -310,12 +314,12 @@ def _silent_members_go(event: Coordinated) -> str | None:
     return None
 
 
-# --- offsets and answers -------------------------------------------------------------------
+# --- offsets and responses -----------------------------------------------------------------
 
 
 @check("G8", "coordinated")
 def _offsets_of_members_do_not_expire(event: Coordinated) -> str | None:
-    """Nothing is deleted of a topic that members read."""
+    """The coordinator deletes no offset of a topic to which members are subscribed."""
     if event.decision is None or not event.latest or event.model.image is None:
         return None
     for record in event.decision.records:
@@ -336,8 +340,8 @@ def _offsets_of_members_do_not_expire(event: Coordinated) -> str | None:
 
 
 @check("G10", "answered", ApiKey.CONSUMER_GROUP_HEARTBEAT, ApiKey.STREAMS_GROUP_HEARTBEAT)
-def _members_are_told_what_is_committed(answer: Answer) -> str | None:
-    """The epoch and the partitions or tasks that a member hears of are in the true log before."""
+def _heartbeat_responses_are_committed(answer: Answer) -> str | None:
+    """The epoch and the partitions or tasks in a heartbeat response are already committed."""
     if answer.api_key not in (ApiKey.CONSUMER_GROUP_HEARTBEAT, ApiKey.STREAMS_GROUP_HEARTBEAT):
         return None
     request, response = answer.request, answer.response
@@ -354,15 +358,15 @@ def _members_are_told_what_is_committed(answer: Answer) -> str | None:
     if stood is None:
         return f"{who}, which is not committed"
     true.told[member_id] = max(true.told.get(member_id, -1), epoch)
-    told = _assigned(response)
-    if told is not None and told not in stood:
-        return f"{who} with {told}, but {stood} is committed"
+    assigned = _assigned(response)
+    if assigned is not None and assigned not in stood:
+        return f"{who} with {assigned}, but {stood} is committed"
     return None
 
 
 @check("G10", "answered", ApiKey.STREAMS_GROUP_DESCRIBE)
 def _descriptions_show_what_is_committed(answer: Answer) -> str | None:
-    """Each member is described with an epoch and tasks that it has had in the true log."""
+    """StreamsGroupDescribe returns only member epochs and tasks that were committed."""
     if answer.api_key != ApiKey.STREAMS_GROUP_DESCRIBE:
         return None
     for group in answer.response["groups"]:
@@ -382,7 +386,11 @@ def _descriptions_show_what_is_committed(answer: Answer) -> str | None:
 
 
 def _truth(answer: Answer, group_id: str) -> TrueGroup | None:
-    """Return a group as the true log has it; None where nothing is known for sure."""
+    """Return a group according to the committed log.
+
+    Return None if the broker has no replica of the group's partition, or after a permitted
+    loss.
+    """
     broker = answer.broker
     index = broker.groups.partition_for(group_id)
     partition = broker.replicas.partition(TopicPartition(OFFSETS_TOPIC, index))
@@ -393,7 +401,7 @@ def _truth(answer: Answer, group_id: str) -> TrueGroup | None:
 
 
 def _assigned(response: Mapping[str, Any]) -> Partitions | TargetTasks | None:
-    """Return what a response assigns to a member; None if nothing has changed."""
+    """Return the assignment in a response; None if the assignment has not changed."""
     if "active_tasks" in response:
         if response["active_tasks"] is None:
             return None

@@ -20,8 +20,8 @@ REGISTERED_HERE = ("C5", "C7", "C10")
 
 
 @check("C5", "answered", ApiKey.ALTER_PARTITION)
-def _accepted_isr_was_due(answer: Answer) -> str | None:
-    """An accepted AlterPartition came from the leader, in its epochs, and names whom it may."""
+def _accepted_isr_is_valid(answer: Answer) -> str | None:
+    """An accepted AlterPartition is from the leader, in its epochs, and names live replicas."""
     if answer.api_key != ApiKey.ALTER_PARTITION or answer.response["error_code"]:
         return None
     asked = {
@@ -30,11 +30,11 @@ def _accepted_isr_was_due(answer: Answer) -> str | None:
         for partition in topic.partitions
     }
     for topic in answer.response["topics"]:
-        for told in topic["partitions"]:
-            if told["error_code"]:
+        for result in topic["partitions"]:
+            if result["error_code"]:
                 continue
-            name = (topic["topic_id"], told["partition_index"])
-            wanted, epoch = asked[name], told["partition_epoch"]
+            name = (topic["topic_id"], result["partition_index"])
+            wanted, epoch = asked[name], result["partition_epoch"]
             accepted = answer.history.accepted.get((*name, epoch))
             if accepted is None or epoch == wanted.partition_epoch:
                 continue  # nothing was changed
@@ -42,7 +42,7 @@ def _accepted_isr_was_due(answer: Answer) -> str | None:
             if wrong is not None:
                 return (
                     f"partition {name[1]} of topic {name[0]}: the controller accepted the ISR "
-                    f"{told['isr']} from broker {answer.request.broker_id}, but {wrong}"
+                    f"{result['isr']} from broker {answer.request.broker_id}, but {wrong}"
                 )
     return None
 
@@ -50,7 +50,7 @@ def _accepted_isr_was_due(answer: Answer) -> str | None:
 def _wrong(
     request: Any, wanted: Any, partition: PartitionImage, image: MetadataImage
 ) -> str | None:
-    """Return why the change should have been refused in this state of partition and cluster."""
+    """Return why the controller should have rejected the change in this state, or None."""
     members = _members(wanted)
     isr = [broker_id for broker_id, _ in members]
     checks = (
@@ -96,7 +96,7 @@ def _members(wanted: Any) -> list[tuple[BrokerId, int]]:
 
 @check("C7", "answered", ApiKey.BROKER_REGISTRATION)
 def _unclean_registration_has_left_every_isr(answer: Answer) -> str | None:
-    """Who does not say that it shut down cleanly is in no ISR and no ELR when it is answered."""
+    """A broker that reports no clean shutdown is in no ISR and no ELR once it is registered."""
     if answer.api_key != ApiKey.BROKER_REGISTRATION or answer.response["error_code"]:
         return None
     known = answer.history.registrations.get(answer.response["broker_epoch"])

@@ -1,7 +1,7 @@
 """Rules of the controller's decisions: C1, C4, C6, C7, C9, C11, R18 (docs/invariants.md).
 
-The checks look at each metadata record and share no code with the controller. Rules of its
-responses are in `controller_answer_rules`.
+The checks look at each metadata record and share no code with the controller. The rules of the
+controller's responses are in `controller_answer_rules`.
 """
 
 from __future__ import annotations
@@ -32,7 +32,10 @@ REGISTERED_HERE = ("C1", "C4", "C6", "C7", "C9", "C11", "R18")
 
 @check("C1", "recorded")
 def _epochs_step(recorded: Recorded) -> str | None:
-    """Each change is one partition epoch; a new leader or fewer replicas are a leader epoch."""
+    """Each change increases the partition epoch by one.
+
+    The leader epoch increases by one exactly if the leader changes or a replica is removed.
+    """
     change = recorded.change()
     if change is None:
         return None
@@ -52,7 +55,7 @@ def _epochs_step(recorded: Recorded) -> str | None:
 
 @check("C4", "recorded")
 def _one_leader_per_epoch(recorded: Recorded) -> str | None:
-    """In one leader epoch a partition has one leader, or none, for ever."""
+    """A leader epoch of a partition has one leader, or none, and this never changes."""
     record = recorded.record
     if not isinstance(record, (PartitionCreated, PartitionChanged)):
         return None
@@ -68,7 +71,7 @@ def _one_leader_per_epoch(recorded: Recorded) -> str | None:
 
 @check("C4", "led")
 def _leads_only_by_record(replica: Replica) -> str | None:
-    """Who leads in an epoch is who was recorded as its leader; the quorum has its own rules."""
+    """Only one broker acts as leader in a leader epoch. The quorum has its own rule, K1."""
     expected = replica.expected
     if expected.internal or replica.epoch < 0:
         return None
@@ -83,10 +86,11 @@ def _leads_only_by_record(replica: Replica) -> str | None:
 
 @check("C6", "recorded")
 def _clean_leaders_are_complete(recorded: Recorded) -> str | None:
-    """A clean leader is of the ISR, or of the ELR where the ISR is empty; else nobody of both lives.
+    """A clean leader comes from the ISR, or from the ELR if no member of the ISR is alive.
 
-    An unclean one is alone in its ISR and recovering, and allowed: by the topic, by who asked
-    for it, or because it is the last known leader (KIP-966).
+    An unclean leader is elected only if no member of ISR or ELR is alive. It is the only member
+    of its ISR and is marked as recovering. The topic's config or a request permits the
+    election, or the broker is the last known leader (KIP-966).
     """
     change = recorded.change()
     if change is None:
@@ -123,9 +127,10 @@ def _clean_leaders_are_complete(recorded: Recorded) -> str | None:
 
 
 def _moved(old: PartitionImage, new: PartitionImage) -> bool:
-    """Say whether a move ends with this change, which the ISR that the leader asked for allows.
+    """Return True if this change completes a reassignment that removes the leader.
 
-    The leader goes with it, and the next one is of that ISR, not of the one before.
+    The ISR that the leader requested completes the reassignment. The next leader comes from
+    that ISR, not from the previous one.
     """
     ends = bool(old.removing) and not new.removing and old.leader in old.removing
     return ends and old.has_leader and new.leader in new.isr and not new.recovering
@@ -134,11 +139,11 @@ def _moved(old: PartitionImage, new: PartitionImage) -> bool:
 def _reason(
     recorded: Recorded, name: str, old: PartitionImage, new: PartitionImage
 ) -> str | None:
-    """Return what allows an unclean election, None where nothing does."""
+    """Return the reason that permits an unclean election, or None."""
     record, model = recorded.record, recorded.model
     assert isinstance(record, PartitionChanged)
     topic = recorded.settled.topic_names.get(record.topic_id, name.rpartition("-")[0])
-    # Configs of this batch count: they may have brought the election about.
+    # Configs in this batch count, because they may have triggered the election.
     if recorded.settled.topic_config(topic).unclean_leader_election_enable:
         return "its topic"
     if (record.topic_id, record.partition) in model.unclean_asked:
@@ -152,7 +157,7 @@ def _reason(
 
 
 def _is_back_uncleanly(recorded: Recorded, broker_id: BrokerId) -> bool:
-    """Say whether this decision registers a broker after an unclean shutdown."""
+    """Return True if this decision registers a broker after an unclean shutdown."""
     before = recorded.before.brokers.get(broker_id)
     after = recorded.settled.brokers.get(broker_id)
     if after is None or (before is not None and before.broker_epoch == after.broker_epoch):
@@ -169,7 +174,7 @@ def _note_unclean(recorded: Recorded, new: PartitionImage, reason: str) -> None:
 
 
 def _stays_alive(recorded: Recorded, broker_id: BrokerId) -> bool:
-    """Say whether a broker was alive before the decision and is so after it, in one life."""
+    """Return True if a broker is alive before and after the decision, in one broker epoch."""
     before = recorded.before.brokers.get(broker_id)
     after = recorded.settled.brokers.get(broker_id)
     return (
@@ -183,8 +188,8 @@ def _stays_alive(recorded: Recorded, broker_id: BrokerId) -> bool:
 
 
 @check("C7", "recorded")
-def _one_life_at_a_time(recorded: Recorded) -> str | None:
-    """Broker epochs only grow; another incarnation comes in once the former one is fenced."""
+def _one_incarnation_at_a_time(recorded: Recorded) -> str | None:
+    """Broker epochs increase. A new incarnation registers after the previous one is fenced."""
     record = recorded.record
     if not isinstance(record, BrokerRegistered):
         return None
@@ -219,7 +224,7 @@ def _unclean_shutdown_counts(recorded: Recorded) -> str | None:
         return None
     former = recorded.before.brokers.get(record.broker_id)
     if former is not None and former.incarnation_id == record.incarnation_id:
-        return None  # the same life, which has been let in before
+        return None  # this incarnation has registered before
     if not recorded.model.unclean_starts.get(record.incarnation_id, False):
         return None
     kept = [name for name, _, _ in memberships(recorded.after, record.broker_id)]
@@ -232,7 +237,10 @@ def _unclean_shutdown_counts(recorded: Recorded) -> str | None:
 
 
 def _note_joined(recorded: Recorded) -> None:
-    """Who joins an ISR has shown its log to the leader: its shutdown is forgiven."""
+    """Stop counting the unclean shutdown of a broker that joins the ISR.
+
+    The leader has verified the broker's log by then.
+    """
     change, record = recorded.change(), recorded.record
     if change is None or not isinstance(record, PartitionChanged):
         return
@@ -240,7 +248,7 @@ def _note_joined(recorded: Recorded) -> None:
     expected = recorded.model.find(record.topic_id, record.partition)
     if expected is not None and new.leader not in expected.unclean:
         for member in new.isr:
-            # One that was let in before the controller has heard of its end is not meant.
+            # A member does not count if the registration is still that of its previous process.
             registered = recorded.before.brokers.get(member)
             living = recorded.model.living.get(member)
             if member not in old.isr and registered and registered.incarnation_id == living:
@@ -249,7 +257,7 @@ def _note_joined(recorded: Recorded) -> None:
 
 @check("C9", "recorded")
 def _reassignment_ends_when_all_targets_are_in_sync(recorded: Recorded) -> str | None:
-    """A reassignment is done when every replica that stays is in sync, and enough are (KIP-455)."""
+    """A reassignment ends when all targets are in the ISR and it is large enough (KIP-455)."""
     change = recorded.change()
     if change is None:
         return None
@@ -260,7 +268,7 @@ def _reassignment_ends_when_all_targets_are_in_sync(recorded: Recorded) -> str |
     if not ended or sorted(new.replicas) != sorted(target):
         return None
     if old.adding and sorted(before) == sorted(target):
-        return None  # was on its way back already, and is given up
+        return None  # the change cancels a reassignment back to the original replicas
     topic = name.rpartition("-")[0]
     enough = min(recorded.after.topic_config(topic).min_insync_replicas, len(target))
     missing = [replica for replica in target if replica not in new.isr]
@@ -286,7 +294,7 @@ def _topic_ids_are_new(recorded: Recorded) -> str | None:
 
 @check("C11", "led")
 def _directory_is_of_the_topic(replica: Replica) -> str | None:
-    """What a leader serves lies in a directory of its topic's id (KIP-516)."""
+    """A leader serves a log only from a directory with its topic's id (KIP-516)."""
     log = replica.log
     if replica.expected.internal:
         return None

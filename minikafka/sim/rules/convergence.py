@@ -1,11 +1,9 @@
-"""Rules that a cluster must meet after the faults have ended: L1, L2, L3, L4, L8, L9, R20,
-R21.
+"""Rules that a cluster must meet after the faults have ended: L1 to L4, L8, L9, R20, R21.
 
-`unmet` checks once whether a cluster meets them, or its healthy brokers, the core. The caller
-repeats the check until all rules are met or the time is over; then the first unmet rule is
-violated. A partition that no broker of the core may lead is exempt, because its records are
-elsewhere.
-docs/invariants.md has the rules.
+`unmet` checks once whether a cluster meets them, or only its healthy brokers, the core. The
+caller repeats the check until all rules are met or the time is over; then the first unmet rule
+is violated. A partition that no broker of the core may lead is exempt, because its records are
+elsewhere. docs/invariants.md has the rules.
 """
 
 from __future__ import annotations
@@ -32,10 +30,10 @@ if TYPE_CHECKING:
 __all__ = ["STEPS_PER_S_MAX", "damaged_logs", "storm", "unmet", "wrong_replicas"]
 
 Unmet: TypeAlias = tuple[str, str]
-"""The rule, and what is missing."""
+"""The id of an unmet rule, and the reason."""
 
 STEPS_PER_S_MAX = 200
-"""Callbacks of one idle broker per virtual second; more is a loop that leads nowhere."""
+"""The limit for callbacks of one idle broker per virtual second. More indicate a busy loop."""
 _FETCH_TIMEOUTS = 2
 
 
@@ -64,7 +62,7 @@ def unmet(simulation: Simulation, core: Sequence[int] | None = None) -> Unmet | 
 def _controller(
     simulation: Simulation, model: ClusterModel, image: MetadataImage, well: Sequence[int]
 ) -> Unmet | None:
-    """One controller stays for two fetch timeouts of the quorum (L1)."""
+    """The controller has not changed for two fetch timeouts of the quorum (L1)."""
     timeout_ms = image.static_config.controller_quorum_fetch_timeout_ms
     since_ms = simulation.now * 1000 - model.controller_since_ms
     if since_ms < _FETCH_TIMEOUTS * timeout_ms:
@@ -75,14 +73,14 @@ def _controller(
 def _brokers(
     simulation: Simulation, model: ClusterModel, image: MetadataImage, well: Sequence[int]
 ) -> Unmet | None:
-    """Every broker that is well is unfenced, and has applied what is committed (L2)."""
+    """Every healthy broker is unfenced, and has applied all committed metadata (L2)."""
     for broker in well:
         living = model.brokers.get(broker)
         if living is None or not simulation.broker(broker).running:
             return "L2", f"broker {broker} is not up"
         if not image.is_active(broker):
             return "L2", f"broker {broker} is fenced"
-        # It may be the life before that the metadata knows.
+        # The metadata may still have the registration of the previous process.
         if living.lifecycle.broker_epoch != image.brokers[broker].broker_epoch:
             return "L2", f"the current process of broker {broker} is not registered"
         if living.image.offset < image.offset:
@@ -106,7 +104,10 @@ def _partition(
     state: PartitionImage,
     well: Sequence[int],
 ) -> Unmet | None:
-    """One of the core leads, its replicas there are in sync, and hold the same (L3, L4, L8)."""
+    """A healthy broker leads the partition, and its reassignment has ended (L3, L8).
+
+    The healthy replicas are in sync and have the same offsets (L4).
+    """
     candidates = [broker for broker in (*state.isr, *state.elr) if broker in well]
     if not candidates:
         return None
@@ -121,10 +122,10 @@ def _partition(
         return "L4", where
     if len(state.isr) > len(wanted):
         return "L4", f"{where}; not all of the ISR are healthy"
-    return _unlike(model, image, name, state, wanted, where)
+    return _unequal_offsets(model, image, name, state, wanted, where)
 
 
-def _unlike(
+def _unequal_offsets(
     model: ClusterModel,
     image: MetadataImage,
     name: TopicPartition,
@@ -132,7 +133,10 @@ def _unlike(
     wanted: Sequence[int],
     where: str,
 ) -> Unmet | None:
-    """The replicas of the core end alike and know it, unless consumers commit all the time (L4)."""
+    """The healthy replicas have one log end offset, and their high watermarks are at it (L4).
+
+    The partitions of group state are exempt while members commit continuously.
+    """
     if model.groups.busy and name.topic in (OFFSETS_TOPIC, SHARE_STATE_TOPIC):
         return None
     offsets = []
@@ -143,7 +147,7 @@ def _unlike(
         offsets.append((log.high_watermark, log.log_end_offset))
     min_isr = image.topic_config(name.topic).min_insync_replicas
     if len(state.isr) < min(min_isr, len(state.replicas)):
-        # The watermark rightly stands still (KAFKA-15583).
+        # The high watermark must not advance below min.insync.replicas (KAFKA-15583).
         offsets = [(end, end) for _, end in offsets]
     if any(pair != (offsets[0][1], offsets[0][1]) for pair in offsets):
         return "L4", f"{where}; (high watermark, log end offset) of the replicas: {offsets}"
@@ -156,7 +160,7 @@ def _log(broker: Broker, name: TopicPartition) -> PartitionLog | None:
 
 
 def storm(simulation: Simulation, steps: int, seconds: float) -> str | None:
-    """Return where an idle cluster works too much (L9), or None.
+    """Return the problem if an idle cluster runs too many callbacks (L9), or None.
 
     Args:
         steps: number of callbacks in `seconds` virtual seconds.
@@ -168,9 +172,9 @@ def storm(simulation: Simulation, steps: int, seconds: float) -> str | None:
 
 
 def damaged_logs(simulation: Simulation) -> list[TopicPartition]:
-    """Let all brokers read their logs, and return those that a disk has damaged.
+    """Make all brokers read their logs, and return the logs that a disk has damaged.
 
-    If another replica in sync has the records, the broker halts, and its next start repairs the
+    If another in-sync replica has the records, the broker halts, and its next start repairs the
     log.
     """
     found = []
@@ -198,7 +202,7 @@ def wrong_replicas(simulation: Simulation) -> Unmet | None:
         missing = _lost(partition)
         if missing is not None:
             return "R20", Problem(missing, name, partition.true_watermark - 1)
-        # Each compacts when it likes: below the gaps only what counts is the same.
+        # Replicas compact at different times. Below the gaps only the newest values are equal.
         start = max(max(log.log_start_offset, log.gaps_below) for _, log in present)
         first_broker, first = present[0]
         content, epochs = _content(first, start), _epochs(first, start)
@@ -223,7 +227,7 @@ def wrong_replicas(simulation: Simulation) -> Unmet | None:
 
 
 def _lost(expected: PartitionModel) -> str | None:
-    """Say what is committed, and on no disk (R20)."""
+    """Return the problem if no replica has all committed records (R20), or None."""
     last = expected.committed_below(expected.true_watermark)
     if last is None or any(chain.holds(last) for chain in expected.chains.values()):
         return None
@@ -236,7 +240,7 @@ def _content(log: PartitionLog, start: int) -> bytes:
 
 
 def _producers(log: PartitionLog, start: int) -> dict[int, tuple[object, ...]]:
-    """Return what is known of the producers that have written from `start` on."""
+    """Return the state of the producers that have written from `start` on."""
     found: dict[int, tuple[object, ...]] = {}
     for producer_id, entry in sorted(log.producers.entries.items()):
         if entry.last_offset >= start:

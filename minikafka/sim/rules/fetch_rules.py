@@ -1,5 +1,4 @@
-"""Rules of responses to fetches and ListOffsets: R8, R16 for followers, W3
-(docs/invariants.md).
+"""Rules of Fetch and ListOffsets responses: R8, R16 for followers, W3 (docs/invariants.md).
 
 The checks track the partitions of each fetch session from request to request, as the leader
 does.
@@ -27,10 +26,10 @@ CONSUMER = -1
 
 @check("R8", "answered", ApiKey.LIST_OFFSETS)
 def _latest_offset_never_falls(answer: Answer) -> str | None:
-    """Who asks for the latest offset is never told less than others were told before.
+    """ListOffsets never returns a lower latest offset than in the same or an earlier epoch.
 
-    By leaders of older epochs, that is: one who does not know yet that he was deposed tells
-    what he knows. A new leader whose watermark lags behind tells nothing (KIP-207).
+    Later epochs do not count, because a deposed leader may still return its stale offset. A new
+    leader returns no offset while its high watermark is below the start of its epoch (KIP-207).
     """
     if answer.api_key != ApiKey.LIST_OFFSETS or answer.request.replica_id != CONSUMER:
         return None
@@ -46,11 +45,11 @@ def _latest_offset_never_falls(answer: Answer) -> str | None:
                 f"latest offset, but all records below the start of its epoch at {start} may be "
                 "committed"
             )
-        for epoch, told in expected.latest.items():
-            if epoch <= leader.leader_epoch and told > offset:
+        for epoch, earlier in expected.latest.items():
+            if epoch <= leader.leader_epoch and earlier > offset:
                 return (
                     f"{expected.name}: broker {answer.broker.node_id} returns {offset} as the "
-                    f"latest offset in epoch {leader.leader_epoch}, but {told} was returned in "
+                    f"latest offset in epoch {leader.leader_epoch}, but {earlier} was returned in "
                     f"epoch {epoch}"
                 )
         expected.latest[leader.leader_epoch] = offset
@@ -58,19 +57,19 @@ def _latest_offset_never_falls(answer: Answer) -> str | None:
 
 
 def _latest_offsets(answer: Answer) -> Iterator[tuple[Partition, int]]:
-    """Yield what a ListOffsets answer says of the latest offsets of partitions."""
+    """Yield the partitions and latest offsets in a ListOffsets response."""
     asked = {
         (topic.name, partition.partition_index): partition.timestamp
         for topic in answer.request.topics
         for partition in topic.partitions
     }
     for topic in answer.response["topics"]:
-        for told in topic["partitions"]:
-            place = TopicPartition(topic["name"], told["partition_index"])
-            if asked.get(place) == LATEST and told["error_code"] == ErrorCode.NONE:
+        for result in topic["partitions"]:
+            place = TopicPartition(topic["name"], result["partition_index"])
+            if asked.get(place) == LATEST and result["error_code"] == ErrorCode.NONE:
                 partition = answer.broker.replicas.partition(place)
                 if partition is not None:
-                    yield partition, told["offset"]
+                    yield partition, result["offset"]
 
 
 class Asked:
@@ -95,7 +94,7 @@ class Asked:
 
 @check("R16", "answered", ApiKey.FETCH)
 def _followers_read_what_continues_their_log(answer: Answer) -> str | None:
-    """A follower is sent records only in its own leader epoch and behind a log like ours."""
+    """A follower receives records only in its leader epoch, and if its log has not diverged."""
     if answer.api_key != ApiKey.FETCH or answer.request.replica_id < 0:
         return None
     request = answer.request
@@ -109,37 +108,39 @@ def _followers_read_what_continues_their_log(answer: Answer) -> str | None:
     if request.topics or request.forgotten or request.session_epoch <= 0:
         known.record(request)
     for topic in answer.response.topics:
-        for told in topic.partitions:
-            if told.batches and topic.topic_id != CLUSTER_METADATA_TOPIC_ID:
-                asked = known.partitions.get((topic.topic_id, told.index))
-                wrong = None if asked is None else _unlike(answer, topic.topic_id, asked, told)
+        for result in topic.partitions:
+            if result.batches and topic.topic_id != CLUSTER_METADATA_TOPIC_ID:
+                asked = known.partitions.get((topic.topic_id, result.index))
+                wrong = (
+                    None if asked is None else _mismatch(answer, topic.topic_id, asked, result)
+                )
                 if wrong is not None:
                     return f"broker {request.replica_id} receives {wrong}"
     return None
 
 
-def _unlike(
-    answer: Answer, topic_id: TopicId, asked: FetchPartition, told: FetchPartitionResponse
+def _mismatch(
+    answer: Answer, topic_id: TopicId, asked: FetchPartition, result: FetchPartitionResponse
 ) -> str | None:
-    """Return how records do not continue the log of who asked for them; None if they do."""
+    """Return why the records do not continue the follower's log; None if they do."""
     name = answer.broker.image.topic_names.get(topic_id)
-    partition = None if name is None else answer.broker.replicas.partition((name, told.index))
+    partition = None if name is None else answer.broker.replicas.partition((name, result.index))
     leader = None if partition is None else partition.leader
     if partition is None or leader is None or partition.topic_id != topic_id:
         return (
-            f"records of {name}-{told.index} from broker {answer.broker.node_id}, which is "
+            f"records of {name}-{result.index} from broker {answer.broker.node_id}, which is "
             "not the leader"
         )
     expected = answer.model.partition(partition.log)
-    sent = f"{told.batches[0]!r} of {expected.name} from broker {answer.broker.node_id}"
+    sent = f"{result.batches[0]!r} of {expected.name} from broker {answer.broker.node_id}"
     if asked.current_leader_epoch != leader.leader_epoch:
         return (
             f"{sent} in epoch {leader.leader_epoch}, but the request had epoch "
             f"{asked.current_leader_epoch}"
         )
     if asked.fetch_offset <= partition.log.log_start_offset:
-        # The record before is deleted, and its epoch is forgotten. So a follower that led in an
-        # epoch without records names that epoch, and there is nothing that it must remove.
+        # The preceding record and its epoch are deleted. A follower that led in an epoch
+        # without records sends that epoch, and has nothing to truncate.
         return None
     before = expected.chains[answer.broker.node_id].at(asked.fetch_offset - 1)
     if before is not None and asked.last_fetched_epoch not in (before.epoch, -1):
@@ -151,22 +152,22 @@ def _unlike(
 
 
 @check("W3", "answered", ApiKey.PRODUCE, ApiKey.FETCH)
-def _who_answers_as_leader_leads(answer: Answer) -> str | None:
-    """A broker takes and gives records as the leader that its applied metadata names."""
+def _only_the_named_leader_responds(answer: Answer) -> str | None:
+    """A broker serves Produce and Fetch as leader only if its applied metadata names it."""
     if answer.api_key not in (ApiKey.PRODUCE, ApiKey.FETCH) or answer.response is None:
         return None
     broker = answer.broker
     if answer.model.applied_ms.get(broker.node_id) == broker.clock.monotonic_ms():
-        return None  # it may be about to take over what it has just applied
+        return None  # its partitions may not have the metadata that it has just applied
     names = broker.image.topic_names
     for topic in answer.response.topics:
         name = topic.name
         if name is None and topic.topic_id is not None:
             name = names.get(topic.topic_id)
-        for told in topic.partitions:
-            if name is None or told.error_code:
+        for result in topic.partitions:
+            if name is None or result.error_code:
                 continue
-            wrong = _not_named(answer, TopicPartition(name, told.index))
+            wrong = _not_named(answer, TopicPartition(name, result.index))
             if wrong is not None:
                 return wrong
     return None

@@ -1,5 +1,4 @@
-"""Rules of classic groups and their coordinator: G1, G3, G5, G6, G7, G8, L7
-(docs/invariants.md).
+"""Rules of classic groups and their coordinator: G1, G3, G5 to G8, L7 (docs/invariants.md).
 
 The checks run after every step of a group coordinator and compare its state with the state
 before the step. They apply to the latest coordinator only: a deposed one cannot commit
@@ -25,11 +24,11 @@ __all__ = ["LATE_MS", "REGISTERED_HERE"]
 REGISTERED_HERE = ("G1", "G3", "G5", "G6", "G7", "G8", "L7")
 
 LATE_MS = 10_000
-"""How much later than its timers a coordinator may act: its process may have been stopped."""
+"""How much later than its timers a coordinator may act: a fault can pause its process."""
 
 
 def _changed(event: Coordinated) -> Iterator[tuple[SeenGroup, ClassicGroup]]:
-    """Yield the groups of a coordinator as they were and as they are."""
+    """Yield each group of a coordinator before and after its step."""
     for group in event.groups.coordinator.groups():
         before = event.offsets.seen.get(group.group_id)
         if before is not None:
@@ -38,7 +37,10 @@ def _changed(event: Coordinated) -> Iterator[tuple[SeenGroup, ClassicGroup]]:
 
 @check("G1", "coordinated")
 def _generations_only_grow(event: Coordinated) -> str | None:
-    """Each rebalance ends in a later generation; none that somebody has lived in comes back."""
+    """Each rebalance ends in a later generation.
+
+    A new coordinator does not start below a generation whose assignment a member has received.
+    """
     if not event.latest:
         return None
     for before, group in _changed(event):
@@ -66,12 +68,16 @@ def _generations_only_grow(event: Coordinated) -> str | None:
 
 @check("G3", "commanded")
 def _only_the_present_generation_commits(event: Commanded) -> str | None:
-    """Others may while the group has no members, with generation -1, or in a transaction (T13)."""
+    """Only members of the current generation commit offsets.
+
+    A client may commit with generation -1 if the group has no members, or in a transaction
+    (T13).
+    """
     command = event.command
     if not isinstance(command, CommitOffsets) or not event.latest:
         return None
     if modern_group(event.groups.coordinator.table, command.group_id) is not None:
-        return None  # `consumer_group_rules`
+        return None  # `consumer_group_rules` checks this group
     group = event.groups.coordinator.group(command.group_id)
     who = f"group {command.group_id}: {command.member_id!r} commits"
     if command.generation_id < 0:
@@ -91,21 +97,21 @@ def _only_the_present_generation_commits(event: Commanded) -> str | None:
 
 
 @check("G5", "coordinated")
-def _nobody_is_taken_along(event: Coordinated) -> str | None:
-    """Who is in the next generation has joined it, and given up what it had.
+def _members_have_joined_their_generation(event: Coordinated) -> str | None:
+    """Each member of a new generation has joined it, and so has revoked its partitions.
 
-    Static members are excused: they stay without (KIP-345).
+    Static members are exempt: they stay in the group without joining (KIP-345).
     """
     if not event.latest:
         return None
     command = event.offsets.command
-    came = command.member_id if isinstance(command, JoinGroup) else ""
+    joining_id = command.member_id if isinstance(command, JoinGroup) else ""
     for before, group in _changed(event):
         if group.generation_id == before.generation:
             continue
         for member_id, member in group.members.items():
             known = before.members.get(member_id)
-            if known is None or known.joining or member_id == came:
+            if known is None or known.joining or member_id == joining_id:
                 continue
             if member.group_instance_id is None:
                 return Problem(
@@ -117,8 +123,8 @@ def _nobody_is_taken_along(event: Coordinated) -> str | None:
 
 
 @check("G6", "coordinated")
-def _nobody_is_put_out_too_early(event: Coordinated) -> str | None:
-    """Who is put out was silent for its session, or has not joined or synced in time."""
+def _members_are_not_removed_early(event: Coordinated) -> str | None:
+    """A member is removed only if its session expired, or it did not join or sync in time."""
     if not event.latest:
         return None
     for before, group in _changed(event):
@@ -137,7 +143,7 @@ def _nobody_is_put_out_too_early(event: Coordinated) -> str | None:
 def _has_gone(
     event: Coordinated, group: ClassicGroup, member_id: str, member: SeenMember
 ) -> bool:
-    """Say whether a member has left, or its own next life has replaced it."""
+    """Return True if a member has left, or a new member has taken over its instance id."""
     command = event.offsets.command
     if isinstance(command, LeaveGroup):
         return any(
@@ -152,7 +158,7 @@ def _has_gone(
 
 
 def _too_early(event: Coordinated, before: SeenGroup, member: SeenMember) -> str | None:
-    """Return what a member has not deserved; None where one of its times is over."""
+    """Return why a member's removal is too early; None if one of its timeouts has expired."""
     now_ms = event.now_ms
     silent_ms = now_ms - member.heard_ms
     waits = member.joining or member.syncing
@@ -164,7 +170,7 @@ def _too_early(event: Coordinated, before: SeenGroup, member: SeenMember) -> str
     if before.state is GroupState.PREPARING_REBALANCE and late and not member.joining:
         return None
     if now_ms - before.began_ms >= before.sync_ms and member.asked != before.generation:
-        return None  # it has not asked for its assignment
+        return None  # the member has not sent SyncGroup in time
     return (
         f"{silent_ms} ms after its last request, with a session timeout of "
         f"{member.session_ms} ms; the group was {before.state.value} for {now_ms - before.since_ms} "
@@ -194,8 +200,8 @@ def _instance_ids_have_one_holder(event: Coordinated) -> str | None:
 
 
 @check("G7", "commanded")
-def _who_was_replaced_is_fenced(event: Commanded) -> str | None:
-    """The former holder of an instance id is refused, whatever it asks for."""
+def _replaced_members_are_fenced(event: Commanded) -> str | None:
+    """The coordinator rejects heartbeats and commits of an instance id's previous holder."""
     command = event.command
     if not event.latest or not isinstance(command, (Heartbeat, CommitOffsets)):
         return None
@@ -210,7 +216,7 @@ def _who_was_replaced_is_fenced(event: Commanded) -> str | None:
 
 @check("G8", "coordinated")
 def _offsets_of_members_do_not_expire(event: Coordinated) -> str | None:
-    """Nothing is deleted that a group with members reads, or a group that rebalances has."""
+    """A group with members loses no offset of a subscribed topic, and none in a rebalance."""
     if event.decision is None or not event.latest:
         return None
     for record in event.decision.records:
@@ -234,7 +240,7 @@ def _offsets_of_members_do_not_expire(event: Coordinated) -> str | None:
 
 @check("G8", "coordinated")
 def _offsets_stay_for_their_retention(event: Coordinated) -> str | None:
-    """The offsets of a group without members expire when it has been empty for long enough (KIP-211)."""
+    """Offsets expire only after their group has been empty for the retention time (KIP-211)."""
     decision = event.decision
     if decision is None or decision.result is not None or not event.latest:
         return None
@@ -264,8 +270,8 @@ def _offsets_stay_for_their_retention(event: Coordinated) -> str | None:
 
 
 @check("L7", "coordinated")
-def _assignments_come_or_who_withholds_them_goes(event: Coordinated) -> str | None:
-    """A generation is without its assignment for a rebalance timeout at most (KAFKA-12890)."""
+def _assignments_arrive_in_time(event: Coordinated) -> str | None:
+    """A generation gets its assignment within the rebalance timeout (KAFKA-12890)."""
     if not event.latest or event.groups.waiting_count:
         return None
     for before, group in _changed(event):

@@ -1,4 +1,4 @@
-"""Observes one process of a broker: updates the model, then runs the checks."""
+"""The observer that connects a broker's process to the model and the checks."""
 
 from __future__ import annotations
 
@@ -55,11 +55,11 @@ __all__ = ["InvariantObserver"]
 
 
 class InvariantObserver:
-    """Observes one process of a broker: updates the model, then runs the checks.
+    """The observer of one broker process. It updates the model, then runs the checks.
 
     Args:
-        began_ms: start time of the running callback; the clock is ahead by the time it has
-            spent.
+        began_ms: returns the start time of the running callback. The clock is ahead by the
+            time that the callback has spent.
     """
 
     def __init__(
@@ -144,7 +144,7 @@ class InvariantObserver:
         chain = expected.chains[self._id]
         removed = chain.cut(log.log_end_offset)
         if not log.size_bytes and (chain.entries or chain.end != log.log_end_offset):
-            # A snapshot stands for what was there, or for more.
+            # A snapshot replaces the previous log, and may reach beyond it.
             chain.restart(log.log_end_offset, expected.committed_hash(log.log_end_offset) or 0)
         self._run("truncated", self._replica(log, expected, chain, removed, old_end))
 
@@ -155,7 +155,7 @@ class InvariantObserver:
         replica = self._replica(log, expected, chain, (), old)
         later = max(expected.unclean_elections, default=0)
         if 0 <= replica.epoch < later and expected.generation < later:
-            # It has not applied the unclean election that has ended its history.
+            # This leader has not applied the unclean election that ended its history.
             expected.generation = later
         if 0 <= replica.epoch < expected.generation:
             expected.lost_late(chain.between(old, log.high_watermark))
@@ -175,7 +175,7 @@ class InvariantObserver:
                 self._transacted(log, expected)
 
     def _transacted(self, log: PartitionLog, expected: PartitionModel) -> None:
-        """Follow what is committed of transactional ids."""
+        """Apply and check the newly committed records of `__transaction_state`."""
         transactions = self._model.transactions
         transactions.note_loss(may_have_lost=expected.may_have_lost)
         for step in transactions.committed(log, expected.true_watermark):
@@ -192,7 +192,7 @@ class InvariantObserver:
     def compacted(
         self, log: PartitionLog, sources: Sequence[Segment], batches: Sequence[Batch]
     ) -> None:
-        """Check what a compaction has removed from some segments."""
+        """Check a compaction of the segments `sources`."""
         expected = self._model.partition(log)
         start, end = sources[0].base_offset, sources[-1].next_offset
         expected.compacted_below = max(expected.compacted_below, end)
@@ -236,7 +236,7 @@ class InvariantObserver:
         self._run("led", replica._replace(isr=isr))
         expected.begun.setdefault(replica.epoch, expected.true_watermark)
         if log.partition.topic == TRANSACTIONS_TOPIC:
-            # A coordinator goes on with what it has before anything more is committed.
+            # A new coordinator acts on its loaded state before the high watermark moves again.
             self._model.transactions.note_loss(may_have_lost=expected.may_have_lost)
 
     def applied(self, image: MetadataImage, delta: MetadataDelta) -> None:
@@ -283,9 +283,7 @@ class InvariantObserver:
         command: MemberCommand,
         now: Moment,
     ) -> None:
-        """Check a command that a group coordinator accepts, and store it until it is
-        processed.
-        """
+        """Check a command that a group coordinator accepts, and store it for the next step."""
         offsets, latest, _ = self._coordinates(groups)
         self._run("commanded", Commanded(self._id, groups, offsets, command, now.ms, latest))
         if latest:
@@ -313,7 +311,7 @@ class InvariantObserver:
             ),
         )
         if latest:
-            # It was decided before it was written, on a disk that may be slow.
+            # The coordinator decided before it wrote the records, and the disk may be slow.
             began_ms = self._began_ms()
             offsets.look(groups.coordinator.groups(), began_ms)
             offsets.consumers.look(modern_groups(groups.coordinator.table), began_ms)
@@ -323,7 +321,7 @@ class InvariantObserver:
     def _coordinates(
         self, groups: CoordinatorRunner[GroupCoordinator]
     ) -> tuple[OffsetsModel, bool, bool]:
-        """Return the model, whether this coordinator is the latest, and whether this is its first step."""
+        """Return the model, whether the coordinator is the latest, and whether it is new."""
         partition = groups.partition
         offsets = self._model.groups.of(partition.topic_partition.partition)
         if self._model.partition(partition.log).may_have_lost:
@@ -346,7 +344,7 @@ class InvariantObserver:
         if api_key == ApiKey.FETCH and not (
             response.topics or request.topics or request.forgotten
         ):
-            return  # it asks for nothing new, and tells of nothing that could be wrong
+            return  # the request changes no partition, and the response is empty
         assert self._broker is not None, "only a running broker responds"
         answer = Answer(
             self._broker,
@@ -359,8 +357,8 @@ class InvariantObserver:
             self._invariants.history,
         )
         self._invariants.look_at(answer)
-        for hear in self._invariants.on_answer:
-            hear(answer)
+        for callback in self._invariants.on_answer:
+            callback(answer)
 
     def failed(self, api_key: int, error: Exception) -> None:
         """Report an exception of a request handler."""

@@ -90,7 +90,7 @@ REGISTERED: dict[Hook, list[tuple[str, Check]]] = {hook: [] for hook in get_args
 """Name and function of each check, by the hook that calls it."""
 
 ABOUT: dict[Check, tuple[int, ...]] = {}
-"""The APIs whose answers a check looks at; a check that is not here looks at all."""
+"""The APIs whose responses a check examines. A check without an entry examines all APIs."""
 
 
 class Violation(SimError):
@@ -98,7 +98,7 @@ class Violation(SimError):
 
     Args:
         name: name of the rule, for example `R11`.
-        subject: what it is about; None if that is unknown.
+        subject: the record, broker, group or transaction concerned; None if unknown.
     """
 
     def __init__(self, name: str, text: str, subject: Subject | None = None) -> None:
@@ -241,12 +241,11 @@ class Commanded(NamedTuple):
 
 
 class Coordinated(NamedTuple):
-    """A step of a coordinator. `offsets` still holds the state of its groups before the
-    step.
+    """A step of a coordinator. `offsets` still holds the state of its groups before the step.
 
     Args:
         first: the coordinator has just loaded its partition.
-        decision: the coordinator's decision; None if the log has committed earlier ones.
+        decision: the coordinator's decision; None if the step only commits earlier decisions.
         answer: the response to the decision.
     """
 
@@ -286,7 +285,7 @@ class Answer(msgspec.Struct, frozen=True):
 
 
 class Upkept(NamedTuple):
-    """A log that a broker leads, and what it had a moment before.
+    """A log that a broker leads, with its state at the previous check.
 
     Args:
         expiration_ms: producer.id.expiration.ms.
@@ -299,7 +298,7 @@ class Upkept(NamedTuple):
 
 
 class Failed(NamedTuple):
-    """An exception of a request handler that is no error of Kafka."""
+    """An exception of a request handler that is not a Kafka error."""
 
     broker: BrokerId
     api_key: int
@@ -366,7 +365,7 @@ class Invariants:
         for name, function in checks:
             try:
                 text = function(event)
-            except Exception as error:  # noqa: BLE001 - brokers would swallow it, and go on
+            except Exception as error:  # noqa: BLE001 - a broker would swallow the error
                 # A check may be the first reader of damaged records.
                 text = None if _is_disk(error) else f"the check itself failed: {error!r}"
             if text is not None:

@@ -24,7 +24,7 @@ REGISTERED_HERE = ("R1", "R2", "R3", "R7", "R13", "R14", "R15", "C11", "S2", "S3
 
 @check("R1", "appended")
 def _log_matching(replica: Replica) -> str | None:
-    """An offset and an epoch name one batch, with one history before it, on all replicas."""
+    """An offset and an epoch identify one batch and all batches before it, on all replicas."""
     known = replica.expected.entries
     for entry in replica.entries:
         key = (entry.base_offset, entry.epoch)
@@ -42,7 +42,7 @@ def _log_matching(replica: Replica) -> str | None:
 
 @check("R14", "appended")
 def _gapless_offsets(replica: Replica) -> str | None:
-    """Offsets are dense, what was compacted included; leader epochs never fall along a log."""
+    """Offsets have no gaps except from compaction. Leader epochs never decrease along a log."""
     entries = replica.chain.entries
     first = len(entries) - len(replica.entries)
     end = entries[first - 1].next_offset if first else replica.before
@@ -60,7 +60,7 @@ def _gapless_offsets(replica: Replica) -> str | None:
 
 @check("R2", "watermark")
 def _committed_prefix_agreement(replica: Replica) -> str | None:
-    """What a replica holds to be committed is what was committed before it, and no other."""
+    """Below its high watermark, a replica's log equals the committed log."""
     if not replica.leads and not _follows(replica):
         return None
     expected, watermark = replica.expected, replica.log.high_watermark
@@ -78,7 +78,10 @@ def _committed_prefix_agreement(replica: Replica) -> str | None:
 
 
 def _follows(replica: Replica) -> bool:
-    """Say whether a replica follows, in the history that counts."""
+    """Return True if a replica follows in the partition's current history.
+
+    The metadata log and replicas with a disk loss do not count.
+    """
     partition, expected = replica.partition, replica.expected
     follower = None if partition is None else partition.follower
     return (
@@ -123,19 +126,19 @@ def _leader_watermark_never_falls(replica: Replica) -> str | None:
 
 @check("R3", "led")
 def _leader_completeness(replica: Replica) -> str | None:
-    """A leader holds all that was committed, unless its loss is licensed.
+    """A new leader has every committed record, unless the loss is permitted.
 
-    A licence needs an unclean election: one from the ISR or the ELR loses nothing (KIP-966).
-    It is there (i) where the topic or the scenario allows unclean elections, (ii) for the last
-    known leader, where as many members as min.insync.replicas had, when the record was
-    committed, have shut down uncleanly since.
+    A permitted loss needs an unclean election: a leader from the ISR or the ELR loses nothing
+    (KIP-966). The loss is permitted (i) if the topic or the scenario allows unclean elections,
+    or (ii) for the last known leader, if min.insync.replicas replicas have shut down uncleanly
+    since the record was committed. The value at the time of the commit counts.
     """
     expected, chain = replica.expected, replica.chain
     if expected.unclean_epoch is not None and replica.epoch >= expected.unclean_epoch:
         expected.unclean_epoch = None
         expected.forget_lacking(chain, replica.epoch)
         return None
-    # Who hears of an election when the next one is over has nothing of what came after it.
+    # A broker that applies its election after the next one lacks the later leader's records.
     watermark = expected.committed_by(replica.epoch)
     last = expected.committed_below(watermark)
     if last is None or chain.holds(last) or not replica.leads:
@@ -154,9 +157,9 @@ def _leader_completeness(replica: Replica) -> str | None:
 
 
 def _loss_is_permitted(replica: Replica, missing: Sequence[Entry]) -> bool:
-    """Say whether the committed entries that a new leader lacks may be gone."""
+    """Return True if the loss of the committed entries that a new leader lacks is permitted."""
     expected = replica.expected
-    # Who was elected may never have heard of it, and be elected again, cleanly by then.
+    # A broker may never apply its unclean election, and then be elected again cleanly.
     since = [
         epoch
         for epoch in expected.unclean_elections
@@ -172,9 +175,10 @@ def _loss_is_permitted(replica: Replica, missing: Sequence[Entry]) -> bool:
 
 @check("R13", "truncated")
 def _truncation_spares_the_committed(replica: Replica) -> str | None:
-    """No truncation takes away what is committed, unless the disk had lost something.
+    """A truncation removes no committed record, unless the disk had lost data.
 
-    Of metadata it takes what a later leader has committed, which this node has not heard of.
+    In the metadata log it may remove records that were committed in a later epoch than the
+    node's own.
     """
     expected, living = replica.expected, replica.model.brokers.get(replica.broker)
     if not replica.entries or expected.disk_lost(replica.broker, replica.entries[0]):
@@ -190,7 +194,7 @@ def _truncation_spares_the_committed(replica: Replica) -> str | None:
             replica.log.log_end_offset < log_start
             or replica.log.log_start_offset >= log_start > 0
         ):
-            return None  # retention or DeleteRecords has overtaken it
+            return None  # retention or DeleteRecords has moved the log start past this replica
         return (
             f"broker {replica.broker} truncates {expected.name} to "
             f"{replica.log.log_end_offset}, but all records below {committed} are committed"
@@ -201,13 +205,13 @@ def _truncation_spares_the_committed(replica: Replica) -> str | None:
 @check("R15", "truncated")
 @check("R15", "led")
 def _epochs_are_those_of_the_batches(replica: Replica) -> str | None:
-    """The epoch cache is what the batches say; only a leader's last epoch may have none."""
+    """The epoch cache matches the batches. Only a leader's last epoch may have no batch."""
     return _wrong_epochs(replica.broker, replica.log, led=replica.epoch >= 0)
 
 
 @check("R15", "appended")
 def _new_epochs_are_noted(replica: Replica) -> str | None:
-    """An epoch that begins is in the epoch cache, at its place."""
+    """The first batch of an epoch adds the epoch and its start offset to the epoch cache."""
     first = len(replica.chain.entries) - len(replica.entries)
     before = replica.chain.entries[first - 1].epoch if first else -1
     if replica.entries[-1].epoch == before or replica.partition is None:
@@ -217,7 +221,7 @@ def _new_epochs_are_noted(replica: Replica) -> str | None:
 
 @check("R15", "opened")
 def _epochs_are_recovered(opened: Opened) -> str | None:
-    """What was read from the disk has the epochs of its batches."""
+    """The epoch cache of a recovered log matches its batches."""
     return _wrong_epochs(opened.broker, opened.log, led=False)
 
 
@@ -240,7 +244,7 @@ def _wrong_epochs(broker: BrokerId, log: PartitionLog, *, led: bool) -> str | No
 
 @check("R7", "opened")
 def _watermark_is_not_made_up(opened: Opened) -> str | None:
-    """After a start a replica holds no more to be committed than it did before."""
+    """A restart does not raise the high watermark of a replica."""
     log = opened.log
     known = 0 if opened.old is None else opened.old.log.high_watermark
     if log.high_watermark > max(known, log.log_start_offset):
@@ -253,7 +257,7 @@ def _watermark_is_not_made_up(opened: Opened) -> str | None:
 
 @check("C11", "opened")
 def _files_are_those_of_the_topic(opened: Opened) -> str | None:
-    """What a broker finds of a topic id it has itself written under that id (KIP-516)."""
+    """A broker opens only records that it has written under the same topic id (KIP-516)."""
     if opened.old is None and opened.chain.entries:
         return (
             f"broker {opened.broker} opens {opened.expected.name} of topic "
@@ -264,8 +268,8 @@ def _files_are_those_of_the_topic(opened: Opened) -> str | None:
 
 
 @check("S2", "opened")
-def _what_is_recovered_is_whole(opened: Opened) -> str | None:
-    """No batch is taken over from a disk that is torn or rotten."""
+def _recovered_batches_are_valid(opened: Opened) -> str | None:
+    """A broker loads no torn or corrupt batch from its disk."""
     for segment in opened.log.segments:
         for batch in segment.all_batches():
             try:
@@ -279,7 +283,7 @@ def _what_is_recovered_is_whole(opened: Opened) -> str | None:
 
 
 @check("S3", "opened")
-def _what_was_written_is_there(opened: Opened) -> str | None:
+def _written_batches_survive_a_restart(opened: Opened) -> str | None:
     """A process that ends loses nothing it has written, unless its disk does."""
     old, chain = opened.old, opened.chain
     if old is not None and chain.end < old.end and chain.disk_losses == old.disk_losses:

@@ -21,10 +21,10 @@ REGISTERED_HERE = ("C2", "C3")
 
 @check("C2", "recorded")
 def _leader_isr_and_elr_fit(recorded: Recorded) -> str | None:
-    """The leader is in the ISR or there is none; ISR and ELR are disjoint parts of the replicas.
+    """The leader, if any, is in the ISR. ISR and ELR are disjoint subsets of the replicas.
 
-    The ELR is empty while the ISR has min.insync.replicas members (KIP-966), by the configs and
-    the replicas of that moment.
+    The ELR is empty while the ISR has min.insync.replicas members (KIP-966). The configs and
+    the replicas at the time of the record count.
     """
     record, image = recorded.record, recorded.after
     if not isinstance(record, (PartitionCreated, PartitionChanged)):
@@ -53,7 +53,7 @@ def _leader_isr_and_elr_fit(recorded: Recorded) -> str | None:
 
 @check("C3", "applied")
 def _isr_is_alive(applied: Applied) -> str | None:
-    """Nobody who is fenced or shutting down is in an ISR: nobody is spared as the last one."""
+    """No member of an ISR is fenced or shutting down, not even the last one."""
     for name, partition in _looked_at(applied):
         dead = [member for member in partition.isr if not _is_alive(applied.image, member)]
         if dead:
@@ -65,7 +65,7 @@ def _isr_is_alive(applied: Applied) -> str | None:
 
 
 def _looked_at(applied: Applied) -> Iterator[tuple[TopicPartition, PartitionImage]]:
-    """Yield the partitions that changed; all where a broker changed."""
+    """Yield the partitions that changed; all partitions if a broker changed."""
     image, delta = applied.image, applied.delta
     names = delta.partitions_changed
     if delta.brokers_changed:

@@ -29,20 +29,24 @@ REGISTERED_HERE = ("G1", "G2", "G4", "G9")
 _INDEX = struct.Struct(">i")
 
 
-class _Told(NamedTuple):
-    """Where an answer of a coordinator comes from."""
+class _Responder(NamedTuple):
+    """The coordinator that sends a response: its partition's model and its leader epoch."""
 
     offsets: OffsetsModel
     epoch: LeaderEpoch
 
     @property
     def latest(self) -> bool:
-        """True where nobody has coordinated later."""
+        """True if no coordinator has acted in a later epoch."""
         return self.epoch >= self.offsets.epoch
 
 
-def _told(answer: Answer, group_id: str) -> _Told | None:
-    """Return who answers for a group; None where nothing is known for sure."""
+def _responder(answer: Answer, group_id: str) -> _Responder | None:
+    """Return the coordinator that responds for a group.
+
+    Return None if the broker has no replica of the group's partition, or after a permitted
+    loss.
+    """
     broker = answer.broker
     index = broker.groups.partition_for(group_id)
     partition = broker.replicas.partition(TopicPartition(OFFSETS_TOPIC, index))
@@ -50,7 +54,7 @@ def _told(answer: Answer, group_id: str) -> _Told | None:
     if partition is None or answer.model.partition(partition.log).may_have_lost:
         return None
     epoch = -1 if partition.leader is None else partition.leader.leader_epoch
-    return None if offsets.may_have_lost else _Told(offsets, epoch)
+    return None if offsets.may_have_lost else _Responder(offsets, epoch)
 
 
 # --- generations ---------------------------------------------------------------------------
@@ -58,31 +62,34 @@ def _told(answer: Answer, group_id: str) -> _Told | None:
 
 @check("G1", "answered", ApiKey.SYNC_GROUP)
 def _note_generation(answer: Answer) -> str | None:
-    """An assignment that somebody has makes its generation one that may not come back."""
-    told = _synced(answer)
-    if told is not None:
-        history = told.offsets.history(answer.request.group_id)
+    """Store the generation of a delivered assignment. The group must not fall below it."""
+    responder = _synced(answer)
+    if responder is not None:
+        history = responder.offsets.history(answer.request.group_id)
         history.synced = max(history.synced, answer.request.generation_id)
     return None
 
 
-def _synced(answer: Answer) -> _Told | None:
-    """Return who tells a member its assignment; None where nobody does."""
+def _synced(answer: Answer) -> _Responder | None:
+    """Return the coordinator that sends an assignment; None for any other response."""
     if answer.api_key != ApiKey.SYNC_GROUP or answer.response["error_code"] != ErrorCode.NONE:
         return None
-    return _told(answer, answer.request.group_id)
+    return _responder(answer, answer.request.group_id)
 
 
 @check("G2", "answered", ApiKey.SYNC_GROUP)
 def _partitions_have_one_owner(answer: Answer) -> str | None:
-    """In a generation each member has what its leader gave, and no partition has two owners."""
-    told = _synced(answer)
-    if told is None:
+    """Each member receives the assignment from the group's leader, and no partition is shared.
+
+    The rule holds within one generation.
+    """
+    responder = _synced(answer)
+    if responder is None:
         return None
     request, assignment = answer.request, bytes(answer.response["assignment"])
     instance_id = optional(request, "group_instance_id", None)
     member, generation = instance_id or request.member_id, request.generation_id
-    history = told.offsets.history(request.group_id)
+    history = responder.offsets.history(request.group_id)
     where = f"group {request.group_id}, generation {generation}: {member}"
     if history.given.setdefault((generation, member), assignment) != assignment:
         return (
@@ -93,8 +100,8 @@ def _partitions_have_one_owner(answer: Answer) -> str | None:
         owner = history.owners.setdefault((generation, topic, index), member)
         if owner != member:
             return f"{where} receives {topic}-{index}, which {owner} has"
-    seen = told.offsets.seen.get(request.group_id)
-    if seen is None or not told.latest or seen.generation != generation:
+    seen = responder.offsets.seen.get(request.group_id)
+    if seen is None or not responder.latest or seen.generation != generation:
         return None
     sent = seen.sent.get((generation, request.member_id))
     if sent is not None and sent != assignment:
@@ -122,21 +129,22 @@ def assigned_partitions(assignment: bytes) -> Iterator[tuple[str, int]]:
 
 @check("G9", "answered", ApiKey.JOIN_GROUP)
 def _leader_knows_all_members(answer: Answer) -> str | None:
-    """A generation has one leader, who is told of everybody who is told of the generation.
+    """A generation has one leader, which receives the list of all members that joined it.
 
-    Static members that come back are told of the old leader, who knew their former selves.
+    Static members are exempt: one that rejoins gets the previous leader, whose list has its
+    previous member id.
     """
     request, response = answer.request, answer.response
     if answer.api_key != ApiKey.JOIN_GROUP or response["error_code"] != ErrorCode.NONE:
         return None
-    told = _told(answer, request.group_id)
-    if told is None or optional(request, "group_instance_id", None) is not None:
+    responder = _responder(answer, request.group_id)
+    if responder is None or optional(request, "group_instance_id", None) is not None:
         return None
-    history = told.offsets.history(request.group_id)
-    label = (told.epoch, response["generation_id"])
+    history = responder.offsets.history(request.group_id)
+    label = (responder.epoch, response["generation_id"])
     where = f"group {request.group_id}, generation {label[1]}"
     leader = history.leaders.setdefault(label, response["leader"])
-    if leader != response["leader"] and not _has_static_members(told, request.group_id):
+    if leader != response["leader"] and not _has_static_members(responder, request.group_id):
         return f"{where}: the leaders are {response['leader']} and {leader}"
     joined = history.joined.setdefault(label, {})
     joined[response["member_id"]] = None
@@ -149,8 +157,8 @@ def _leader_knows_all_members(answer: Answer) -> str | None:
     return None
 
 
-def _has_static_members(told: _Told, group_id: str) -> bool:
-    seen = told.offsets.seen.get(group_id)
+def _has_static_members(responder: _Responder, group_id: str) -> bool:
+    seen = responder.offsets.seen.get(group_id)
     return seen is None or any(each.instance_id is not None for each in seen.members.values())
 
 
@@ -159,7 +167,7 @@ def _has_static_members(told: _Told, group_id: str) -> bool:
 
 @check("G4", "coordinated")
 def _coordinators_begin_with_the_true_offsets(event: Coordinated) -> str | None:
-    """What a coordinator has read is the fold of all that is committed."""
+    """A new coordinator has loaded exactly the offsets of the committed log."""
     if not event.first or not event.latest:
         return None
     found, true = event.groups.coordinator.offsets(), event.offsets.folded()
@@ -177,7 +185,7 @@ def _coordinators_begin_with_the_true_offsets(event: Coordinated) -> str | None:
 
 @check("G4", "coordinated")
 def _only_what_is_committed_is_shown(event: Coordinated) -> str | None:
-    """Whoever asks now would be told what is in the true log."""
+    """The offsets that a coordinator would return now are in the committed log."""
     if not event.latest or event.decision is None or not event.decision.records:
         return None
     coordinator = event.groups.coordinator
@@ -196,7 +204,7 @@ def _only_what_is_committed_is_shown(event: Coordinated) -> str | None:
 
 @check("G4", "coordinated")
 def _answers_wait_for_the_log(event: Coordinated) -> str | None:
-    """Nothing is answered before all that was written when it was decided is committed."""
+    """A successful response waits until the log is committed up to its decision."""
     answer, log = event.answer, event.groups.partition.log
     if answer is None or not answer.done or log.high_watermark >= log.log_end_offset:
         return None
@@ -212,12 +220,12 @@ def _answers_wait_for_the_log(event: Coordinated) -> str | None:
 
 @check("G4", "answered", ApiKey.OFFSET_COMMIT)
 def _acknowledged_offsets_are_committed(answer: Answer) -> str | None:
-    """Who was told that an offset is committed may rely on it."""
+    """An offset that OffsetCommit acknowledges is in the committed log."""
     if answer.api_key != ApiKey.OFFSET_COMMIT:
         return None
     request = answer.request
-    told = _told(answer, request.group_id)
-    if told is None:
+    responder = _responder(answer, request.group_id)
+    if responder is None:
         return None
     for asked, topic in zip(request.topics, answer.response["topics"], strict=True):
         for wanted, result in zip(asked.partitions, topic["partitions"], strict=True):
@@ -225,7 +233,7 @@ def _acknowledged_offsets_are_committed(answer: Answer) -> str | None:
                 continue
             label = (request.group_id, TopicPartition(asked.name, wanted.partition_index))
             shown = (wanted.committed_offset, wanted.committed_metadata or "")
-            if not _show(told.offsets, label, shown, ordered=told.latest):
+            if not _show(responder.offsets, label, shown, ordered=responder.latest):
                 return Problem(
                     f"{label}: the commit of {shown} was acknowledged but is not committed",
                     label[1],
@@ -237,15 +245,15 @@ def _acknowledged_offsets_are_committed(answer: Answer) -> str | None:
 
 @check("G4", "answered", ApiKey.OFFSET_FETCH)
 def _offsets_that_are_read_are_the_last_committed(answer: Answer) -> str | None:
-    """What is read was committed, and nothing later was read or acknowledged before.
+    """OffsetFetch returns a committed offset, not older than any returned or acknowledged one.
 
-    A coordinator that does not know yet that it was deposed tells what it knows.
+    A deposed coordinator may still return an older committed offset.
     """
     if answer.api_key != ApiKey.OFFSET_FETCH:
         return None
     for group_id, topics in _read(answer):
-        told = _told(answer, group_id)
-        if told is None:
+        responder = _responder(answer, group_id)
+        if responder is None:
             continue
         for topic in topics:
             for each in topic["partitions"]:
@@ -253,10 +261,10 @@ def _offsets_that_are_read_are_the_last_committed(answer: Answer) -> str | None:
                     continue
                 label = (group_id, TopicPartition(topic["name"], each["partition_index"]))
                 shown = (each["committed_offset"], each["metadata"] or "")
-                if not _show(told.offsets, label, shown, ordered=told.latest):
+                if not _show(responder.offsets, label, shown, ordered=responder.latest):
                     return Problem(
                         f"{label}: broker {answer.broker.node_id} returns {shown}, but the last commits "
-                        f"were {told.offsets.commits.get(label, [])[-3:]}",
+                        f"were {responder.offsets.commits.get(label, [])[-3:]}",
                         label[1],
                         broker=answer.broker.node_id,
                         group=label[0],
@@ -265,7 +273,7 @@ def _offsets_that_are_read_are_the_last_committed(answer: Answer) -> str | None:
 
 
 def _read(answer: Answer) -> Iterator[tuple[str, Sequence[Mapping[str, Any]]]]:
-    """Yield each group of an OffsetFetch answer with its topics."""
+    """Yield each group of an OffsetFetch response with its topics."""
     response = answer.response
     if "groups" not in response:
         yield answer.request.group_id, response["topics"]
@@ -281,9 +289,10 @@ def _show(
     *,
     ordered: bool,
 ) -> bool:
-    """Note that somebody knows of an offset; False where it is not committed, or too old.
+    """Store that a client has seen an offset; return False if it is uncommitted or too old.
 
-    The same value may have been committed more than once: then whichever time fits is meant.
+    If the same value was committed more than once, the earliest commit that is not too old
+    counts.
     """
     commits = offsets.commits.get(label, [])
     least = offsets.shown.get(label, -1)

@@ -22,13 +22,13 @@ __all__ = ["REGISTERED_HERE", "earlier_batches"]
 REGISTERED_HERE = ("P1", "P3", "P4", "P5", "P7")
 
 WINDOW = 5
-"""Batches of a producer that are known again."""
+"""The number of a producer's latest batches whose duplicates a leader recognizes."""
 _SEQUENCES = 2**31
 
 
 @dataclass
 class _Producer:
-    """What the batches of one log say of one producer."""
+    """The state of one producer according to the batches of one log."""
 
     epoch: int = -1
     coordinator_epoch: int = -1
@@ -37,7 +37,7 @@ class _Producer:
     last_offset: Offset = -1
 
     def take(self, batch: Batch) -> None:
-        """Go on with one batch."""
+        """Apply one batch."""
         marker = decode_marker(batch) if batch.is_control else None
         if batch.is_control and marker is None:
             return
@@ -54,7 +54,7 @@ class _Producer:
             self.opened = batch.base_offset
 
     def since(self, start: Offset) -> tuple[object, ...]:
-        """Return what it comes to from `start` on; what was before may not be known."""
+        """Return the state from `start` on. A broker need not have the state before it."""
         opened = None if self.opened is None else max(self.opened, start)
         batches = [kept for kept in self.batches if kept[2] >= start]
         return self.epoch, opened, self.last_offset, batches
@@ -67,7 +67,7 @@ def _last_sequence(batch: Batch) -> int:
 
 
 def _folded(batches: Iterable[Batch]) -> dict[int, _Producer]:
-    """Return the producers of a log, by what it holds."""
+    """Return the state of each producer according to `batches`."""
     found: dict[int, _Producer] = {}
     for batch in batches:
         if batch.producer_id >= 0:
@@ -86,7 +86,7 @@ def earlier_batches(log: PartitionLog, batch: Batch) -> Iterator[Batch]:
 
 
 def _written(replica: Replica) -> Batch | None:
-    """Return what a leader has just appended, if it has a producer id."""
+    """Return the batch that a leader has just appended, if the batch has a producer id."""
     if replica.epoch < 0 or replica.expected.internal:
         return None
     batch = replica.log.segments[-1].batches[-1]
@@ -95,9 +95,9 @@ def _written(replica: Replica) -> Batch | None:
 
 @check("P1", "appended")
 def _sequences_have_no_gaps(replica: Replica) -> str | None:
-    """A leader appends what comes next in the epoch of its producer, or begins a new one with 0.
+    """A leader appends the next sequence of a producer epoch, or sequence 0 of a new epoch.
 
-    So none of its batches is there twice, either (P2).
+    So no batch is in the log twice (P2).
     """
     batch = _written(replica)
     if batch is None or batch.is_control or batch.base_sequence < 0:
@@ -106,7 +106,7 @@ def _sequences_have_no_gaps(replica: Replica) -> str | None:
         (each for each in earlier_batches(replica.log, batch) if not each.is_control), None
     )
     if before is None or batch.producer_epoch < before.producer_epoch:
-        return None  # also where what it wrote is deleted (KIP-360); the other is for P3
+        return None  # earlier batches may be deleted (KIP-360); P3 checks older epochs
     expected = 0
     if before.producer_epoch == batch.producer_epoch:
         expected = (_last_sequence(before) + 1) % _SEQUENCES
@@ -121,7 +121,7 @@ def _sequences_have_no_gaps(replica: Replica) -> str | None:
 
 @check("P3", "appended")
 def _producer_epochs_never_fall(replica: Replica) -> str | None:
-    """Of one producer id no older epoch comes behind a newer one, in data and markers."""
+    """No older epoch of a producer id follows a newer one, in data batches or markers."""
     batch = _written(replica)
     before = None if batch is None else next(earlier_batches(replica.log, batch), None)
     if batch is None or before is None or batch.producer_epoch >= before.producer_epoch:
@@ -136,7 +136,7 @@ def _producer_epochs_never_fall(replica: Replica) -> str | None:
 @check("P4", "led")
 @check("P4", "truncated")
 def _producers_are_those_of_the_log(replica: Replica) -> str | None:
-    """What a leader, or who has truncated, knows of producers is what its log says."""
+    """The producer state of a new leader, or of a truncated replica, matches its log."""
     if replica.expected.internal or replica.model.forgets_producers:
         return None
     return _wrong_producers(replica.broker, replica.log)
@@ -144,20 +144,20 @@ def _producers_are_those_of_the_log(replica: Replica) -> str | None:
 
 @check("P4", "opened")
 def _producers_are_recovered(opened: Opened) -> str | None:
-    """So it is after a start."""
+    """The producer state of a recovered log matches its batches."""
     return None if opened.expected.internal else _wrong_producers(opened.broker, opened.log)
 
 
 def _wrong_producers(broker: BrokerId, log: PartitionLog) -> str | None:
-    """Say what a log should know and does not, or the other way round.
+    """Return how a log's producer state differs from its batches, or None.
 
-    What lies before the log start, or was compacted, may be known, and need not; of each
-    producer the last five batches are (P6).
+    State from before the log start offset, or from compacted batches, is optional. The state
+    has the last five batches of each producer (P6).
     """
     start = max(log.log_start_offset, log.gaps_below)
-    said, known = _folded(log.batches()), log.producers.entries
+    in_log, known = _folded(log.batches()), log.producers.entries
     for producer_id, entry in known.items():
-        told = said.get(producer_id, _Producer())
+        logged = in_log.get(producer_id, _Producer())
         have = _Producer(
             entry.producer_epoch,
             entry.coordinator_epoch,
@@ -165,16 +165,16 @@ def _wrong_producers(broker: BrokerId, log: PartitionLog) -> str | None:
             list(entry.batches),
             entry.last_offset,
         )
-        if max(have.last_offset, told.last_offset) < start:
+        if max(have.last_offset, logged.last_offset) < start:
             continue
-        marked = told.coordinator_epoch in (-1, have.coordinator_epoch)
-        if have.since(start) != told.since(start) or not marked:
+        marked = logged.coordinator_epoch in (-1, have.coordinator_epoch)
+        if have.since(start) != logged.since(start) or not marked:
             return (
                 f"broker {broker} has the state {have} for producer {producer_id} in "
-                f"{log.partition}, but the log has {told}"
+                f"{log.partition}, but the log has {logged}"
             )
     missing = [
-        key for key, each in said.items() if key not in known and each.last_offset >= start
+        key for key, each in in_log.items() if key not in known and each.last_offset >= start
     ]
     if missing:
         return f"broker {broker} has no state for the producers {missing} of {log.partition}"
@@ -183,7 +183,7 @@ def _wrong_producers(broker: BrokerId, log: PartitionLog) -> str | None:
 
 @check("P5", "answered", ApiKey.PRODUCE)
 def _acknowledged_is_what_was_sent(answer: Answer) -> str | None:
-    """At the offset that a producer is told lies its batch: this one, or the first of its kind."""
+    """The offset in a produce response holds the producer's batch, or the first copy of it."""
     if answer.api_key != ApiKey.PRODUCE or answer.response is None:
         return None
     for partition, base_offset, data in acknowledged(answer):
@@ -212,7 +212,7 @@ def _name(batch: Batch) -> tuple[int, int, int, int]:
 
 @check("P7", "answered", ApiKey.INIT_PRODUCER_ID)
 def _identities_are_given_once(answer: Answer) -> str | None:
-    """No two producers are given the same id and epoch, while what was given is known for sure."""
+    """No two producers get the same id and epoch, except after a permitted loss."""
     if answer.api_key != ApiKey.INIT_PRODUCER_ID or answer.response["error_code"]:
         return None
     if answer.request.transactional_id and answer.model.transactions.may_have_lost:

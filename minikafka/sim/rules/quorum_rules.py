@@ -54,7 +54,7 @@ def _one_leader_in_an_epoch(replica: Replica) -> str | None:
 
 @check("K10", "led")
 def _no_epoch_is_led_by_two_processes(replica: Replica) -> str | None:
-    """A process never leads in an epoch that the one before it has led (KAFKA-10527)."""
+    """A restarted node never leads in an epoch that its previous process led (KAFKA-10527)."""
     if not replica.expected.internal:
         return None
     before = replica.model.quorum_leaders.get(replica.epoch)
@@ -68,7 +68,10 @@ def _no_epoch_is_led_by_two_processes(replica: Replica) -> str | None:
 
 @check("K6", "watermark")
 def _committed_is_durable_on_a_majority(replica: Replica) -> str | None:
-    """The leader's watermark passes what a majority holds durably, and a record of its epoch."""
+    """The leader's high watermark passes only records that a majority has on disk.
+
+    The last record below the high watermark is from the leader's own epoch.
+    """
     expected, living = replica.expected, replica.model.brokers.get(replica.broker)
     if not expected.internal or replica.epoch < 0 or living is None:
         return None
@@ -89,7 +92,7 @@ def _committed_is_durable_on_a_majority(replica: Replica) -> str | None:
 
 
 def _held(replica: Replica, voter: Voter) -> Offset:
-    """Return how much metadata a voter holds durably, or its disk did while it had it."""
+    """Return the end of a voter's durable metadata; for a replaced disk, its last end."""
     replaced = replica.model.replaced.get(voter.directory_id)
     if replaced is not None:
         return replaced
@@ -99,7 +102,7 @@ def _held(replica: Replica, voter: Voter) -> Offset:
 
 @check("K7", "answered", ApiKey.VOTE)
 def _one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
-    """A vote is on the disk before it is given, and there is one in an epoch."""
+    """A node votes once in an epoch, and stores the vote on its disk before it responds."""
     if answer.api_key != ApiKey.VOTE:
         return None
     granted = _granted(answer)
@@ -123,7 +126,7 @@ def _one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
 
 @check("K8", "answered", ApiKey.VOTE)
 def _votes_go_to_complete_logs(answer: Answer) -> str | None:
-    """Who gets a vote has a log that is not behind the voter's."""
+    """A candidate gets a vote only if its log is not behind the voter's."""
     granted = _granted(answer)
     if granted is None:
         return None
@@ -139,8 +142,11 @@ def _votes_go_to_complete_logs(answer: Answer) -> str | None:
 
 
 @check("K12", "answered", ApiKey.VOTE)
-def _no_pre_vote_against_a_heard_leader(answer: Answer) -> str | None:
-    """Who hears the leader refuses pre-votes, and no pre-vote is stored (KIP-996)."""
+def _no_pre_vote_against_a_live_leader(answer: Answer) -> str | None:
+    """A leader, or a follower with a live leader, grants no pre-vote (KIP-996).
+
+    No node stores a pre-vote.
+    """
     granted = _granted(answer)
     if granted is None or not granted.pre_vote:
         return None
@@ -159,9 +165,10 @@ def _no_pre_vote_against_a_heard_leader(answer: Answer) -> str | None:
 
 @check("K13", "appended")
 def _voters_change_one_at_a_time(replica: Replica) -> str | None:
-    """One vote at a time, each committed before the next, and none before a record of one's own.
+    """Voters change one at a time, and each change is committed before the next (KIP-853).
 
-    What a leader appends is judged by the voters and the watermark before it (KIP-853).
+    No change comes before a record of the leader's own epoch is committed. The check uses the
+    voters and the high watermark from before the append.
     """
     living = replica.model.brokers.get(replica.broker)
     if not replica.expected.internal or living is None:
@@ -174,7 +181,7 @@ def _voters_change_one_at_a_time(replica: Replica) -> str | None:
         replica.model.voter_records[offset, machine.epoch] = voters
         committed = replica.log.high_watermark
         if offset - leadership.epoch_start_offset <= 2 and voters == history.latest:
-            continue  # those that it began with, beside its first record
+            continue  # the leader writes the unchanged voters with its first record
         votes = history.latest.differs_by(voters)
         before = max(history.latest_offset, leadership.epoch_start_offset)
         if votes > 1 or committed <= before:
@@ -196,7 +203,7 @@ def _new_voters(replica: Replica) -> Iterator[tuple[Offset, VoterSet]]:
 
 @check("K17", "watermark")
 def _voters_are_those_of_the_log(replica: Replica) -> str | None:
-    """A node goes by the last voters in its log, whether they are committed or not (KIP-853)."""
+    """A node uses the last voters in its log, whether they are committed or not (KIP-853)."""
     living, records = replica.model.brokers.get(replica.broker), replica.model.voter_records
     if not replica.expected.internal or living is None:
         return None
@@ -206,7 +213,7 @@ def _voters_are_those_of_the_log(replica: Replica) -> str | None:
     for offset, epoch in sorted(records, reverse=True):
         entry = replica.chain.at(offset)
         if entry is None or entry.epoch != epoch:
-            continue  # it has not come here, or is gone
+            continue  # the record is not in this node's log, or no longer
         voters = records[offset, epoch]
         if machine.voter_set != voters:
             return (
@@ -218,8 +225,11 @@ def _voters_are_those_of_the_log(replica: Replica) -> str | None:
 
 
 @check("K14", "snapshot")
-def _snapshot_is_what_its_records_come_to(made: Snapshotted) -> str | None:
-    """A snapshot lies between log start and watermark, and says what was committed below it."""
+def _snapshot_matches_its_records(made: Snapshotted) -> str | None:
+    """A snapshot ends between log start offset and high watermark.
+
+    It contains the state of the committed records below its end.
+    """
     snapshot, log = made.snapshot, made.broker.quorum.machine.log
     broker = made.broker.node_id
     if not log.log_start_offset <= snapshot.end_offset <= log.high_watermark:
@@ -238,7 +248,7 @@ def _snapshot_is_what_its_records_come_to(made: Snapshotted) -> str | None:
 
 @check("K14", "watermark")
 def _log_begins_with_a_snapshot(replica: Replica) -> str | None:
-    """Where the log does not begin at 0, a snapshot ends exactly there (KAFKA-14618)."""
+    """A log that does not start at 0 starts exactly at the end of a snapshot (KAFKA-14618)."""
     living = replica.model.brokers.get(replica.broker)
     if not replica.expected.internal or living is None:
         return None
@@ -256,7 +266,7 @@ def _log_begins_with_a_snapshot(replica: Replica) -> str | None:
 
 @check("K14", "opened")
 def _snapshots_are_whole(opened: Opened) -> str | None:
-    """Whatever a crash has left: what has the name of a snapshot is one."""
+    """After any crash, a file with the name of a snapshot is a complete snapshot."""
     log = opened.log
     if not opened.expected.internal:
         return None
@@ -272,13 +282,13 @@ def _snapshots_are_whole(opened: Opened) -> str | None:
 
 
 @check("K15", "answered")
-def _leaders_hear_a_majority(answer: Answer) -> str | None:
-    """Nobody leads whom no majority has fetched from for one and a half fetch timeouts."""
+def _leaders_have_fetches_from_a_majority(answer: Answer) -> str | None:
+    """A leader resigns if no majority has fetched from it for 1.5 fetch timeouts."""
     leadership = answer.broker.quorum.machine.leadership
     if leadership is None:
         return None
     deadline_ms = leadership.quorum_deadline_ms()
-    # A process that stood still has not had its timer yet.
+    # Use the last tick: a process that was paused has not run its timer yet.
     ticked_ms = answer.broker.quorum.ticked_ms
     if deadline_ms is not None and ticked_ms > deadline_ms:
         return (
@@ -290,7 +300,7 @@ def _leaders_hear_a_majority(answer: Answer) -> str | None:
 
 @check("K16", "answered")
 def _leaders_have_a_vote(answer: Answer) -> str | None:
-    """Who leads has a vote, unless it took it from itself and that is not committed (KIP-853)."""
+    """The leader is a voter, unless its own removal is not committed yet (KIP-853)."""
     machine = answer.broker.quorum.machine
     if machine.leadership is None or machine.is_voter:
         return None
@@ -305,7 +315,7 @@ def _leaders_have_a_vote(answer: Answer) -> str | None:
 
 @check("K9", "started")
 def _epochs_outlast_processes(started: Started) -> str | None:
-    """What a node knew of epochs it knows again when it starts."""
+    """A node does not restart in a lower epoch than it has reported."""
     machine = started.broker.quorum.machine
     known = started.model.quorum_epochs.get(machine.node_id, 0)
     if machine.epoch < known and machine.log.last_epoch < known:
@@ -315,7 +325,7 @@ def _epochs_outlast_processes(started: Started) -> str | None:
 
 @check("K9", "answered", ApiKey.VOTE)
 def _epochs_never_fall(answer: Answer) -> str | None:
-    """What a node knows of epochs it never forgets."""
+    """A node's epoch never falls below an epoch that it has reported."""
     if answer.api_key != ApiKey.VOTE:
         return None
     machine = answer.broker.quorum.machine
@@ -341,7 +351,7 @@ def _applied_is_committed(applied: Applied) -> str | None:
 
 
 def _granted(answer: Answer) -> Any:
-    """Return the asked partition of a Vote request that was granted, None for anything else."""
+    """Return the partition of a granted Vote request; None for any other request."""
     if answer.api_key != ApiKey.VOTE or not answer.response.get("topics"):
         return None
     if not answer.response["topics"][0]["partitions"][0].get("vote_granted"):

@@ -62,8 +62,8 @@ def scanned(log: PartitionLog) -> ScannedTransactions:
     return found
 
 
-def _told(answer: Answer) -> Iterator[tuple[Partition, FetchPartitionResponse]]:
-    """Yield what a reader of committed records is told of each partition that has transactions."""
+def _results(answer: Answer) -> Iterator[tuple[Partition, FetchPartitionResponse]]:
+    """Yield each partition that has producers, with its part of a read_committed response."""
     request = answer.request
     if answer.api_key != ApiKey.FETCH:
         return
@@ -74,30 +74,33 @@ def _told(answer: Answer) -> Iterator[tuple[Partition, FetchPartitionResponse]]:
         name = topic.name
         if name is None and topic.topic_id is not None:
             name = names.get(topic.topic_id)
-        for told in topic.partitions:
-            if name is None or told.error_code:
+        for result in topic.partitions:
+            if name is None or result.error_code:
                 continue
-            partition = answer.broker.replicas.partition(TopicPartition(name, told.index))
+            partition = answer.broker.replicas.partition(TopicPartition(name, result.index))
             if partition is not None and partition.log.producers.entries:
-                yield partition, told
+                yield partition, result
 
 
 @check("T6", "answered", ApiKey.FETCH)
 def _only_what_is_decided_is_read(answer: Answer) -> str | None:
-    """Nobody reads on behind the first record of a transaction that goes on, or may come back."""
-    for partition, told in _told(answer):
+    """A read_committed consumer reads only below the last stable offset.
+
+    That is the first offset of a transaction that is open, or whose marker is not committed.
+    """
+    for partition, result in _results(answer):
         stable = scanned(partition.log).stable
-        # A watermark that has moved since has made more of it stable, not less.
-        if told.last_stable_offset > stable:
+        # The high watermark may have moved since the read, but that only raises `stable`.
+        if result.last_stable_offset > stable:
             return Problem(
                 f"{partition.log.partition}: broker {answer.broker.node_id} returns "
-                f"{told.last_stable_offset} as the last stable offset, but in its log it is "
+                f"{result.last_stable_offset} as the last stable offset, but in its log it is "
                 f"{stable}",
                 partition.log.partition,
                 stable,
                 answer.broker.node_id,
             )
-        end = _end(told)
+        end = _end(result)
         if end is not None and end > stable:
             return Problem(
                 f"{partition.log.partition}: broker {answer.broker.node_id} sends records up to "
@@ -110,26 +113,26 @@ def _only_what_is_decided_is_read(answer: Answer) -> str | None:
 
 
 @check("T7", "answered", ApiKey.FETCH)
-def _all_that_was_aborted_is_told(answer: Answer) -> str | None:
-    """With records come the aborted transactions that they are of, and no others."""
-    for partition, told in _told(answer):
-        end = _end(told)
+def _aborted_transactions_are_listed(answer: Answer) -> str | None:
+    """A response lists all aborted transactions of its records, and none that did not abort."""
+    for partition, result in _results(answer):
+        end = _end(result)
         if end is None:
             continue
-        start = _batches(told)[0].base_offset
+        start = _batches(result)[0].base_offset
         known = scanned(partition.log).aborted
         needed = [
             (producer_id, first)
             for producer_id, first, marker in known
             if first < end and marker >= start
         ]
-        said = told.aborted_transactions or []
-        missing = [each for each in needed if each not in said]
-        invented = [each for each in said if each not in [known[:2] for known in known]]
+        listed = result.aborted_transactions or []
+        missing = [each for each in needed if each not in listed]
+        invented = [each for each in listed if each not in [known[:2] for known in known]]
         if missing or invented:
             return Problem(
                 f"{partition.log.partition}: broker {answer.broker.node_id} sends {start} to "
-                f"{end} with the aborted transactions {said}; {missing} are missing and "
+                f"{end} with the aborted transactions {listed}; {missing} are missing and "
                 f"{invented} are wrong",
                 partition.log.partition,
                 (missing or invented)[0][1],
@@ -138,10 +141,10 @@ def _all_that_was_aborted_is_told(answer: Answer) -> str | None:
     return None
 
 
-def _batches(told: FetchPartitionResponse) -> Sequence[Batch]:
-    return told.batches  # type: ignore[return-value]  # as they lie in the log
+def _batches(result: FetchPartitionResponse) -> Sequence[Batch]:
+    return result.batches  # type: ignore[return-value]  # the log's own Batch objects
 
 
-def _end(told: FetchPartitionResponse) -> Offset | None:
-    """Return the exclusive end of the records in an answer; None without any."""
-    return _batches(told)[-1].next_offset if told.batches else None
+def _end(result: FetchPartitionResponse) -> Offset | None:
+    """Return the exclusive end of the records in a response; None if it has no records."""
+    return _batches(result)[-1].next_offset if result.batches else None

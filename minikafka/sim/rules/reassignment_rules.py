@@ -41,7 +41,7 @@ def _steps(applied: Applied) -> Iterator[_Step]:
 
 
 def _lacks(expected: PartitionModel | None, broker: BrokerId) -> bool:
-    """Say whether a replica lacks something committed that its disk has not lost."""
+    """Return True if a replica lacks a committed record that its disk has not lost."""
     last = None if expected is None else expected.committed_below(expected.true_watermark)
     if expected is None or last is None or expected.disk_lost(broker, last):
         return False
@@ -51,13 +51,13 @@ def _lacks(expected: PartitionModel | None, broker: BrokerId) -> bool:
 
 @check("C9", "applied")
 def _moves_end_complete(applied: Applied) -> str | None:
-    """A move ends when all targets are in sync, and one of them holds all that is committed."""
+    """A reassignment ends when all targets are in sync and one has every committed record."""
     for step in _steps(applied):
         name, old, new, expected = step
         gone = [each for each in old.replicas if each not in new.replicas]
         rest = tuple(each for each in old.replicas if each not in old.adding)
         if not gone or new.replicas == rest:
-            continue  # nobody goes, or the move is given up
+            continue  # no replica is removed, or the reassignment is cancelled
         targets = [each for each in new.replicas if each not in new.adding]
         if not all(each in new.isr for each in targets):
             return (
@@ -74,7 +74,7 @@ def _moves_end_complete(applied: Applied) -> str | None:
 
 @check("R9", "applied")
 def _members_hold_the_committed(applied: Applied) -> str | None:
-    """Who joins the ISR holds all that is committed, or its disk has lost it since."""
+    """A new member of the ISR has every committed record, unless its disk has lost it since."""
     for step in _steps(applied):
         name, old, new, expected = step
         for member in new.isr:

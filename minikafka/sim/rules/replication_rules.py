@@ -22,20 +22,23 @@ ALL = -1
 
 
 def _lacking(expected: PartitionModel, broker: BrokerId, entry: Entry) -> bool:
-    """Say whether a replica lacks an entry, though its disk has lost nothing."""
+    """Return True if a replica lacks an entry that its disk has not lost."""
     chain = expected.chains.get(broker)
     return not expected.disk_lost(broker, entry) and (chain is None or not chain.holds(entry))
 
 
 def _is_present(model: ClusterModel, broker: BrokerId, broker_epoch: int) -> bool:
-    """Say whether a broker epoch is that of a running process, which knows what its disk lost."""
+    """Return True if a broker epoch belongs to the broker's latest process.
+
+    The fetch offsets of that process reflect the losses of its disk.
+    """
     living = model.brokers.get(broker)
     return living is not None and living.lifecycle.broker_epoch == broker_epoch >= 0
 
 
 @check("R4", "watermark")
 def _candidates_hold_what_becomes_committed(replica: Replica) -> str | None:
-    """Whoever may be elected holds everything that this leader now holds to be committed."""
+    """Every member of ISR and ELR has the records that the high watermark passes."""
     if not replica.leads or replica.expected.internal:
         return None
     expected, log = replica.expected, replica.log
@@ -48,7 +51,7 @@ def _candidates_hold_what_becomes_committed(replica: Replica) -> str | None:
 
 @check("R4", "applied")
 def _candidates_hold_what_is_committed(applied: Applied) -> str | None:
-    """Whoever the controller makes electable holds everything that is committed."""
+    """After a change of a partition, every member of ISR and ELR has every committed record."""
     if not applied.newest:
         return None
     for name in applied.delta.partitions_changed:
@@ -58,7 +61,8 @@ def _candidates_hold_what_is_committed(applied: Applied) -> str | None:
         if topic is not None:
             expected = applied.model.find(topic.topic_id, name.partition)
         if state is None or expected is None or state.leader_epoch not in expected.leaders:
-            # Its leader has not begun: what it lacks is judged, or licensed, by R3.
+            # The leader has not started yet. R3 decides whether its missing records are a
+            # permitted loss.
             continue
         last = expected.committed_below(expected.true_watermark)
         wrong = None if last is None else _candidate_without(expected, state, last)
@@ -85,7 +89,7 @@ def _candidate_without(
 
 
 def _current(replica: Replica) -> tuple[PartitionLeader, PartitionImage] | None:
-    """Return the leader and the controller's record, where that names it in its epoch."""
+    """Return the leader and the committed partition state; None if their epochs differ."""
     partition, log = replica.partition, replica.log
     leader = None if partition is None else partition.leader
     state = replica.model.state(log.topic_id, log.partition.partition)
@@ -96,7 +100,7 @@ def _current(replica: Replica) -> tuple[PartitionLeader, PartitionImage] | None:
 
 @check("R5", "watermark")
 def _replication_quorum_covers_election_quorum(replica: Replica) -> str | None:
-    """The watermark waits for all who may be elected: the maximal ISR covers ISR and ELR."""
+    """When the high watermark moves, the maximal ISR contains every electable replica."""
     found = _current(replica)
     if found is None:
         return None
@@ -105,8 +109,8 @@ def _replication_quorum_covers_election_quorum(replica: Replica) -> str | None:
 
 
 @check("R5", "applied")
-def _leader_knows_who_may_be_elected(applied: Applied) -> str | None:
-    """Nobody becomes electable whom the leader does not count."""
+def _maximal_isr_covers_new_candidates(applied: Applied) -> str | None:
+    """The controller makes no replica electable that is outside the leader's maximal ISR."""
     if not applied.newest:
         return None
     for name in applied.delta.partitions_changed:
@@ -146,7 +150,10 @@ def _uncovered(
 
 @check("R6", "watermark")
 def _watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
-    """All of the maximal ISR hold what the watermark passes, and they are enough."""
+    """The high watermark passes only records that every member of the maximal ISR has.
+
+    It moves only while the ISR has at least min.insync.replicas members.
+    """
     partition, expected, log = replica.partition, replica.expected, replica.log
     leader = None if partition is None else partition.leader
     if leader is None or expected.internal or not replica.leads:
@@ -164,9 +171,9 @@ def _watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
     deleted = state is None and replica.model.image is not None
     for member in leader.maximal_isr:
         if deleted or (state is not None and member not in state.replicas):
-            continue  # its log is gone, or moved away, before the leader has heard of it
+            continue  # the leader has not applied the deletion or the reassignment yet
         if state is not None and state.leader_epoch > leader.leader_epoch:
-            continue  # asked in vain: it may have followed the next leader meanwhile
+            continue  # the leader is deposed; the member may follow the next leader already
         if _lacking(expected, member, reached[-1]) or _lacks_after_its_loss(
             replica, leader, member, reached[-1]
         ):
@@ -184,7 +191,7 @@ def _watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
 def _lacks_after_its_loss(
     replica: Replica, leader: PartitionLeader, member: BrokerId, entry: Entry
 ) -> bool:
-    """Say whether a member lacks an entry though it has fetched since its disk lost something."""
+    """Return True if a member lacks an entry although its latest process has fetched."""
     progress, chain = leader.progress.get(member), replica.expected.chains.get(member)
     return (
         progress is not None
@@ -195,7 +202,7 @@ def _lacks_after_its_loss(
 
 
 def _counted_by_another_registration(replica: Replica, leader: PartitionLeader) -> str | None:
-    """A member's position is that of the process which is registered, or of a newer one."""
+    """A member's position comes from its registered process, or from a newer one."""
     partition, living = replica.partition, replica.model.brokers.get(replica.broker)
     if partition is None or living is None:
         return None
@@ -216,11 +223,11 @@ def _counted_by_another_registration(replica: Replica, leader: PartitionLeader) 
 
 
 @check("R9", "isr")
-def _who_joins_the_isr_has_caught_up(event: IsrConsidered) -> str | None:
-    """Who is taken in holds all up to the watermark and up to the start of the epoch."""
+def _new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
+    """A new ISR member has all records up to the high watermark and the epoch's start."""
     wish, leader, expected = event.wish, event.leader, event.expected
     if wish is None or leader.leader_epoch < expected.generation:
-        return None  # of a history that has ended, though it may not know
+        return None  # an unclean election has ended this leader's history
     own = expected.chains[event.broker]
     needed = max(leader.log.high_watermark, leader.leader_epoch_start_offset)
     living = event.model.brokers[event.broker]
@@ -238,9 +245,9 @@ def _who_joins_the_isr_has_caught_up(event: IsrConsidered) -> str | None:
             )
         deleted = state is None and event.model.image is not None
         if deleted or (state is not None and member not in state.replicas):
-            continue  # its log is gone, or moved away, before the leader has heard of it
+            continue  # the leader has not applied the deletion or the reassignment yet
         if state is not None and state.leader_epoch > leader.leader_epoch:
-            continue  # asked in vain: it may have followed the next leader meanwhile
+            continue  # the leader is deposed; the member may follow the next leader already
         chain = expected.chains.get(member)
         returned = chain is not None and _is_present(event.model, member, epoch)
         if last and (
@@ -257,8 +264,8 @@ def _who_joins_the_isr_has_caught_up(event: IsrConsidered) -> str | None:
 
 
 @check("R10", "isr")
-def _who_leaves_the_isr_has_fallen_behind(event: IsrConsidered) -> str | None:
-    """Who is put out was behind for replica.lag.time.max.ms; who was behind is put out."""
+def _only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
+    """The leader removes a follower exactly if it was behind for replica.lag.time.max.ms."""
     leader, wish, log = event.leader, event.wish, event.leader.log
     ends = event.expected.ends.setdefault(leader.leader_epoch, [])
     epochs = {member: progress.broker_epoch for member, progress in leader.progress.items()}
@@ -281,10 +288,10 @@ def _who_leaves_the_isr_has_fallen_behind(event: IsrConsidered) -> str | None:
                 f"was at the end {lag_ms} ms ago"
             )
         if progress.broker_epoch != then_epochs.get(member):
-            continue  # it was further before it started anew, and lost what it had
+            continue  # the follower has restarted, and may have lost records that it had then
         chain = event.expected.chains.get(member)
         if chain is not None and chain.end >= then_end:
-            continue  # a fetch that came late has told of an earlier time
+            continue  # a delayed fetch has reported an outdated offset
         if member in kept and end < then_end and event.now_ms - then_ms > leader.lag_max_ms:
             return (
                 f"broker {event.broker} keeps broker {member} in the ISR of "
@@ -296,14 +303,14 @@ def _who_leaves_the_isr_has_fallen_behind(event: IsrConsidered) -> str | None:
 
 @check("R10", "isr")
 def _isr_is_what_was_recorded(event: IsrConsidered) -> str | None:
-    """A leader's ISR changes with a record of the controller and by nothing else."""
+    """A leader's ISR changes only with a record of the controller."""
     living, leader = event.model.brokers[event.broker], event.leader
     return _unrecorded(event.expected, living.image.partition(leader.log.partition), leader)
 
 
 @check("R10", "watermark")
 def _isr_that_counts_was_recorded(replica: Replica) -> str | None:
-    """The watermark moves by an ISR that the controller has recorded."""
+    """The ISR that moves the high watermark is the one that the controller has recorded."""
     partition, living = replica.partition, replica.model.brokers.get(replica.broker)
     if partition is None or partition.leader is None or living is None or partition.internal:
         return None
@@ -340,7 +347,7 @@ def _nothing_is_written_under_min_isr(event: Produced) -> str | None:
 
 @check("R17", "appended")
 def _followers_take_over_their_leaders_log(replica: Replica) -> str | None:
-    """What a follower appends is in the log of the leader it follows, in that epoch."""
+    """A follower appends only batches that its leader has, in that leader epoch."""
     partition, expected = replica.partition, replica.expected
     follower = None if partition is None else partition.follower
     if follower is None or expected.internal or not replica.entries:

@@ -35,10 +35,10 @@ _ABOUT = (ApiKey.SHARE_FETCH, ApiKey.SHARE_ACKNOWLEDGE)
 
 
 class _Given(NamedTuple):
-    """A record that a member has just been given, and holds.
+    """A record that a member has just acquired and still holds.
 
     Args:
-        deliveries: how many there are, this one included.
+        deliveries: the delivery count, this delivery included.
     """
 
     key: ShareKey
@@ -50,7 +50,7 @@ class _Given(NamedTuple):
 
 
 def _given(answer: Answer) -> Iterator[_Given]:
-    """Yield what the latest leader gives; nothing where something may have been lost."""
+    """Yield the records that the latest leader delivers; none after a permitted loss."""
     request = answer.request
     if answer.api_key != ApiKey.SHARE_FETCH or answer.model.may_have_lost_group(
         request.group_id
@@ -58,7 +58,7 @@ def _given(answer: Answer) -> Iterator[_Given]:
         return
     session = _session(answer, request.member_id)
     if session is None or session.epoch != next_epoch(request.share_session_epoch):
-        return  # it answers on a connection that is gone
+        return  # the response goes to a closed connection
     for topic in answer.response.get("responses", ()):
         for each in topic["partitions"]:
             if not each["acquired_records"]:
@@ -77,7 +77,7 @@ def _given(answer: Answer) -> Iterator[_Given]:
 
 
 def _latest(answer: Answer, key: ShareKey) -> SharePartitionRunner | None:
-    """Return the share-partition at its leader, where nobody leads in a later epoch."""
+    """Return the broker's share-partition; None if deposed, or after a permitted loss."""
     model = answer.model
     partition = model.find(key.topic_id, key.partition)
     state = model.state(key.topic_id, key.partition)
@@ -96,7 +96,7 @@ def _session(answer: Answer, member_id: str) -> ShareSession | None:
 
 
 def _finding(answer: Answer, text: str, key: ShareKey, offset: Offset) -> Problem:
-    """Return a text about one record of a share group."""
+    """Return a problem whose subject is one record of a share group."""
     topic = answer.broker.image.topic_names.get(key.topic_id)
     place = None if topic is None else TopicPartition(topic, key.partition)
     return Problem(text, place, offset, answer.broker.node_id, answer.request.group_id)
@@ -106,10 +106,10 @@ def _finding(answer: Answer, text: str, key: ShareKey, offset: Offset) -> Proble
 
 
 @check("G11", "answered", ApiKey.SHARE_FETCH)
-def _what_is_done_is_not_delivered(answer: Answer) -> str | None:
-    """A record that somebody has accepted, or rejected, never comes again.
+def _done_records_are_not_delivered(answer: Answer) -> str | None:
+    """A record that a member has accepted or rejected is never delivered again.
 
-    Not once that is written down: who has said so may not have heard that it counts.
+    The rule applies once the acknowledgement is committed, even if the member got no response.
     """
     for each in _given(answer):
         why = each.share.told.get(each.offset)
@@ -123,7 +123,7 @@ def _what_is_done_is_not_delivered(answer: Answer) -> str | None:
 
 @check("G12", "answered", ApiKey.SHARE_FETCH)
 def _records_have_one_holder(answer: Answer) -> str | None:
-    """While its lock lasts a record is its member's, until that speaks of it or is gone."""
+    """One member holds a record until it acknowledges it, or its lock or its session ends."""
     if answer.api_key != ApiKey.SHARE_FETCH:
         return None
     if answer.request.group_id not in answer.model.shares.outspoken:
@@ -154,7 +154,7 @@ def _records_have_one_holder(answer: Answer) -> str | None:
 def _renewed_locks_last(answer: Answer) -> None:
     """Expect a renewed lock to last as long as a new one (KIP-1222).
 
-    The workload renews locks in requests of their own, which do not wait for the share coordinator.
+    The workload renews locks in separate requests, which do not wait for the share coordinator.
     """
     if answer.api_key != ApiKey.SHARE_ACKNOWLEDGE or not getattr(
         answer.request, "is_renew_ack", False
@@ -170,8 +170,8 @@ def _renewed_locks_last(answer: Answer) -> None:
 
 
 @check("G12", "answered", *_ABOUT)
-def _who_has_gone_holds_nothing(answer: Answer) -> str | None:
-    """The end of a share session gives back what its member holds."""
+def _ended_sessions_hold_nothing(answer: Answer) -> str | None:
+    """The end of a share session releases the records that its member holds."""
     if answer.api_key not in _ABOUT or answer.request.share_session_epoch != FINAL_EPOCH:
         return None
     request = answer.request
@@ -195,7 +195,7 @@ def _who_has_gone_holds_nothing(answer: Answer) -> str | None:
 
 @check("G13", "answered", ApiKey.SHARE_FETCH)
 def _deliveries_are_counted(answer: Answer) -> str | None:
-    """Each delivery counts one more than what is written down, up to the limit."""
+    """Each delivery has a higher delivery count than the committed one, up to the limit."""
     if answer.api_key != ApiKey.SHARE_FETCH:
         return None
     limit = answer.broker.config.whole("group.share.delivery.count.limit")
@@ -210,12 +210,12 @@ def _deliveries_are_counted(answer: Answer) -> str | None:
     return None
 
 
-# --- what is written down ------------------------------------------------------------------
+# --- stored state --------------------------------------------------------------------------
 
 
 @check("G14", "answered", *_ABOUT)
-def _acknowledgements_are_written_down(answer: Answer) -> str | None:
-    """Who was told that a record is done may rely on it, whoever leads next."""
+def _acknowledgements_are_committed(answer: Answer) -> str | None:
+    """A confirmed accept or reject is committed, so it survives a change of the leader."""
     if answer.api_key not in _ABOUT or answer.model.may_have_lost_group(
         answer.request.group_id
     ):
@@ -236,7 +236,7 @@ def _acknowledgements_are_written_down(answer: Answer) -> str | None:
 
 
 def share_acknowledgements(answer: Answer) -> Iterator[tuple[ShareKey, Offset, int]]:
-    """Yield the records of which a member has said something, and was told that it counts."""
+    """Yield key, offset and type of each acknowledgement that a response confirms."""
     request, response = answer.request, answer.response
     if response.get("error_code", ErrorCode.NONE) != ErrorCode.NONE:
         return
@@ -266,7 +266,7 @@ def _codes(api_key: int, response: Mapping[str, Any]) -> dict[tuple[Any, int], i
 
 @check("G14", "answered", *_ABOUT, ApiKey.WRITE_SHARE_GROUP_STATE)
 def _state_only_goes_forward(answer: Answer) -> str | None:
-    """Start offsets and epochs only grow, and what members were told to be done stays done."""
+    """Start offsets and epochs never decrease, and no confirmed acknowledgement is reverted."""
     shares = answer.model.shares
     if not shares.wrong:
         return None

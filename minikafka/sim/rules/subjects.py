@@ -1,7 +1,7 @@
-"""What a violation is about: the record, broker, group or transaction whose story is told.
+"""The subject of a violation: the record, broker, group or transaction that it concerns.
 
-A check returns a text. `subject_of` finds the subject in the event of the check. If the check knows
-it better, it returns a `Problem`: a text with its subject.
+A check returns a text. `subject_of` finds the subject in the event of the check. A check that
+has a more precise subject returns a `Problem`: a text with its subject.
 """
 
 from __future__ import annotations
@@ -14,10 +14,10 @@ __all__ = ["Problem", "Subject", "subject_of"]
 
 
 class Subject(NamedTuple):
-    """What a violation is about. Unknown fields keep their default.
+    """The subject of a violation. Unknown fields keep their default.
 
     Args:
-        offset: of a record in `partition`.
+        offset: the offset of a record in `partition`.
         broker: the broker that broke the rule.
     """
 
@@ -57,7 +57,7 @@ class Problem(str):
 
 
 def subject_of(event: Any) -> Subject:
-    """Return what an event of the invariants is about, as far as the event itself shows it."""
+    """Return the subject of an event, as far as the event itself shows it."""
     broker = getattr(event, "broker", -1)
     if not isinstance(broker, int):
         broker = broker.node_id
@@ -80,7 +80,7 @@ def subject_of(event: Any) -> Subject:
 
 
 def _offset(event: Any) -> Offset:
-    """Return the first record that was added, removed or lost."""
+    """Return the offset of the first record that was added, removed or lost, or -1."""
     entries = getattr(event, "entries", ())
     if entries:
         return int(entries[0].base_offset)

@@ -1,8 +1,7 @@
 """Rules of transactions: T1 to T5, T8 to T11 (docs/invariants.md).
 
-CoordinatorRegistry write their decisions to `__transaction_state`, and partition leaders append the
-markers.
-The checks compare the committed decisions with the batches that leaders append.
+Coordinators write their decisions to `__transaction_state`, and partition leaders append the
+markers. The checks compare the committed decisions with the batches that leaders append.
 """
 
 from __future__ import annotations
@@ -32,15 +31,15 @@ _FOLLOWS = {
     _S.COMPLETE_COMMIT: (_S.EMPTY, _S.ONGOING, _S.PREPARE_ABORT),
     _S.COMPLETE_ABORT: (_S.EMPTY, _S.ONGOING, _S.PREPARE_ABORT),
 }
-"""What may come after each state. An abort of nothing is for a new epoch (KIP-890)."""
+"""The valid successors of each state. An empty abort only bumps the epoch (KIP-890)."""
 
 
-# --- what is decided -----------------------------------------------------------------------
+# --- committed decisions -------------------------------------------------------------------
 
 
 @check("T1", "transacted")
 def _states_follow_each_other(step: Transacted) -> str | None:
-    """What is committed of a transactional id goes the way of transactions, and no other."""
+    """The committed states of a transactional id follow the valid transitions."""
     before, after = step.before, step.after
     if before is None:
         begins = after is None or after.state is _S.EMPTY
@@ -55,7 +54,7 @@ def _states_follow_each_other(step: Transacted) -> str | None:
 
 @check("T2", "transacted")
 def _commits_are_asked_for(step: Transacted) -> str | None:
-    """Nothing is committed that nobody has asked to commit."""
+    """A transaction commits only if its producer requested the commit."""
     after = step.after
     if step.asked or after is None or after.state is not _S.PREPARE_COMMIT:
         return None
@@ -63,8 +62,8 @@ def _commits_are_asked_for(step: Transacted) -> str | None:
 
 
 @check("T11", "transacted")
-def _whoever_is_aborted_is_fenced(step: Transacted) -> str | None:
-    """An abort that nobody has asked for ends the epoch of the producer (KAFKA-6119)."""
+def _forced_aborts_fence_the_producer(step: Transacted) -> str | None:
+    """An abort that the producer did not request increases its epoch (KAFKA-6119)."""
     before, after = step.before, step.after
     if step.asked or after is None or before is None or after.state is not _S.PREPARE_ABORT:
         return None
@@ -75,11 +74,14 @@ def _whoever_is_aborted_is_fenced(step: Transacted) -> str | None:
 
 @check("T9", "transacted")
 def _epochs_never_fall(step: Transacted) -> str | None:
-    """A producer that was fenced stays so; epochs are not used up by what was never written."""
+    """The epoch of a producer id never decreases, and increases by at most one.
+
+    So a fenced producer stays fenced, and a record that was never written uses up no epoch.
+    """
     before, after = step.before, step.after
     if before is None or after is None or before.producer_id != after.producer_id:
         return None
-    # Another producer has another epoch; one that asks again may have the same (KIP-360).
+    # A new producer gets the next epoch. A retry may get the same epoch (KIP-360).
     if after.producer_epoch - before.producer_epoch in (0, 1):
         return None
     return f"{step.transactional_id} changes from {before} to {after}"
@@ -87,7 +89,7 @@ def _epochs_never_fall(step: Transacted) -> str | None:
 
 @check("T10", "answered", ApiKey.INIT_PRODUCER_ID)
 def _producers_begin_when_all_has_ended(answer: Answer) -> str | None:
-    """Who is told its identity finds no transaction under way, and all of that is committed."""
+    """InitProducerId returns only an epoch that is committed with no transaction open."""
     if answer.api_key != ApiKey.INIT_PRODUCER_ID:
         return None
     request, response, transactions = answer.request, answer.response, answer.model.transactions
@@ -101,19 +103,19 @@ def _producers_begin_when_all_has_ended(answer: Answer) -> str | None:
     )
 
 
-# --- what is written -----------------------------------------------------------------------
+# --- appended batches ----------------------------------------------------------------------
 
 
 def _marker(replica: Replica) -> Batch | None:
-    """Return the marker that a leader has just written, if it is one, and can be judged."""
+    """Return the batch of `_appended` if it is a marker, or None."""
     batch = _appended(replica)
     return batch if batch is not None and batch.is_control else None
 
 
 def _appended(replica: Replica) -> Batch | None:
-    """Return a transactional batch that a leader has just written.
+    """Return the transactional batch that the latest leader has just appended, or None.
 
-    Of the latest leader alone: what one writes who does not know that he was deposed is lost.
+    Deposed leaders do not count, because their writes are lost.
     """
     latest = max(replica.expected.leaders, default=0)
     if replica.expected.internal or not replica.leads or replica.epoch < latest:
@@ -125,8 +127,8 @@ def _appended(replica: Replica) -> Batch | None:
 
 
 @check("T2", "appended")
-def _markers_say_what_is_decided(replica: Replica) -> str | None:
-    """A marker is written when its decision is committed, and says the same (T1)."""
+def _markers_match_their_decision(replica: Replica) -> str | None:
+    """A marker is written only after its decision is committed, and matches it (T1)."""
     batch = _marker(replica)
     marker = None if batch is None else decode_marker(batch)
     if batch is None or marker is None:
@@ -142,14 +144,14 @@ def _markers_say_what_is_decided(replica: Replica) -> str | None:
 
 
 def _decided(replica: Replica, batch: Batch) -> Decided | None:
-    """Return what is decided of the transaction that a marker ends."""
+    """Return the committed decision about the transaction that a marker ends, or None."""
     identity = batch.producer_id, batch.producer_epoch
     return replica.model.transactions.decided.get(identity)
 
 
 @check("T4", "appended")
-def _markers_are_where_it_was_written(replica: Replica) -> str | None:
-    """A marker is written in partitions of its transaction alone."""
+def _markers_stay_in_their_partitions(replica: Replica) -> str | None:
+    """A marker is written only to partitions of its transaction."""
     batch = _marker(replica)
     decided = None if batch is None else _decided(replica, batch)
     if decided is None or replica.log.partition in decided.partitions:
@@ -162,7 +164,7 @@ def _markers_are_where_it_was_written(replica: Replica) -> str | None:
 
 @check("T8", "appended")
 def _coordinators_do_not_come_back(replica: Replica) -> str | None:
-    """Behind the marker of a coordinator no marker of its predecessor is written (KAFKA-9144)."""
+    """No marker of a previous coordinator follows a marker of a later one (KAFKA-9144)."""
     batch = _marker(replica)
     marker = None if batch is None else decode_marker(batch)
     if batch is None or marker is None:
@@ -178,7 +180,10 @@ def _coordinators_do_not_come_back(replica: Replica) -> str | None:
 
 @check("T5", "appended")
 def _batches_are_part_of_a_transaction(replica: Replica) -> str | None:
-    """A batch is written while its transaction goes on there: else nobody ends it (KIP-890)."""
+    """A transactional batch is written only while its transaction is open in the partition.
+
+    Otherwise no marker would end the transaction (KIP-890).
+    """
     batch = _appended(replica)
     if batch is None or batch.is_control:
         return None
@@ -192,12 +197,15 @@ def _batches_are_part_of_a_transaction(replica: Replica) -> str | None:
         return f"{where}, but its producer is fenced: {known}" if fenced else None
     decided = transactions.decided.get((known.producer_id, known.producer_epoch))
     if known.state in PREPARED and not _has_its_marker(replica.log, batch, decided):
-        return None  # the marker comes behind
+        return None  # the marker will follow this batch
     return f"{where} after the end of its transaction: {known}"
 
 
 def _has_its_marker(log: PartitionLog, batch: Batch, decided: Decided | None) -> bool:
-    """Say whether a log has the marker; one of a leader before may be lost, as it was not committed."""
+    """Return True if a log has the decision's marker before `batch`.
+
+    The marker of a previous leader may be lost if it was not committed.
+    """
     place = None if decided is None else decided.marked.get(log.partition)
     return place is not None and any(
         place == (each.base_offset, each.leader_epoch) for each in earlier_batches(log, batch)
@@ -206,7 +214,7 @@ def _has_its_marker(log: PartitionLog, batch: Batch, decided: Decided | None) ->
 
 @check("T3", "transacted")
 def _transactions_end_everywhere(step: Transacted) -> str | None:
-    """When a transaction is noted as complete, each of its partitions has the marker, last."""
+    """A complete transaction's marker is its producer's last batch in each partition."""
     before, after, model = step.before, step.after, step.model
     if before is None or after is None or before.state not in PREPARED:
         return None
@@ -219,7 +227,7 @@ def _transactions_end_everywhere(step: Transacted) -> str | None:
 
 
 def _true_log(model: ClusterModel, place: TopicPartition) -> PartitionLog | None:
-    """Return the log of who leads a partition; None where that may have lost something."""
+    """Return the current leader's log; None without a leader, or after a permitted loss."""
     state = None if model.image is None else model.image.partition(place)
     broker = None if state is None else model.brokers.get(state.leader)
     partition = None if broker is None else broker.replicas.partition(place)
@@ -231,7 +239,7 @@ def _true_log(model: ClusterModel, place: TopicPartition) -> PartitionLog | None
 
 
 def _lacks_marker(log: PartitionLog, decided: TransactionMetadata) -> str | None:
-    """Say what is last in a log of a producer, where that is not the marker of this decision."""
+    """Return the problem if the producer's last batch is not the decision's marker, or None."""
     for segment in reversed(log.segments):
         for batch in reversed(list(segment.all_batches())):
             if batch.producer_id != decided.producer_id:

@@ -1,6 +1,6 @@
 """Rules of the periodic work of brokers: S5, P8, T14 (docs/invariants.md).
 
-Retention and expiry may remove only what is old enough.
+Retention and expiry may remove only data that has exceeded its limit.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ REGISTERED_HERE = ("S5", "P8", "T14")
 
 @check("S5", "upkept")
 def _retention_takes_only_what_is_too_much(event: Upkept) -> str | None:
-    """A segment goes when its newest record is too old, or the log is too long without it."""
+    """A segment is deleted only if it is too old, or if retention.bytes remain without it."""
     log, before = event.before.log, event.before
     config = log.config
     if not config.deleted or config.compacted:
@@ -40,7 +40,10 @@ def _retention_takes_only_what_is_too_much(event: Upkept) -> str | None:
 
 @check("P8", "upkept")
 def _producers_are_forgotten_when_they_are_silent(event: Upkept) -> str | None:
-    """A leader forgets who has written nothing for long enough, outside of a transaction."""
+    """A producer expires only after producer.id.expiration.ms without a write.
+
+    A producer with an open transaction does not expire.
+    """
     log, before = event.before.log, event.before
     for producer_id, (last_ms, is_open) in before.producers.items():
         if producer_id in log.producers.entries:

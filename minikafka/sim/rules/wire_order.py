@@ -23,13 +23,13 @@ _PRODUCE = int(ApiKey.PRODUCE)
 _PRODUCE_FLEXIBLE_FROM = SERVED[ApiKey.PRODUCE].flexible_from
 _TRANSACTIONAL_FROM = 3
 _HEAD_STEP_BYTES = 256
-"""How much of a write is joined to the start of a frame at first: most often all it takes."""
+"""The bytes of a write that are first appended to an incomplete frame; usually enough."""
 _HEAD_BYTES_MAX = 1 << 17
-"""As far as acks may be: behind a client id and a transactional id of 32 KiB each."""
+"""A bound on the position of acks: after a client id and a transactional id of 32 KiB each."""
 
 
 class _Stream:
-    """One direction of a connection: the start of a frame, or how much of one is to pass."""
+    """One direction of a connection: the start of an incomplete frame, or the bytes to skip."""
 
     __slots__ = ("head", "skip")
 
@@ -97,7 +97,7 @@ class WireOrder:
         stream.skip = position - size if position > size else 0
 
     def _continue(self, known: _Connection, stream: _Stream, data: bytes, side: int) -> int:
-        """Read a frame whose start came before; return where the next one begins in `data`."""
+        """Read the frame of an earlier write; return the next frame's start in `data`."""
         head = stream.head
         take = self._answer if side else self._request
         step = _HEAD_STEP_BYTES
@@ -113,9 +113,10 @@ class WireOrder:
             step *= 4
 
     def _leave(self, known: _Connection, side: int, refused: FrameError) -> None:
-        """Look no further at a connection that has lost its framing.
+        """Stop checking a connection that has lost its framing.
 
-        A client that does so is cut off by the broker; a broker may not.
+        The broker disconnects a client that sends an invalid frame. An invalid frame from a
+        broker violates W1.
         """
         del self._connections[known.number]
         if side:
@@ -125,7 +126,7 @@ class WireOrder:
             self._on_violation("W1", text)
 
     def _request(self, known: _Connection, data: bytes, start: int) -> int:
-        """Note one request; return its length with prefix, 0 where more bytes are needed."""
+        """Store one request; return its length with prefix, or 0 if more bytes are needed."""
         here = len(data) - start
         if here < _REQUEST.size:
             return _check_early(data, start, _REQUEST.size)
@@ -141,7 +142,7 @@ class WireOrder:
         return total
 
     def _answer(self, known: _Connection, data: bytes, start: int) -> int:
-        """Hold one answer against what is due; return its length, 0 where more is needed."""
+        """Check one response; return its length with prefix, or 0 if more bytes are needed."""
         if len(data) - start < _RESPONSE.size:
             return _check_early(data, start, _RESPONSE.size)
         length, correlation_id = _RESPONSE.unpack_from(data, start)
@@ -159,7 +160,10 @@ class WireOrder:
 
 
 def _is_plain(known: _Connection, side: int, data: bytes, size: int) -> bool:
-    """Note what most writes are, one whole frame with nothing wrong; say whether it was that."""
+    """Handle the common write and return True; return False for any other write.
+
+    The common write is one whole valid frame that is not a Produce request.
+    """
     if side:
         if size < _RESPONSE.size:
             return False
@@ -179,7 +183,7 @@ def _is_plain(known: _Connection, side: int, data: bytes, size: int) -> bool:
 
 
 def _check_early(data: bytes, start: int, least: int) -> int:
-    """Refuse a frame that is too short as soon as its length is there; return 0."""
+    """Reject a frame that is too short as soon as its length has arrived; return 0."""
     if len(data) - start >= LENGTH_BYTES:
         _checked(int.from_bytes(data[start : start + LENGTH_BYTES], signed=True), least)
     return 0
@@ -189,7 +193,7 @@ def _checked(length: int, least: int) -> int:
     """Return the length of a frame with its prefix.
 
     Raises:
-        FrameError: there is no room in it for what every frame begins with.
+        FrameError: the frame is too short for its header.
     """
     total = length + LENGTH_BYTES
     if total < least:
@@ -208,7 +212,8 @@ def produce_acks(data: bytes, position: int, version: int) -> int | None:
     try:
         position += 2 + max(_SHORT.unpack_from(data, position)[0], 0)
         if version >= _PRODUCE_FLEXIBLE_FROM:
-            # One byte each, but for a client that says more in its header, or has a long id.
+            # Tagged fields and id length take one byte each, unless there are tags or a long
+            # id.
             if data[position]:
                 _, position = skip_tagged_fields(memoryview(data), position)
             else:
