@@ -1,4 +1,4 @@
-"""The list of all rules. Importing this module registers their checks."""
+"""The modules of rules. Importing this module registers all their checks."""
 
 from __future__ import annotations
 
@@ -47,4 +47,4 @@ ALL_RULES = tuple(
     )
     for rule in module.REGISTERED_HERE
 )
-"""The ids of the rules, as in docs/invariants.md."""
+"""The rule ids that these modules list, as in docs/invariants.md."""

@@ -1,7 +1,4 @@
-"""Rules of responses, checked before they are sent: R11, R16, R19, W4 (docs/invariants.md).
-
-They include C1 for the metadata in responses.
-"""
+"""Rules of responses before they are sent: R11, R16, R19, W4 (docs/invariants.md)."""
 
 from __future__ import annotations
 
