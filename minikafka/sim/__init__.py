@@ -6,10 +6,10 @@
     async def test_no_order_is_lost(s: sim.Simulation):
         ...
 
-The names below are public, and each is imported on first use. The folders: `engine` runs coroutines in
-virtual time and knows no Kafka; `faults` and `workloads` disturb and use a cluster; `rules` compares the
-brokers with `model`, which records what really happened; `mutations` are planted bugs that the rules
-must find; `runner` runs many seeds.
+The names below are public, and each is imported on first use. The folders: `engine` runs
+coroutines in virtual time and is independent of Kafka; `faults` and `workloads` disturb and use
+a cluster; `rules` compares the brokers with `model`, which records what really happened;
+`mutations` are planted bugs that the rules must find; `runner` runs many seeds.
 """
 
 from __future__ import annotations
@@ -108,7 +108,7 @@ _HOMES = {
     "sometimes": "minikafka.sim.situations",
     "test": "minikafka.sim.testing",
 }
-"""Where each public name lives."""
+"""The module that defines each public name."""
 
 
 def __getattr__(name: str) -> object:

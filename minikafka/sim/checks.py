@@ -137,7 +137,7 @@ def _markers(simulation: Simulation, topic: str, index: int) -> set[int]:
 
 
 def _models(simulation: Simulation, topic: str) -> dict[int, PartitionModel]:
-    """Return what happened in each partition of a topic."""
+    """Return the model of each partition of a topic, by partition number."""
     model = simulation.invariants.model
     assert model.image is not None
     topic_id = model.image.topics[topic].topic_id

@@ -1,4 +1,4 @@
-"""The text of a failed run: what went wrong in one sentence, then the story that led there."""
+"""The text of a failed run: the error in one sentence, then the events that led to it."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class FailedRun:
     """Explains the error of a run from the state in which the run ended.
 
     Args:
-        recorder: what happened before; None if the run kept no trace. There is no story then.
+        recorder: the events of the run; None if the run kept no trace, and so has no story.
 
     Attributes:
         details: all brokers, partitions and waiting tasks at the end.
@@ -45,7 +45,7 @@ class FailedRun:
         self._down: list[BrokerId] = []
 
     def look(self) -> None:
-        """Store the state of the cluster. To be called before the simulated machines end."""
+        """Store the state of the cluster. Call this before the simulated machines stop."""
         simulation = self.simulation
         self._standstill = simulation.standstill()
         self._down = [broker.id for broker in simulation.brokers if broker.trouble is not None]
@@ -57,16 +57,16 @@ class FailedRun:
 
     def sentence(self, error: BaseException) -> str:
         """Return what went wrong, in one line."""
-        told = error_sentence(error)
+        sentence = error_sentence(error)
         if isinstance(error, Violation) and NONE_WORKS in self._standstill:
             rule = f" ({error.name})"
-            return f"{told.removesuffix(rule)}, because {NONE_WORKS}{rule}"
-        return told
+            return f"{sentence.removesuffix(rule)}, because {NONE_WORKS}{rule}"
+        return sentence
 
     def text(self, error: BaseException) -> str:
         """Return the sentence of an error, or its traceback, and then the story."""
-        said = self.sentence(error) if isinstance(error, Violation) else _described(error)
-        return "\n".join([said, "", *self.story(error)]).rstrip()
+        heading = self.sentence(error) if isinstance(error, Violation) else _described(error)
+        return "\n".join([heading, "", *self.story(error)]).rstrip()
 
     def story(self, error: BaseException) -> list[str]:
         """Return what led to an error, oldest line first."""
@@ -78,22 +78,22 @@ class FailedRun:
         return self._story(error.subject, [*self._reasons(), *ending], stands_still=True)
 
     def _story_of_scenario(self, error: BaseException) -> list[str]:
-        """Return the life of a record that was lost, or else what happened to the cluster."""
+        """Return the story of a lost record, or of the cluster if no record was lost."""
         steps = () if self.recorder is None else self.recorder.steps
         lost = None if isinstance(error, (SimError, TimeoutError)) else lost_record(steps)
         if lost is not None:
             text = f"{lost.partition}@{lost.start} was acknowledged (acks={lost.text}), and is gone"
             return self._story(Subject(lost.partition, lost.start), [text])
-        told = any(line in str(error) for line in self._standstill)
-        return self._story(Subject(), [] if told else self._reasons())
+        is_explained = any(line in str(error) for line in self._standstill)
+        return self._story(Subject(), [] if is_explained else self._reasons())
 
     def _reasons(self) -> list[str]:
-        """Return why the cluster stands still, without what the story says about brokers."""
-        told = [f"broker {broker} " for broker in self._down if self.recorder is not None]
+        """Return why the cluster is stuck, except for broker faults that the story shows."""
+        in_story = [f"broker {broker} " for broker in self._down if self.recorder is not None]
         reasons = [
             line
             for line in self._standstill
-            if line not in (WORKS, NONE_WORKS) and not line.startswith(tuple(told))
+            if line not in (WORKS, NONE_WORKS) and not line.startswith(tuple(in_story))
         ]
         return reasons[:_REASONS_MAX]
 
@@ -105,7 +105,7 @@ class FailedRun:
         return story(steps, subject, ending, down=down, names=dict(self._names(subject)))
 
     def _names(self, subject: Subject) -> Iterator[tuple[tuple[TopicPartition, Offset], str]]:
-        """Yield the value of the subject's record, if it was is short text."""
+        """Yield the value of the subject's record as its name, if the value is short text."""
         partition = subject.partition
         if partition is None or subject.offset < 0:
             return
@@ -116,7 +116,7 @@ class FailedRun:
                 return
 
     def _values(self, partition: TopicPartition, offset: Offset) -> Iterator[bytes]:
-        """Yield the values that producers, and then the logs of brokers, have at an offset."""
+        """Yield the values at an offset: first acknowledged ones, then those in broker logs."""
         for record in self.simulation.acked(partition.topic, acks=1):
             if (record.partition, record.offset) == (partition.partition, offset):
                 yield record.value or b""
@@ -147,7 +147,7 @@ def _described(error: BaseException) -> str:
 
 
 def _own_frames(error: BaseException) -> TracebackType | None:
-    """Return the traceback from the scenario on, without the simulator that called it."""
+    """Return the traceback without the simulator's frames that called the scenario."""
     first = error.__traceback__
     while first is not None and first.tb_frame.f_code.co_filename.endswith(_CALLERS):
         first = first.tb_next

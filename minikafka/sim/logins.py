@@ -1,4 +1,4 @@
-"""How the clients of a trial log in: with OAuth tokens that are valid for a few seconds."""
+"""SASL authentication of a trial's clients, with OAuth tokens that last a few seconds."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Logins:
     """The tokens of all clients of a simulation.
 
     Attributes:
-        tokens_have_expired: True while the provider of the tokens returns old ones.
+        tokens_have_expired: True while the token provider returns expired tokens.
     """
 
     def __init__(self, config: Mapping[str, object], clock: Clock) -> None:
@@ -32,14 +32,14 @@ class Logins:
         self.tokens_have_expired = False
 
     def options(self) -> dict[str, Any]:
-        """Return what an aiokafka client needs besides the addresses."""
+        """Return the SASL arguments of an aiokafka client; empty if clients do not log in."""
         if not self._is_needed:
             return {}
         from aiokafka.abc import AbstractTokenProvider
 
         logins = self
 
-        class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # it has no types
+        class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # aiokafka has no types
             async def token(self) -> str:
                 valid_ms = -_TOKEN_MS if logins.tokens_have_expired else _TOKEN_MS
                 return unsecured_token("app", logins._clock.wall_ms() + valid_ms)

@@ -1,4 +1,4 @@
-"""Creates a topic whose partitions are on certain brokers of a simulated cluster."""
+"""Creation of a topic whose replicas are on given brokers of a simulated cluster."""
 
 from __future__ import annotations
 

@@ -48,11 +48,11 @@ class Profile:
         swarm: draw the cluster, its topics, configs and timeouts too.
         groups: probability of consumer groups, and of faults that aim at them.
         protocol: protocol of the last of these groups; None to draw it.
-        members_max: largest number of members of a group; below four there is no second group.
+        members_max: largest number of members of a group. Below four, a trial has one group.
         transactions: probability of transactional applications, and of faults that aim at them.
-        memory: probability that brokers have little memory for records, and read them from disk.
-        upkeep: clients let data grow old, and retention, compaction and expiry run every second.
-            The trial ends when everything has expired.
+        memory: probability that brokers have little memory for records and read from disk.
+        upkeep: clients write data that expires. Retention, compaction and expiry run every
+            second. The trial ends when everything has expired.
         logs_in: clients authenticate with SASL.
     """
 
@@ -157,7 +157,7 @@ PROFILES: dict[str, Profile] = {
 
 
 KEEPS_RECORDS: Mapping[str, ConfigInput] = {"log.retention.ms": -1}
-"""Otherwise a clock that jumps by a year would let retention delete what clients look for."""
+"""No time limit: after a clock jumps by a year, retention would delete expected records."""
 UPKEEP_CONFIG: Mapping[str, ConfigInput] = {
     "log.initial.task.delay.ms": 500,
     "log.retention.check.interval.ms": 1_000,
@@ -172,18 +172,24 @@ UPKEEP_CONFIG: Mapping[str, ConfigInput] = {
     "offsets.topic.num.partitions": 1,
     "transaction.state.log.num.partitions": 1,
 }
-"""Under which all periodic work of a broker is due within a trial, and compaction takes time."""
+"""Configs that make all periodic work of a broker run within a trial, and slow compaction."""
 
 CLASSIC: Protocol = "classic"
 PROTOCOLS: tuple[tuple[Protocol, float], ...] = (("consumer", 0.35), ("share", 0.4))
-"""How often the last group of a trial with groups is of another protocol: each, if not the one before."""
+"""The probability that a trial's last group uses each protocol instead of the classic one.
+
+A protocol is drawn only if the one before it was not chosen.
+"""
 CONSUMER_TIMES: Mapping[str, ConfigInput] = {
     "group.consumer.min.session.timeout.ms": 6_000,
     "group.consumer.session.timeout.ms": 6_000,
     "group.consumer.min.heartbeat.interval.ms": 1_000,
     "group.consumer.heartbeat.interval.ms": 1_000,
 }
-"""Of members of the consumer protocol, whose times are the brokers'; as of classic ones here."""
+"""Session and heartbeat times of the consumer protocol, like those of classic members here.
+
+They are broker configs in this protocol.
+"""
 SHARE_CONFIG: Mapping[str, ConfigInput] = {
     "group.share.enable": True,
     "group.share.min.session.timeout.ms": 6_000,
@@ -195,14 +201,14 @@ SHARE_CONFIG: Mapping[str, ConfigInput] = {
     "share.coordinator.state.topic.num.partitions": 2,
     "share.coordinator.snapshot.update.records.per.snapshot": 20,
 }
-"""Under which trials have share groups, and locks that end while they last."""
+"""Configs that enable share groups, with acquisition locks that expire within a trial."""
 STREAMS_CONFIG: Mapping[str, ConfigInput] = {
     "group.streams.min.session.timeout.ms": 6_000,
     "group.streams.session.timeout.ms": 6_000,
     "group.streams.min.heartbeat.interval.ms": 1_000,
     "group.streams.heartbeat.interval.ms": 1_000,
 }
-"""Times of members of streams groups."""
+"""Session timeout and heartbeat interval of streams groups."""
 
 
 @dataclass(frozen=True)
@@ -211,12 +217,11 @@ class GroupPlan:
 
     Args:
         assignor: `range`, `roundrobin` or `sticky`.
-        by_hand: members commit manually what they have processed; otherwise auto-commit is on.
+        by_hand: members commit manually after processing; otherwise auto-commit is on.
         static: members have a `group.instance.id`.
         rebalance_ms: rebalance timeout.
-        protocol: `classic` for aiokafka members. The members of other protocols are minikafka's
-            own; their
-            `assignor` is one of the coordinator's, and `share` members have none of these
+        protocol: `classic` for aiokafka members. Other protocols use minikafka's own clients,
+            and `assignor` is then one of the coordinator's. `share` members use none of these
             settings.
     """
 
@@ -230,14 +235,14 @@ class GroupPlan:
 
 
 LEDGER = "ledger"
-"""What writers write to."""
+"""The topic that writers write to."""
 APPLIED = "applied"
-"""What appliers write to."""
+"""The topic that appliers write to."""
 TRANSACTION_CONFIG: Mapping[str, ConfigInput] = {
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": 1_000,
     "offsets.retention.minutes": 2_000_000,
 }
-"""Under which transactions time out, and no offset is forgotten where a clock leaps by a year."""
+"""Configs that abort timed-out transactions soon, and keep offsets if a clock jumps a year."""
 
 
 @dataclass(frozen=True)
@@ -262,11 +267,11 @@ class Shape:
 
     Args:
         topics: topics with their numbers of partitions.
-        acks: setting of each producer.
+        acks: the `acks` setting of each producer.
         down_at_once: as in `Profile`.
-        replication_factor: of the topics; None for the default of the config.
+        replication_factor: replicas per partition; None for the default of the config.
         racks: racks of the brokers; consumers then fetch from their own rack.
-        core: after the faults one broker stays down for a while, and the others must converge.
+        core: one broker stays down for a while after the faults, and the others must converge.
         groups: consumer groups.
         compacted: the topic of committed offsets is compacted during the trial.
         transactions: transactional applications.
@@ -354,7 +359,7 @@ def drawn_transactions(
 ) -> Shape:
     """Return the trial's shape with its transactional applications, if it has any.
 
-    A separate random generator draws them too.
+    A separate random generator draws them, as for groups.
     """
     draws = Random(f"{seed}:transactions")  # noqa: S311 - reproducible
     if draws.random() >= profile.transactions or (
@@ -373,15 +378,16 @@ def drawn_transactions(
         **TRANSACTION_CONFIG,
         **shape.config,
     }
-    # With two replicas, and both of them needed, little is ever decided.
+    # With two replicas that are both required, few transactions would ever complete.
     copies = None if shape.replication_factor is None else max(3, shape.replication_factor)
     return replace(shape, config=config, replication_factor=copies, transactions=plan)
 
 
 def _protocols(profile: Profile, seed: int, mutation: Mutation | None, shape: Shape) -> Shape:
-    """Let the last group of some trials be of another protocol than the classic one.
+    """Return the shape, in some trials with a last group that is not of the classic protocol.
 
-    Drawn apart, too: other trials with groups, and planted bugs of classic ones, stay the same.
+    A separate random generator draws the protocol. So it does not affect other trials with
+    groups, or those of planted bugs in classic groups.
     """
     draws = Random(f"{seed}:protocols")  # noqa: S311 - reproducible
     drawn = next((each for each, end in PROTOCOLS if draws.random() < end), CLASSIC)
@@ -441,7 +447,7 @@ def _usual(profile: Profile, draws: Random) -> Shape:
 def _racks(
     draws: Random, brokers: int
 ) -> tuple[tuple[str, ...] | None, dict[str, ConfigInput]]:
-    """Draw whether brokers stand in racks, and return the config that goes with it (KIP-392)."""
+    """Draw whether brokers have racks; return the racks and their config (KIP-392)."""
     if draws.random() >= 0.3:
         return None, {}
     return _named_racks(brokers), {"replica.selector.class": RACK_AWARE}
@@ -464,7 +470,7 @@ def _swarm(profile: Profile, draws: Random) -> Shape:
         "min.insync.replicas": draws.randint(1, replication_factor),
         "leader.imbalance.check.interval.seconds": draws.choice((1, 10, 300)),
         "unclean.leader.election.enable": "true" if unclean else "false",
-        # Leaderless partitions are looked at only so often.
+        # The controller tries unclean elections of leaderless partitions at this interval.
         "unclean.leader.election.interval.ms": draws.choice((1_000, 5_000, 30_000)),
         **_snapshots(draws),
     }
@@ -480,7 +486,7 @@ def _swarm(profile: Profile, draws: Random) -> Shape:
 
 
 def _snapshots(draws: Random) -> dict[str, ConfigInput]:
-    """Draw how often metadata is made a snapshot of, and how much of its log is kept."""
+    """Draw how often metadata snapshots are taken, and how much of the metadata log is kept."""
     return {
         "metadata.log.max.record.bytes.between.snapshots": draws.choice((200, 2_000, 20_000)),
         "metadata.max.retention.bytes": draws.choice((1, 5_000, 100_000)),
@@ -489,7 +495,7 @@ def _snapshots(draws: Random) -> dict[str, ConfigInput]:
 
 
 def _timeouts(draws: Random) -> dict[str, ConfigInput]:
-    """Draw timeouts and limits within what Kafka allows."""
+    """Draw timeouts and limits within the ranges that Kafka allows."""
     return {
         "broker.session.timeout.ms": draws.choice((3_000, 5_000, 9_000)),
         "broker.heartbeat.interval.ms": draws.choice((1_000, 2_000)),

@@ -1,4 +1,4 @@
-"""Runs one scenario with one seed in this process."""
+"""The run of one scenario with one seed in this process."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ Scenario = Callable[[Simulation], Coroutine[Any, Any, Any]]
 FORBIDDEN = ("minikafka",)
 """Packages that must take time and random numbers as arguments; direct use ends the run."""
 
-_SPOKEN: dict[ApiKey, tuple[int, ...]] = {
+_PRELOADED_VERSIONS: dict[ApiKey, tuple[int, ...]] = {
     ApiKey.LIST_OFFSETS: (3, 10, 11),
     ApiKey.METADATA: (5, 13),
     ApiKey.OFFSET_COMMIT: (3, 8, 9, 10),
@@ -72,8 +72,10 @@ _SPOKEN: dict[ApiKey, tuple[int, ...]] = {
     ApiKey.BROKER_HEARTBEAT: (1,),
     ApiKey.ALLOCATE_PRODUCER_IDS: (0,),
 }
-"""What aiokafka, brokers and the clients of trials say in most runs; the rest is loaded when it is
-first said, some 10 ms each."""
+"""The API versions that aiokafka, brokers and the clients of trials use in most runs.
+
+Other versions are loaded on first use, which takes about 10 ms each.
+"""
 
 TIME_LIMIT_S = 3600.0
 TIMELINE_LINES = 80
@@ -124,7 +126,7 @@ class Result:
         return timeline(events, last=last)
 
     def picture(self, title: str = "") -> str:
-        """Return an HTML page that shows the run: brokers over time, and the way of each record.
+        """Return an HTML page that shows the run: brokers over time, and each record's path.
 
         Write it to a file and open it in a browser. It needs no server and no network.
 
@@ -180,12 +182,14 @@ def import_brokers() -> None:
 
 @lru_cache(maxsize=1)
 def prepare() -> None:
-    """Import every module of a broker, and build what most runs use.
+    """Import every module of a broker, and load the codecs that most runs use.
 
-    An import within a run would cost each of many runs its time.
+    Otherwise each of many runs would spend time on the same imports.
     """
     import_brokers()
-    preload((key, version) for key, versions in _SPOKEN.items() for version in versions)
+    preload(
+        (key, version) for key, versions in _PRELOADED_VERSIONS.items() for version in versions
+    )
     run(_nothing, seed="warm-up", topics={"warm-up": 1}, keep_trace=False)
     _versions()
 
@@ -223,7 +227,7 @@ def run(
         config: broker configs by Kafka's names.
         racks: `broker.rack` of each broker, in order of the ids.
         voters: number of brokers that vote in the metadata quorum; see `AsyncCluster`.
-        replication_factor: of `topics`; the default is 3, or all brokers if there are fewer.
+        replication_factor: for `topics`; the default is 3, or all brokers if there are fewer.
         time_limit_s: virtual seconds until the run ends with `TimeLimit`; None for no limit.
         keep_trace: record the events for `Result.timeline`.
         mutate: name of a planted bug (docs/mutations.md).
@@ -261,7 +265,7 @@ def _begun(scenario: Scenario, simulation: Simulation) -> Awaitable[Any]:
     """Call the scenario.
 
     Raises:
-        TypeError: it is no coroutine function.
+        TypeError: the scenario is not a coroutine function.
     """
     found = scenario(simulation) if callable(scenario) else scenario
     if not (callable(scenario) and isawaitable(found)):
@@ -323,7 +327,7 @@ def run_scenario(
 
 
 _version = lru_cache(version)
-"""Reads a file of the package, which takes milliseconds."""
+"""Cached, because `version` reads a file of the package, which takes milliseconds."""
 
 
 def _versions() -> dict[str, str]:

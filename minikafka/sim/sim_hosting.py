@@ -1,6 +1,4 @@
-"""Runs brokers on simulated hosts: broker i runs on host `b<i>`, with its own disk and
-network.
-"""
+"""Simulated hosts of brokers: broker i runs on host `b<i>`, with its own disk and network."""
 
 from __future__ import annotations
 
@@ -35,7 +33,7 @@ def host_name(endpoint: Endpoint) -> str:
 
 
 def _ports(configured: list[int]) -> list[int]:
-    """Return the ports of a broker: those for clients, with a free one for each 0, and its own."""
+    """Return the client ports, with a free port for each 0, and then the inter-broker port."""
     free = (port for port in count(_FIRST_PORT) if port not in configured)
     return [*(port or next(free) for port in configured), next(free)]
 
@@ -64,7 +62,7 @@ class SimClock:
         return (loop.now_ns + loop.lag_ns) // NS_PER_MS
 
     def began_ms(self) -> int:
-        """Return `monotonic_ms` at the start of the running callback, before what it has spent."""
+        """Return `monotonic_ms` as it was when the running callback started."""
         return self._loop.now_ns // NS_PER_MS + self.lead_ms
 
     def wall_ms(self) -> int:
@@ -111,13 +109,13 @@ class SimHosting:
 
     Args:
         observer: creates the observer of one broker process.
-        log_memory_max_bytes: bounds the records of a broker in memory, so that the others are read
-            from its disk; None keeps all of them in memory.
+        log_memory_max_bytes: limit for the records that a broker keeps in memory. The broker
+            reads the others from its disk. None keeps all records in memory.
 
     Attributes:
         ports: the ports on which brokers listen; empty before the first broker starts.
-        halts: the error with which the last process of a broker has halted, by broker.
-        reads_all_records: brokers read all records at their start, and so notice a changed bit.
+        halts: the disk error that halted a broker's latest process, by broker id.
+        reads_all_records: brokers read all records at startup, and so detect a flipped bit.
     """
 
     def __init__(

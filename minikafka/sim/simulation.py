@@ -1,6 +1,7 @@
 """The `Simulation` that a scenario gets: a cluster, hosts for clients, and faults.
 
-Independent of pytest and of worker processes. `run` creates one for each scenario.
+The class is independent of pytest and of worker processes. `run` creates one instance for each
+scenario.
 """
 
 from __future__ import annotations
@@ -44,7 +45,7 @@ __all__ = ["BrokerHost", "Simulation"]
 assert ALL_RULES, "their import registers them"
 
 _UNTIL_RECHECK_S = 0.05
-# Longer than a broker waits to be let go.
+# Longer than a broker waits for the controller to permit its controlled shutdown.
 _SHUT_DOWN_S = 600.0
 
 
@@ -67,7 +68,7 @@ class BrokerHost:
         self._unstarted: str | None = None
 
     async def boot(self) -> None:
-        """Start the broker: the program that the host runs after each restart."""
+        """Start the broker. The host runs this method after each restart."""
         number = self.host.incarnation.number
         self._unstarted = None
         try:
@@ -191,7 +192,7 @@ class Simulation:
         random_faults: False if `chaos` causes no faults, because the scenario causes its own.
         config: the configs of the brokers, as given.
         topics: the topics that existed at the start, as {name: number of partitions}.
-        logins: how the clients of a trial log in.
+        logins: the OAuth tokens with which the clients of a trial log in.
     """
 
     def __init__(
@@ -243,7 +244,7 @@ class Simulation:
         self._called: list[asyncio.Task[None]] = []
         self._found: dict[object, list[Record]] | None = None
 
-    # --- what is where -----------------------------------------------------------------------
+    # --- hosts and network -------------------------------------------------------------------
 
     @property
     def network(self) -> SimNetwork:
@@ -324,7 +325,7 @@ class Simulation:
         troubles = {broker.id: broker.trouble for broker in self.brokers}
         return standstill(troubles, self.invariants.model, self.network.cuts)
 
-    # --- what happened -----------------------------------------------------------------------
+    # --- records and checks ------------------------------------------------------------------
 
     def note(self, text: str) -> None:
         """Write a line into the timeline that a failure shows."""
@@ -334,9 +335,9 @@ class Simulation:
         """End the run with a `Violation`.
 
         Args:
-            name: of the broken rule.
-            text: what is wrong.
-            subject: what it is about, for the story that the failure tells.
+            name: name of the broken rule.
+            text: description of the problem.
+            subject: the partition, record or group concerned; it selects the failure's story.
         """
         self.loop.trace.record(self.loop.now_ns, "violation", f"{name} {text}")
         self.loop.fail(Violation(name, text, subject))
@@ -379,7 +380,7 @@ class Simulation:
         )
 
     def _looked_up(self, key: object, look: Callable[[], list[Record]]) -> list[Record]:
-        """Return what `look` finds; once for all checks of a finished scenario."""
+        """Return the result of `look`. It is cached for the duration of one call of `check`."""
         if self._found is None:
             return look()
         if key not in self._found:
@@ -440,7 +441,7 @@ class Simulation:
         self.calm()
         await self.until(lambda: all(broker.running for broker in self.brokers))
         await self.cluster.close()
-        await asyncio.sleep(0.001)  # cancelled tasks take a turn to end
+        await asyncio.sleep(0.001)  # cancelled tasks need a turn of the loop to end
         for broker in self.brokers:
             left = broker.host.incarnation.pending_tasks()
             if left:
@@ -458,7 +459,7 @@ class Simulation:
         """Call a function at a virtual time, for example `s.at(4.5, s.broker(2).crash, "power")`.
 
         A call that is impossible at that time has no effect, for example the restart of a
-        broker that is up. The timeline has a note of it. A coroutine function runs until it
+        broker that is up. The timeline shows a note then. A coroutine function runs until it
         ends, or until `chaos` or `calm` repairs all faults.
 
         Args:
@@ -489,7 +490,7 @@ class Simulation:
         def begin() -> None:
             self._called.append(self.loop.create_task(call()))
 
-        # In whole nanoseconds: a time that is read from a run and written down stays the same.
+        # Round to whole nanoseconds, so that a time copied from a run gives the same instant.
         self.loop.call_at((round(seconds * NS) - 0.5) / NS, begin)
 
     def chaos(
@@ -537,12 +538,12 @@ class Simulation:
     def _fault(
         self, kind: Callable[..., Any], draws: random.Random
     ) -> Coroutine[Any, Any, Any]:
-        """Return one fault of `chaos`, not begun yet. `sim.reduction` records it here."""
+        """Return the unstarted coroutine of one fault. `sim.reduction` records faults here."""
         fault: Coroutine[Any, Any, Any] = kind(self, draws)
         return fault
 
     def calm(self) -> None:
-        """Repair all faults now: links, clocks and disks; and restart what is down."""
+        """Repair all links, clocks and disks now, and restart the hosts that are down."""
         for task in self._called:
             task.cancel()
         self._called.clear()

@@ -17,9 +17,9 @@ __all__ = ["named_situations", "sometimes", "unreached"]
 def sometimes(condition: object, situation: str) -> None:
     """State that a situation must occur in at least one run of the test.
 
-    A test can pass because its runs never got to the interesting place. With this call, it fails
-    if `condition` was false in all runs of all seeds. Applications can call it, too; outside a
-    simulation it has no effect.
+    A test can pass because its runs never reached the interesting situation. With this call,
+    the test fails if `condition` was false in all runs of all seeds. Applications can call the
+    function too; outside a simulation it has no effect.
 
     Args:
         condition: anything that is true or false.
@@ -36,7 +36,7 @@ def sometimes(condition: object, situation: str) -> None:
 def named_situations(scenario: Callable[..., Any]) -> list[str]:
     """Return the situations that a scenario names in calls of `sometimes`.
 
-    A call that no run has reached is known only from the source.
+    This reads the source, because a call that no run reaches leaves no other trace.
     """
     try:
         tree = ast.parse(textwrap.dedent(inspect.getsource(scenario)))

@@ -80,15 +80,15 @@ class SimTest:
         """Run each seed in its own process; stop at the first failure.
 
         Args:
-            seed: run only this one.
+            seed: run only this seed.
             seeds: number of seeds; the default is the test's own number.
             jobs: number of seeds to run at the same time; the default is one per core.
             test_id: pytest's name of the test.
             timeline_lines: number of events that the message shows.
-            shrink_s: real seconds in which to look for the few faults that the failure needs;
-                None not to look for them.
+            shrink_s: real seconds to search for the few faults that the failure needs;
+                None for no search.
             write_to: file for a test with only these faults.
-            picture_file: file for the picture of the failed seed; without a failure, of the first.
+            picture_file: file for the picture of the failed seed, or else of the first seed.
 
         Raises:
             SimTestFailed: with the seed, the replay command and the story; or no run has
@@ -123,7 +123,7 @@ class SimTest:
     def check_in_process(
         self, *, seed: int | None = None, test_id: str | None = None, timeline_lines: int = 0
     ) -> None:
-        """Run one seed here, where a debugger sees it; raise what the scenario raised."""
+        """Run one seed in this process, for a debugger. Raise the scenario's exception."""
         if seed is None:
             seed = self.seeds[0]
         result = run(self.scenario, seed=seed, **self.options)
@@ -137,7 +137,7 @@ class SimTest:
     def _shrunk(
         self, job: Job, failed: Report, seconds: float | None, write_to: str | None
     ) -> str:
-        """Return the faults that a failure needs, or how to find them."""
+        """Return text with the faults that a failure needs, or the option to find them."""
         if not failed.faults or not self.options["random_faults"]:
             return ""
         if seconds is None:
@@ -185,16 +185,16 @@ def test(
     the processes import it.
 
     Args:
-        seeds: number of seeds, which begin with 0, or a list of seeds.
+        seeds: number of seeds, counted from 0, or a list of seeds.
         brokers: number of brokers.
         topics: topics to create first, as {name: number of partitions}.
         config: broker configs by Kafka's names.
         racks: `broker.rack` of each broker, in order of the ids.
-        replication_factor: of `topics`; the default is 3, or all brokers if there are fewer.
+        replication_factor: for `topics`; the default is 3, or all brokers if there are fewer.
         time_limit: virtual seconds after which a run fails; None for no limit.
         mutate: name of a planted bug (docs/mutations.md), to see whether the test finds it.
-        random_faults: False lets `Simulation.chaos` cause no faults: it waits until its end and
-            repairs what the scenario has broken.
+        random_faults: if False, `Simulation.chaos` causes no faults. It waits until its end
+            and repairs what the scenario has broken.
 
     Raises:
         TypeError: an argument has the wrong type.
@@ -231,7 +231,7 @@ def _chosen_seeds(seeds: object) -> Sequence[int]:
     """Return the seeds to run.
 
     Raises:
-        TypeError: it is neither a number nor a list.
+        TypeError: `seeds` is neither a number nor a list.
         ValueError: no seed would run, so that the test would always pass.
     """
     if callable(seeds):
@@ -244,5 +244,5 @@ def _chosen_seeds(seeds: object) -> Sequence[int]:
     return chosen
 
 
-# pytest would take the decorator for a test, wherever it is imported by name.
+# Otherwise pytest collects the decorator as a test in each module that imports it by name.
 test.__test__ = False  # type: ignore[attr-defined]

@@ -1,6 +1,6 @@
 """A trial: a random cluster with random clients and faults, and all checks.
 
-The seed decides everything. The profile has the ranges (`profiles`).
+The seed determines the whole trial. The profile sets the ranges to draw from (`profiles`).
 """
 
 from __future__ import annotations
@@ -60,16 +60,16 @@ __all__ = [
 ]
 
 CONVERGE_S = 240.0
-"""Virtual seconds after the last fault within which the cluster must be whole again."""
+"""Virtual seconds after the last fault within which the cluster must converge."""
 ASKED_S = 10.0
-"""Virtual seconds in which a change of voters that was asked for has begun, or never will."""
+"""Virtual seconds after which a requested change of voters has begun, or never will."""
 SMALL_SEGMENTS = {"internal.segment.bytes": 2_000, "min.cleanable.dirty.ratio": 0.01}
 EXPIRES_S = 120.0
-"""Virtual seconds after which everything has expired that can, with the profile `upkeep`."""
+"""Virtual seconds within which all expirable data must be gone, with the profile `upkeep`."""
 SMALL_TURN_BYTES = 1
-"""How much a compaction reads at a time, with the profile `upkeep`."""
+"""Bytes that a compaction reads in one turn, with the profile `upkeep`."""
 IDLE_S = 2.0
-"""Virtual seconds for which nobody asks for anything, at the end."""
+"""Virtual seconds without client requests at the end of a trial."""
 
 
 def check_options(profile: str, mutate: str | None) -> None:
@@ -133,7 +133,7 @@ def run_trial(
 
 @contextlib.contextmanager
 def _turns(turn_bytes: int) -> Iterator[None]:
-    """Let a compaction pause after this many bytes: the logs of a trial are small."""
+    """Make a compaction pause after this many bytes, because the logs of a trial are small."""
     before, log_cleaner.TURN_BYTES = log_cleaner.TURN_BYTES, turn_bytes
     try:
         yield
@@ -142,13 +142,13 @@ def _turns(turn_bytes: int) -> Iterator[None]:
 
 
 def silence_logs() -> None:
-    """Hide the log messages of brokers and clients: they report each fault of a trial."""
+    """Hide the log messages of brokers and clients, which report each fault of a trial."""
     for name in ("aiokafka", "minikafka"):
         logging.getLogger(name).setLevel(logging.CRITICAL)
 
 
 class DrawnTrial(NamedTuple):
-    """What the seed of a trial decides before the run.
+    """The settings of a trial that its seed determines before the run.
 
     Args:
         kinds: the kinds of faults.
@@ -189,7 +189,7 @@ def drawn_trial(
 
 
 def _warm_up() -> None:
-    """Run a short trial, so that what is loaded and specialised by use is so in every child."""
+    """Run a short trial, so that each child process inherits loaded and specialised code."""
     silence_logs()
     run_trial(0, seconds=5.0, profile="calm")
 
@@ -201,22 +201,25 @@ def _aimed(
     kinds: tuple[Callable[..., Any], ...],
     all_aimed: tuple[Callable[..., Any], ...],
     *,
-    there_are: bool,
+    has_clients: bool,
 ) -> tuple[Callable[..., Any], ...]:
-    """Return the kinds that aim at some clients: all of them, where none is asked for."""
+    """Return those of `kinds` that aim at one type of client.
+
+    Return `all_aimed` instead if there are such clients and `kinds` has no fault for them.
+    """
     found = tuple(kind for kind in kinds if kind in all_aimed)
-    return all_aimed if there_are and not found else found
+    return all_aimed if has_clients and not found else found
 
 
 def _import_clients() -> None:
-    # Before the run: what is plugged is what is imported by then.
+    # Import before the run, which replaces clocks and random numbers only in loaded modules.
     import aiokafka  # noqa: F401
 
     prepare()
 
 
 class Trial:
-    """One trial under way."""
+    """One running trial."""
 
     def __init__(
         self, simulation: Simulation, profile: Profile, shape: Shape, patience_s: float
@@ -247,14 +250,14 @@ class Trial:
         if self._shape.compacted:
             await self._compact_offsets()
         end_s = simulation.now + seconds
-        workload = self._begun(end_s)
+        workload = self._start_clients(end_s)
         groups = GroupWorkload(simulation, self._shape.topics, self._shape.groups, end_s)
         groups.start()
         transactions = TransactionWorkload(
             simulation, self._shape.topics, self._shape.transactions, end_s
         )
         transactions.start()
-        upkeep = await self._begun_upkeep(end_s) if self._profile.upkeep else None
+        upkeep = await self._start_upkeep(end_s) if self._profile.upkeep else None
         await strike(end_s)
         for broker in simulation.brokers:
             broker.host.on_crash.append(partial(self._restart_if_halted, broker))
@@ -264,7 +267,7 @@ class Trial:
             groups.stop()
             return
         if self._shape.core:
-            await self._do_with_the_core()
+            await self._check_core()
         try:
             async with asyncio.timeout(self._patience_s):
                 await workload.finish()
@@ -272,7 +275,7 @@ class Trial:
             simulation.violated("L5", f"sends that never end, after {self._patience_s:g} s")
         await self._settle(workload, groups, transactions)
         await self._idle()
-        # Sessions of members that are gone may end at just this moment, and that is written down.
+        # Sessions of stopped members may expire just now, which makes coordinators write.
         await simulation.converged(self._patience_s)
         await self._repair_damage()
         skipped = groups.skipped()
@@ -286,13 +289,13 @@ class Trial:
         await self._judge(upkeep)
 
     def _restart_if_halted(self, broker: BrokerHost) -> None:
-        """Start a broker again that reads the damage of an earlier fault only now."""
+        """Restart a broker that halts on disk damage from an earlier fault."""
         simulation = self._simulation
         if broker.id in simulation.hosting.halts and broker.disk.losses:
             simulation.at(simulation.now + IDLE_S, broker.restart)
 
     async def _repair_damage(self) -> None:
-        """Find damage on the disks that no reader has met, and wait until it is repaired."""
+        """Find disk damage that no read has hit yet, and wait until it is repaired."""
         simulation = self._simulation
         while damaged_logs(simulation):
             if not simulation.hosting.halts:
@@ -300,15 +303,15 @@ class Trial:
             await simulation.sleep(IDLE_S)
             await simulation.converged(self._patience_s)
 
-    async def _begun_upkeep(self, end_s: float) -> UpkeepWorkload:
-        """Start the clients whose data grows old, and the checks of what is removed."""
+    async def _start_upkeep(self, end_s: float) -> UpkeepWorkload:
+        """Start the clients whose data expires, and the checks of retention and expiry."""
         upkeep = UpkeepWorkload(self._simulation, end_s)
         await upkeep.start()
         self._watch = self._simulation.loop.create_task(watch_upkeep(self._simulation))
         return upkeep
 
-    async def _grown_old(self, upkeep: UpkeepWorkload) -> None:
-        """Wait until everything has expired that can (L11)."""
+    async def _wait_expired(self, upkeep: UpkeepWorkload) -> None:
+        """Wait until the brokers have removed all data that can expire (L11)."""
         simulation = self._simulation
         try:
             async with asyncio.timeout(EXPIRES_S):
@@ -322,7 +325,7 @@ class Trial:
     async def _settle(
         self, workload: ClientWorkload, groups: GroupWorkload, transactions: TransactionWorkload
     ) -> None:
-        """Wait until all is well, and end the clients."""
+        """Wait until the cluster, groups and transactions converge, then stop the clients."""
         await self._simulation.converged(self._patience_s)
         await groups.settled(self._patience_s)
         await transactions.settled(self._patience_s)
@@ -333,7 +336,7 @@ class Trial:
             await self._simulation.converged(self._patience_s)
 
     async def _compact_offsets(self) -> None:
-        """Make the topic of committed offsets, before anybody else does, with small segments."""
+        """Create `__consumer_offsets` with small segments, before a broker creates it."""
         count = int(str(self._shape.config["offsets.topic.num.partitions"]))
         config: dict[str, ConfigInput] = {"cleanup.policy": "compact", **SMALL_SEGMENTS}
         await self._simulation.cluster.create_topic(
@@ -341,11 +344,15 @@ class Trial:
         )
 
     def _idempotent(self, number: int) -> bool:
-        """Say whether a producer is one; the first is, if it can be, and is not forgotten."""
+        """Return True if a producer is idempotent.
+
+        Only the first producer is, and only with acks=all. With the profile `upkeep` no
+        producer is idempotent, because brokers expire the state of producers.
+        """
         return not (number or self._profile.upkeep) and self._shape.acks[number] == "all"
 
-    def _begun(self, end_s: float) -> ClientWorkload:
-        """Let producers and consumers begin."""
+    def _start_clients(self, end_s: float) -> ClientWorkload:
+        """Start the producers and consumers."""
         simulation, profile = self._simulation, self._profile
         workload = ClientWorkload(simulation, self._shape.topics, self._history, end_s)
         for number, acks in enumerate(self._shape.acks):
@@ -363,12 +370,12 @@ class Trial:
         return workload
 
     async def strike(self, kinds: tuple[Callable[..., Any], ...], end_s: float) -> None:
-        """Let faults happen until it is time to heal; some aim at what there is of clients."""
+        """Cause faults until `end_s`, including some that aim at groups and transactions."""
         simulation, profile, shape = self._simulation, self._profile, self._shape
         others = tuple(kind for kind in kinds if kind not in (*GROUP_KINDS, *TRANSACTION_KINDS))
-        groups = _aimed(kinds, GROUP_KINDS, there_are=bool(shape.groups))
+        groups = _aimed(kinds, GROUP_KINDS, has_clients=bool(shape.groups))
         transactions = _aimed(
-            kinds, TRANSACTION_KINDS, there_are=shape.transactions is not None
+            kinds, TRANSACTION_KINDS, has_clients=shape.transactions is not None
         )
         struck = [
             simulation.chaos(*each, every=profile.every_s, until=end_s)
@@ -381,13 +388,14 @@ class Trial:
             await simulation.sleep(end_s - simulation.now)
 
     async def _restored_voters(self) -> bool:
-        """Let those vote who voted at first; a quorum that is alive can do that (L1).
+        """Restore the initial voters. A live quorum must be able to do that (L1).
 
-        Returns False where it stands still as Kafka's would: there is nothing to wait for.
+        Returns False if no node can be elected, as would be the case in Kafka. The trial then
+        has nothing to wait for.
         """
         simulation = self._simulation
         await simulation.until(lambda: all(broker.running for broker in simulation.brokers))
-        # A change may be on its way, though who asked for it has gone.
+        # A change of voters may still be in transit, although its fault has ended.
         await simulation.sleep(ASKED_S)
         if await restore_voters(simulation, CONVERGE_S):
             return True
@@ -398,8 +406,8 @@ class Trial:
         simulation.note("nobody can be elected: who has the latest voters has no vote")
         return False
 
-    async def _do_with_the_core(self) -> None:
-        """Take a broker away: what the others can do without it they must do."""
+    async def _check_core(self) -> None:
+        """Kill one broker, and check that the others converge and accept writes without it."""
         simulation = self._simulation
         await simulation.until(lambda: all(broker.running for broker in simulation.brokers))
         # The first broker may be the only voter.
@@ -414,7 +422,7 @@ class Trial:
         gone.restart()
 
     async def _write(self, topic: str, index: int, core: Sequence[int]) -> None:
-        """With acks=all, where that is possible without who is gone (L5)."""
+        """Write a record with acks=all, if the core has enough in-sync replicas (L5)."""
         simulation = self._simulation
         state = simulation.cluster.describe(topic, index)
         config = self._shape.config["min.insync.replicas"]
@@ -429,7 +437,7 @@ class Trial:
             try:
                 result = await simulation.cluster.client().produce(topic, index, [value])
             except KafkaError as error:
-                # A leadership may move at this moment: clients ask again.
+                # The leader may change at this moment, so retry as a client would.
                 if not error.retriable or simulation.now > until_s:
                     simulation.violated("L5", f"{state} does not take a record: {error}")
                     return
@@ -439,7 +447,7 @@ class Trial:
             return
 
     async def _idle(self) -> None:
-        """Let nobody ask for anything, and see how busy the brokers are (L9)."""
+        """Send no requests for a while, and check that the brokers do little work (L9)."""
         loop = self._simulation.loop
         before = loop.steps
         await self._simulation.sleep(IDLE_S)
@@ -448,20 +456,20 @@ class Trial:
             raise Violation("L9", wrong)
 
     async def _judge(self, upkeep: UpkeepWorkload | None) -> None:
-        """Look at what is in the logs, what the clients saw, and what grows old after that."""
+        """Check the logs, then the history of the clients, then the expiry of old data."""
         self._simulation.check(no_acked_lost, offsets_monotonic)
-        self._look_at_history()
+        self._check_history()
         if upkeep is not None:
-            await self._grown_old(upkeep)
+            await self._wait_expired(upkeep)
 
-    def _look_at_history(self) -> None:
+    def _check_history(self) -> None:
         simulation, history = self._simulation, self._history
         for topic, count in self._shape.topics.items():
             for partition in range(count):
                 found = simulation.cluster.records(topic, partition)
                 pairs = [(record.offset, record.value or b"") for record in found]
                 history.final[topic, partition] = pairs
-        # The others retry without sequences, with several requests in flight.
+        # The other producers retry without sequence numbers, with several requests in flight.
         idempotent = frozenset(
             f"p{number}" for number in range(len(self._shape.acks)) if self._idempotent(number)
         )
@@ -479,7 +487,7 @@ class Trial:
             raise Violation(first.name, first.text, Subject(place, first.offset))
 
     def _not_permitted(self, anomalies: Sequence[Anomaly], rules: Rules) -> list[Anomaly]:
-        """Return the anomalies that no permitted loss explains: it explains those of its partition."""
+        """Return the anomalies that no permitted loss in their own partition explains."""
         model = self._simulation.invariants.model
         lossy = {
             partition.name for partition in model.partitions.values() if partition.may_have_lost

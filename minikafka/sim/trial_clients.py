@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-# Before the run: it replaces the clocks and random numbers of the modules loaded by then.
+# Import before the run, which replaces clocks and random numbers only in loaded modules.
 import aiokafka  # noqa: F401
 
 from minikafka.sim.mutations.mutation import Acks
@@ -37,14 +37,14 @@ async def run_clients(
 
     Args:
         seconds: virtual seconds for which the clients send and faults may happen.
-        acks: setting of each producer.
+        acks: the `acks` setting of each producer.
         consumers: number of consumers that read all partitions.
         gap_s: average seconds between two sends of one producer.
-        rack: rack of one more consumer, which fetches from replicas there.
+        rack: rack of one more consumer, which fetches from replicas in that rack.
         groups: consumer groups.
         transactions: transactional applications; they need the topics `ledger` and `applied`.
         compacted: compact the topic of committed offsets.
-        core: stop one broker after the faults, and check what the others can do without it.
+        core: stop one broker after the faults, and check that the others work without it.
         changes_voters: the faults change the voters of the metadata quorum; restore them.
         patience_s: virtual seconds in which the cluster must recover.
 
