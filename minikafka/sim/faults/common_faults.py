@@ -1,7 +1,7 @@
 """The public kinds of faults for `Simulation.chaos`. Each starts, lasts a while, and ends.
 
-A kind takes the simulation and a random generator of its own. Durations are virtual seconds.
-docs/simulation.md lists all kinds.
+A kind takes the simulation and the random generator of its `chaos` call. Durations are virtual
+seconds. docs/simulation.md lists all kinds.
 """
 
 from __future__ import annotations
@@ -47,13 +47,13 @@ __all__ = [
 
 
 def _living(simulation: Simulation, draws: Random) -> BrokerHost | None:
-    """Return a broker that is up, or None: then there is nothing to break."""
+    """Return a random broker that is up, or None if all are down."""
     up = [broker for broker in simulation.brokers if broker.up]
     return up[draws.randrange(len(up))] if up else None
 
 
 def _to_take_down(simulation: Simulation, draws: Random) -> BrokerHost | None:
-    """Return a broker to take down, or None while as many are down as may be at once."""
+    """Return a broker to take down, or None if `down_at_once` brokers are down or paused."""
     now_ns = simulation.loop.now_ns
     well = [
         broker
@@ -71,9 +71,7 @@ def _other_host(simulation: Simulation, draws: Random, name: str) -> str:
 
 
 async def partition(simulation: Simulation, draws: Random) -> None:
-    """Cut the link between a broker and one other host, one way or both, for 0.5 to 10
-    seconds.
-    """
+    """Cut the link between a broker and another host, one way or both, for 0.5-10 seconds."""
     broker = _living(simulation, draws)
     if broker is None:
         return
@@ -139,9 +137,7 @@ async def controlled_restart(simulation: Simulation, draws: Random) -> None:
 
 
 async def power_loss(simulation: Simulation, draws: Random) -> None:
-    """Switch a broker's machine off: it loses data that was not flushed, and peers get no
-    reset.
-    """
+    """Cut the power of a broker's machine: it loses unflushed data, and peers get no reset."""
     await _crash(simulation, draws, "power")
 
 
@@ -186,7 +182,7 @@ async def refuse(simulation: Simulation, draws: Random) -> None:
 
 
 async def clock_skew(simulation: Simulation, draws: Random) -> None:
-    """Set a broker's wall clock wrong, by up to a minute or a year."""
+    """Set a broker's wall clock ahead or back by a minute or by a year."""
     broker = _living(simulation, draws)
     if broker is not None:
         simulation.faults += 1
@@ -221,9 +217,8 @@ async def disk_error(simulation: Simulation, draws: Random) -> None:
 async def reassign(simulation: Simulation, draws: Random) -> None:
     """Reassign a partition to other running brokers, or cancel a reassignment.
 
-    This is no fault, but it must work during all faults. It never leaves fewer than two
-    replicas:
-    otherwise the loss of one disk would be a permitted loss.
+    A reassignment is not a fault, but it must work during all faults. It never leaves fewer
+    than two replicas, because the loss of one disk would then be a permitted loss.
     """
     image = simulation.invariants.model.image
     up = [broker.id for broker in simulation.brokers if broker.up]
@@ -260,7 +255,7 @@ ALL_KINDS: tuple[Callable[..., Any], ...] = (
     reassign,
     controlled_restart,
 )
-"""Every kind that hits anybody, in a fixed order."""
+"""The general kinds, which need no particular clients, in a fixed order."""
 
 KINDS = {
     kind.__name__: kind

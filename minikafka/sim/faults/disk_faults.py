@@ -1,7 +1,7 @@
 """Faults that damage a broker's disk while the broker is down after a clean shutdown.
 
-A broker that shut down cleanly expects to have all that it had, so these are harder to notice
-than damage after a crash. Only the profile `disks` draws them.
+After a clean shutdown a broker expects its logs to be complete, so this damage is harder to
+detect than damage after a crash. Only the profiles `disks` and `files` draw these faults.
 """
 
 from __future__ import annotations
@@ -66,10 +66,10 @@ def is_topic_log(name: str) -> bool:
 
 
 def checked_position(disk: SimDisk, name: str, draws: Random) -> int | None:
-    """Return the position of a byte that the checksum of its batch covers; None without any.
+    """Return the position of a random byte that a batch's checksum covers, or None.
 
-    No checksum covers the leader epoch of a batch, so a wrong one cannot be detected, in Apache
-    Kafka neither.
+    No checksum covers the leader epoch of a batch, so neither minikafka nor Apache Kafka can
+    detect a wrong epoch.
     """
     data = b"".join(disk.read(name, 0, disk.size(name)))
     try:
@@ -115,7 +115,7 @@ async def _start_again(simulation: Simulation, broker: BrokerHost, draws: Random
             broker.restart()
         await simulation.until(lambda: _is_in_sync(simulation, broker), 60)
     except TimeoutError:
-        pass  # other faults are in the way
+        pass  # other faults keep the broker out of sync
     finally:
         simulation.alone.clear()
 

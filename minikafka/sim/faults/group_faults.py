@@ -1,6 +1,6 @@
 """Faults of consumer groups: of members and of coordinators.
 
-The names of hosts tell which ones run members. docs/simulation.md lists all kinds.
+The prefix of a host's name shows whether it runs a member. docs/simulation.md lists all kinds.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ _EMPTY_WITHIN_S = 20.0
 _JOINING = {"session_timeout": 6_000, "rebalance_timeout": 6_000, "protocol_type": "consumer"}
 
 MEMBER_HOST = "member-"
-"""How the names of members' hosts begin."""
+"""The prefix of the names of members' hosts."""
 
 
 def drawn_host(simulation: Simulation, draws: Random, prefix: str) -> Host | None:
@@ -120,9 +120,7 @@ async def coordinator_pause(simulation: Simulation, draws: Random) -> None:
 
 
 async def coordinator_cut(simulation: Simulation, draws: Random) -> None:
-    """Cut a group coordinator's broker off from the other brokers, until it is deposed or
-    time is up.
-    """
+    """Cut a group coordinator off from the other brokers until it is deposed or time is up."""
     broker = drawn_leader(simulation, draws, OFFSETS_TOPIC)
     if broker is None:
         return
@@ -133,9 +131,7 @@ async def coordinator_cut(simulation: Simulation, draws: Random) -> None:
 async def cut_until_deposed(
     simulation: Simulation, draws: Random, broker: BrokerHost, topic: str
 ) -> None:
-    """Cut a broker off from the others, until it leads no partition of a topic or time is
-    up.
-    """
+    """Isolate a broker from the others until it leads no partition of a topic or time is up."""
     others = [other.host.name for other in simulation.brokers if other is not broker]
     simulation.network.partition(broker.host, others)
     with contextlib.suppress(TimeoutError):
@@ -182,7 +178,7 @@ async def mute_leader(simulation: Simulation, draws: Random) -> None:
 
 
 def _group(simulation: Simulation) -> ClassicGroup | None:
-    """Return the first group of the trial as its coordinator has it."""
+    """Return the coordinator's state of the group `g0`, or None if it has no members."""
     for broker in simulation.invariants.model.brokers.values():
         for groups in broker.groups.all():
             group = groups.coordinator.group("g0")
@@ -196,7 +192,7 @@ def _has_members(simulation: Simulation) -> bool:
 
 
 async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol]) -> None:
-    """Join and send heartbeats for as long as the group has us."""
+    """Join and send heartbeats until the coordinator removes this member."""
     member_id, generation_id, joining = "", -1, True
     named = [{"name": each.name, "metadata": each.metadata} for each in protocols]
     while True:
@@ -212,7 +208,7 @@ async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol
             key, version = ApiKey.HEARTBEAT, 3
             shape["generation_id"] = generation_id
         try:
-            # Brokers that have all begun anew know of no topic before they have a controller.
+            # After all brokers restart, they have no topic metadata until a controller exists.
             leader = simulation.cluster.leader(OFFSETS_TOPIC, _partition_of(simulation))
             if leader is None:
                 raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
@@ -230,7 +226,7 @@ async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol
             joining = True
             continue
         elif code is not ErrorCode.NONE and member_id:
-            return  # put out, or not known to the next coordinator
+            return  # removed from the group, or unknown to the next coordinator
         if code is not ErrorCode.MEMBER_ID_REQUIRED:
             await asyncio.sleep(1.0)
 
@@ -248,4 +244,4 @@ GROUP_KINDS = (
     coordinator_cut,
     mute_leader,
 )
-"""Every kind that hits groups, in a fixed order."""
+"""Every kind that aims at groups, in a fixed order."""

@@ -23,20 +23,20 @@ __all__ = ["PRODUCER_KINDS", "pipelined_producer"]
 
 PIPELINED = "pipelined"
 IN_FLIGHT = 5
-"""Batches on the way at once: as many as a log knows again (max.in.flight.requests)."""
+"""Batches in flight at once (max.in.flight.requests): as many as a log can deduplicate."""
 _ANSWER_S = 2.5
 _TIMEOUT_MS = 2_000
 _LOST = 0.3
-"""How often a request, or its answer, does not arrive."""
+"""The probability that a response is lost. A request is lost half as often."""
 _BUMPS = 0.2
 _ATTEMPTS = 6
 BRIEF = {"retention.ms": 2_000, "segment.ms": 500}
-"""Where retention is looked at often enough, the log forgets producers that still write."""
+"""A retention so short that frequent retention checks drop the state of active producers."""
 
 
 @dataclass
 class _Sent:
-    """One batch; `offset` once it was acknowledged."""
+    """One batch. `offset` is set when the batch is acknowledged."""
 
     epoch: int
     sequence: int
@@ -45,7 +45,7 @@ class _Sent:
 
 
 class _Pipeline:
-    """An idempotent producer with several batches on the way to one partition."""
+    """An idempotent producer with several batches in flight to one partition."""
 
     def __init__(
         self, simulation: Simulation, client: Client, identity: ProducerIdResult, draws: Random
@@ -59,10 +59,10 @@ class _Pipeline:
         self._done: list[_Sent] = []
 
     async def round(self) -> None:
-        """Send some batches, until all are acknowledged or it has been tried often enough.
+        """Send some batches, and retry until all are acknowledged.
 
         Raises:
-            KafkaError: OUT_OF_ORDER_SEQUENCE_NUMBER where that cannot pass.
+            KafkaError: REQUEST_TIMED_OUT if a batch is unacknowledged after the last attempt.
         """
         window = [self._made() for _ in range(self._draws.randint(2, IN_FLIGHT))]
         for _ in range(_ATTEMPTS):
@@ -74,10 +74,10 @@ class _Pipeline:
             raise KafkaError(ErrorCode.REQUEST_TIMED_OUT, "never acknowledged")
         self._done = [*self._done, *window][-IN_FLIGHT:]
         if self._draws.random() < _LOST:
-            # An answer that was thought lost: the batch comes once more.
+            # Send an acknowledged batch again, as if its response had been lost.
             await self._send_all([self._done[self._draws.randrange(len(self._done))]])
         if self._draws.random() < _BUMPS:
-            # As Kafka's client does where it cannot tell what became of a batch (KIP-360).
+            # Bump the epoch, as Kafka's client does if a batch's outcome is unknown (KIP-360).
             self._epoch, self._next = self._epoch + 1, 0
 
     def _made(self) -> _Sent:
@@ -92,7 +92,7 @@ class _Pipeline:
         return sent
 
     async def _send_all(self, batches: list[_Sent]) -> None:
-        """Send batches at once, in their order; some get lost on the way, or their answers do."""
+        """Send batches concurrently and in order. Drop some requests and some responses."""
         loop = asyncio.get_running_loop()
         on_the_way = [
             (sent, loop.create_task(self._send(sent)))

@@ -1,8 +1,7 @@
 """Faults of the metadata quorum: replaced disks and changes of voters (KIP-853).
 
-A fault starts only if the quorum is complete, because one of three voters may be missing at a
-time.
-docs/simulation.md lists all kinds.
+A fault starts only if the quorum is complete, because only one of three voters may be missing
+at a time. docs/simulation.md lists all kinds.
 """
 
 from __future__ import annotations
@@ -33,9 +32,7 @@ _AGAIN_S = 0.5
 
 
 async def replaced_disk(simulation: Simulation, draws: Random) -> None:
-    """Kill a broker and give it an empty disk; remove its voter and add it again with the
-    new disk.
-    """
+    """Kill a broker and replace its disk, then remove and add its voter for the new disk."""
     if not _begin(simulation, "replaced_disk"):
         return
     simulation.faults += 1
@@ -72,7 +69,10 @@ async def changed_voters(simulation: Simulation, draws: Random) -> None:
 
 
 def _begin(simulation: Simulation, name: str) -> bool:
-    """Say whether one of these may begin: nobody is down, and every voter is one for all."""
+    """Return True if a quorum fault may begin, and block other exclusive faults if so.
+
+    All brokers must be running, and must have the initial voters as their committed voter set.
+    """
     brokers = simulation.invariants.model.brokers
     if simulation.alone or not all(broker.running for broker in simulation.brokers):
         return False
@@ -130,12 +130,12 @@ def no_node_can_lead(machines: Sequence[QuorumMachine]) -> bool:
         )
         elected = machine.is_voter and granted >= majority_count(voters.ids)
         if machine.is_leader or elected:
-            return False  # who leads still can commit the record, and has to
+            return False  # a remaining leader can commit the record, and must do so
     return True
 
 
 def _wrong(simulation: Simulation) -> int | None:
-    """Return a broker whose vote is to be taken, else one that is to have one, else None."""
+    """Return a broker to remove from the voters, or else one to add, or else None."""
     voters, hosting = simulation.cluster.voter_set, simulation.hosting
     first = simulation.cluster.first_voters
     for voter in voters:

@@ -1,4 +1,4 @@
-"""Clients that ask at awkward moments. Each exposes planted bugs that other clients rarely meet.
+"""Clients that send requests at awkward moments, for planted bugs that other clients miss.
 
 No profile draws them: this would change the runs of existing seeds. docs/simulation.md lists
 all kinds.
@@ -29,11 +29,11 @@ _TOPIC = "awkward"
 _CONFIG: dict[str, ConfigInput] = {"max.message.bytes": 500}
 _ROUNDS = 6
 _NAMED = 9
-"""The last version of OffsetFetch that has the names of topics."""
+"""The last version of OffsetFetch with topic names."""
 
 
 async def awkward_producer(simulation: Simulation, draws: Random) -> None:
-    """Let a transaction end while one of its batches is in transit, or was refused as too large."""
+    """End a transaction while one of its batches is in transit, or was refused as too large."""
     if simulation.alone:
         return
     simulation.alone["awkward_producer"] = None
@@ -42,11 +42,11 @@ async def awkward_producer(simulation: Simulation, draws: Random) -> None:
     try:
         if image is not None and _TOPIC not in image.topics:
             await simulation.cluster.create_topic(_TOPIC, partitions=2, config=_CONFIG)
-        # On a host that stays up; the loop of a fault runs on none.
+        # Run the producer on a host that stays up. The task of a fault has no host.
         host = simulation.host(_TOPIC)
         await host.spawn(_write(simulation, draws, draws.choice((0, V2))), name=_TOPIC)
     except (KafkaError, ConnectionLost, TimeoutError):
-        return  # another fault is in the way
+        return  # another fault interferes
     finally:
         simulation.alone.clear()
 
@@ -92,7 +92,11 @@ async def _write(simulation: Simulation, draws: Random, version: int) -> None:
 def _answers(
     simulation: Simulation, transactional_id: str, place: TopicPartition
 ) -> tuple[str, str] | None:
-    """Return the hosts between which the coordinator confirms a transaction to a leader."""
+    """Return the hosts of the transaction coordinator and of a partition's leader.
+
+    The coordinator confirms transactions to the leader on this link. Return None if one is
+    missing, or if both are the same broker.
+    """
     living = next(iter(simulation.invariants.model.brokers.values()))
     coordinator = living.transactions.coordinator_of(transactional_id)
     leader = simulation.cluster.leader(*place)
@@ -102,7 +106,7 @@ def _answers(
 
 
 async def _send_too_much(producer: OwnProducer, place: TopicPartition) -> None:
-    """Add a partition to the transaction by a batch that its leader refuses."""
+    """Add a partition to the transaction with a batch that the leader refuses as too large."""
     sent = producer.make(place, [b"x" * 1_000])
     try:
         await producer.send_once(sent)

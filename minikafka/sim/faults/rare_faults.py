@@ -1,7 +1,7 @@
 """Faults that expose some planted bugs, which other kinds expose very rarely.
 
-Only the profile `upkeep` draws them: this would change the runs of existing seeds of the others.
-docs/simulation.md lists all kinds.
+No profile draws them, because this would change the runs of existing seeds. The exception is
+`busy_broker` in the profile `upkeep`. docs/simulation.md lists all kinds.
 """
 
 from __future__ import annotations
@@ -40,9 +40,7 @@ _WITHIN_S = 20.0
 
 
 async def fenced_follower(simulation: Simulation, draws: Random) -> None:
-    """Cut a follower off from the controller only, until it is fenced and its leader has
-    applied this.
-    """
+    """Cut a follower off from the controller only, until its leader has applied the fencing."""
     found = _begin(simulation, draws, "fenced_follower")
     if found is None:
         return
@@ -70,7 +68,7 @@ async def late_leader(simulation: Simulation, draws: Random) -> None:
     living = simulation.invariants.model.brokers[controller.id].quorum
 
     def is_decided() -> bool:
-        """Say whether the follower is fenced, as the controller sees it: committed or not."""
+        """Return True if the controller has fenced the follower, even if not yet committed."""
         decides = living.controller
         return decides is None or not decides.image.is_active(follower.id)
 
@@ -80,7 +78,7 @@ async def late_leader(simulation: Simulation, draws: Random) -> None:
         with contextlib.suppress(TimeoutError):
             await simulation.until(is_decided, _WITHIN_S)
         network.heal(follower.host, leader.host.name)
-        # Else it would take its turn of a retransmission.
+        # Without a reset, the follower's fetch would wait for the next retransmission.
         network.reset(follower.host, leader.host.name)
         await asyncio.sleep(draws.uniform(2.0, 4.0))
     finally:
@@ -103,7 +101,7 @@ async def returned_replica(simulation: Simulation, draws: Random) -> None:
             return
         others = [broker.id for broker in simulation.brokers if broker is not follower]
         rest = [each for each in state.replicas if each != follower.id]
-        # Never to one broker: what then happens to its disk would be licensed.
+        # Keep two replicas: with only one, the loss of its disk would be a permitted loss.
         rest += [each for each in others if each not in rest][: max(0, 2 - len(rest))]
         simulation.faults += 1
         await simulation.cluster.reassign(*name, rest, timeout=_WITHIN_S)
@@ -113,17 +111,16 @@ async def returned_replica(simulation: Simulation, draws: Random) -> None:
                 *name, list(state.replicas), timeout=draws.uniform(2.0, 4.0)
             )
     except (KafkaError, TimeoutError):
-        return  # another fault is in the way
+        return  # another fault interferes
     finally:
         simulation.alone.clear()
         network.heal(*pair)
 
 
 async def late_answer(simulation: Simulation, draws: Random) -> None:
-    """Delay responses of a leader until another broker has led and the first one leads
-    again.
+    """Delay a leader's responses until another broker has led and the first one leads again.
 
-    The leader truncates the batches that only it had; the delayed responses still describe
+    The leader truncates the batches that only it had, but the delayed responses still have
     them.
     """
     found = _begin(simulation, draws, "late_answer")
@@ -150,9 +147,7 @@ async def late_answer(simulation: Simulation, draws: Random) -> None:
 
 
 async def unclean_topic(simulation: Simulation, draws: Random) -> None:
-    """Let a topic of its own lose committed records in an unclean election, as its config
-    permits.
-    """
+    """Create a topic that permits unclean elections, and make it lose committed records."""
     if simulation.alone or not all(broker.running for broker in simulation.brokers):
         return
     simulation.alone["unclean_topic"] = None
@@ -173,7 +168,7 @@ async def unclean_topic(simulation: Simulation, draws: Random) -> None:
         simulation.network.heal(leader.host, other.host)
         await simulation.until(lambda: cluster.leader(name, 0) == other.id, _WITHIN_S)
     except (KafkaError, TimeoutError):
-        return  # another fault is in the way
+        return  # another fault interferes
     finally:
         simulation.alone.clear()
         if leader is not None and not leader.up:
@@ -181,7 +176,7 @@ async def unclean_topic(simulation: Simulation, draws: Random) -> None:
 
 
 async def busy_broker(simulation: Simulation, draws: Random) -> None:
-    """Let some steps of one broker or of all take up to 40 ms, or half of them up to 20 ms."""
+    """Slow one broker or all: 5% of their steps take up to 40 ms, or half take up to 20 ms."""
     up = [broker for broker in simulation.brokers if broker.up]
     if up:
         simulation.faults += 1
@@ -195,25 +190,25 @@ async def busy_broker(simulation: Simulation, draws: Random) -> None:
 
 
 async def late_marker(simulation: Simulation, draws: Random) -> None:
-    """Deliver the marker of a transaction again, while the next one of its producer is open.
+    """Deliver a transaction's marker again while the producer's next transaction is open.
 
-    This happens if a coordinator has repeated its request on another connection. Only
-    transactions with an epoch of their own can tell such a marker (KIP-890).
+    This happens if a coordinator has repeated its request on another connection. A leader can
+    recognize such a marker only if each transaction has its own epoch (KIP-890).
     """
-    heard: list[Answer] = []
+    captured: list[Answer] = []
 
-    def hear(answer: Answer) -> None:
-        if answer.api_key != ApiKey.WRITE_TXN_MARKERS or heard:
+    def capture(answer: Answer) -> None:
+        if answer.api_key != ApiKey.WRITE_TXN_MARKERS or captured:
             return
         if all(each.transaction_version >= V2 for each in answer.request.markers):
-            heard.append(answer)
+            captured.append(answer)
 
-    simulation.invariants.on_answer.append(hear)
+    simulation.invariants.on_answer.append(capture)
     try:
-        await simulation.until(lambda: bool(heard), _WITHIN_S)
-        [marker] = heard[0].request.markers
+        await simulation.until(lambda: bool(captured), _WITHIN_S)
+        [marker] = captured[0].request.markers
         place = TopicPartition(marker.topics[0].name, marker.topics[0].partition_indexes[0])
-        leader = heard[0].broker.node_id
+        leader = captured[0].broker.node_id
 
         def is_next_open() -> bool:
             partition = simulation.invariants.model.brokers[leader].replicas.partition(place)
@@ -225,7 +220,7 @@ async def late_marker(simulation: Simulation, draws: Random) -> None:
     except TimeoutError:
         return  # no such transaction
     finally:
-        simulation.invariants.on_answer.remove(hear)
+        simulation.invariants.on_answer.remove(capture)
     others = [broker for broker in simulation.brokers if broker.running and broker.id != leader]
     if others:
         simulation.faults += 1
@@ -233,15 +228,19 @@ async def late_marker(simulation: Simulation, draws: Random) -> None:
         simulation.note(f"{sender.host.name} repeats a marker of {place}")
         channels = simulation.invariants.model.brokers[sender.id].services.channels
         ask = partial(channels.to(leader, "markers").request, ApiKey.WRITE_TXN_MARKERS, 2)
-        simulation.loop.call_soon(ask, heard[0].request, context=sender.host.context())
+        simulation.loop.call_soon(ask, captured[0].request, context=sender.host.context())
 
 
 Aim = tuple[TopicPartition, "BrokerHost", "BrokerHost", "BrokerHost"]
-"""A partition, its leader, a follower of it, and the controller's broker, which is neither."""
+"""A partition, its leader, one of its followers, and the controller on a third broker."""
 
 
 def _begin(simulation: Simulation, draws: Random, name: str) -> Aim | None:
-    """Choose whom to aim at, None where all is not well: these come one at a time."""
+    """Choose the target of a fault, and block other exclusive faults.
+
+    Return None if a broker is not running, another exclusive fault is active, or no target
+    fits.
+    """
     if simulation.alone or not all(broker.running for broker in simulation.brokers):
         return None
     found = list(_aims(simulation))

@@ -52,7 +52,7 @@ async def refused_removal(simulation: Simulation, draws: Random) -> None:
 
 
 def _follower(simulation: Simulation) -> BrokerHost | None:
-    """Return a broker that coordinates no group, if all brokers are well."""
+    """Return a broker that only follows in `__consumer_offsets`, if all brokers run."""
     image = simulation.invariants.model.image
     topic = None if image is None else image.topics.get(OFFSETS_TOPIC)
     if topic is None or not all(broker.running for broker in simulation.brokers):
@@ -117,7 +117,7 @@ def _group(simulation: Simulation) -> str | None:
 
 
 async def _stay(simulation: Simulation, group: str, member_id: str) -> None:
-    """Join, take what is assigned first, and keep it until the coordinator removes the member."""
+    """Join, and keep the first assignment until the coordinator removes the member."""
     shape: dict[str, Any] = {
         "group_id": group,
         "member_id": member_id,

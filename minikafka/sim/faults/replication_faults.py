@@ -41,7 +41,7 @@ _LEFT_WITHIN_S = 5.0
 
 
 def _a_leader(simulation: Simulation, draws: Random) -> BrokerHost | None:
-    """Return the leader of some partition, but not the controller's broker: that stays well."""
+    """Return a random partition leader other than the controller, which has to stay healthy."""
     image = simulation.invariants.model.image
     if image is None:
         return None
@@ -68,7 +68,7 @@ def controller_of(simulation: Simulation) -> BrokerHost | None:
 
 
 async def _depose(simulation: Simulation, leader: BrokerHost) -> None:
-    """Cut a broker off the controller until it leads nothing any more, and no longer."""
+    """Cut a broker off from the controller until it is fenced, then heal the link."""
     controller = controller_of(simulation)
     if controller is None:
         return
@@ -116,16 +116,16 @@ async def late_fetch(simulation: Simulation, draws: Random) -> None:
 
 
 async def _restart(simulation: Simulation, broker: BrokerHost) -> None:
-    """Let a broker leave in good order, and start it again."""
+    """Begin a controlled shutdown of a broker, then kill its process and start it again."""
     living = simulation.invariants.model.brokers[broker.id]
     incarnation = broker.host.incarnation
     leaving = broker.host.spawn(living.leave(), name="leave")
     try:
-        await asyncio.wait([leaving], timeout=_LEFT_WITHIN_S)  # noqa: TID251 - one has one order
+        await asyncio.wait([leaving], timeout=_LEFT_WITHIN_S)  # noqa: TID251 - a single task
     finally:
-        # Who has said that he leaves must go, also where the chaos ends meanwhile.
+        # A broker that has requested its shutdown must stop, even if the chaos ends meanwhile.
         if leaving.done() and not leaving.cancelled():
-            leaving.exception()  # other faults may be in the way
+            leaving.exception()  # other faults may have made the shutdown fail
         if broker.up and broker.host.incarnation is incarnation:
             broker.crash("kill")
     await asyncio.sleep(0.2)
@@ -142,7 +142,7 @@ async def clean_restart(simulation: Simulation, draws: Random) -> None:
 
 
 async def late_follower(simulation: Simulation, draws: Random) -> None:
-    """Cut a follower off from the controller, and change its leader and back meanwhile."""
+    """Cut a follower off from the controller while the leader changes and changes back."""
     leader, controller = _a_leader(simulation, draws), controller_of(simulation)
     others = [broker for broker in simulation.brokers if broker not in (leader, controller)]
     if leader is None or controller is None or not others or simulation.alone:
@@ -190,9 +190,7 @@ async def late_controller(simulation: Simulation, draws: Random) -> None:
 
 
 async def lost_wish(simulation: Simulation, draws: Random) -> None:
-    """Let a leader request a follower's return to the ISR, and lose the request or the
-    response.
-    """
+    """Let a leader request a follower's return to the ISR, and lose the request or response."""
     leader, controller = _a_leader(simulation, draws), controller_of(simulation)
     others = [broker for broker in simulation.brokers if broker not in (leader, controller)]
     if leader is None or controller is None or not others or simulation.alone:
@@ -216,7 +214,7 @@ async def lost_wish(simulation: Simulation, draws: Random) -> None:
 
 
 def _is_out(simulation: Simulation, leader: BrokerHost, other: BrokerHost) -> bool:
-    """Say whether some partition of a leader has lost a follower out of its ISR."""
+    """Return True if `other` has left the ISR of a partition that `leader` leads."""
     image = simulation.invariants.model.image
     return image is not None and any(
         partition.leader == leader.id
@@ -244,8 +242,8 @@ async def narrow_link(simulation: Simulation, draws: Random) -> None:
 async def bit_rot(simulation: Simulation, draws: Random) -> None:
     """Kill a broker's process and flip one bit of a topic's data on its disk.
 
-    The bit is covered by the batch's checksum. The leader epoch of a batch is not, so a wrong
-    one cannot be detected, in Apache Kafka neither.
+    The batch's checksum covers the bit. It does not cover the leader epoch of a batch, so
+    neither minikafka nor Apache Kafka can detect a wrong epoch.
     """
     up = [broker for broker in simulation.brokers if broker.running]
     if len(up) < len(simulation.brokers):
@@ -267,9 +265,7 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
 
 
 async def remade_topic(simulation: Simulation, draws: Random) -> None:
-    """Delete a topic while one of its replicas is down, and create a topic with the same
-    name.
-    """
+    """Delete a topic while one of its replicas is down, and create a topic of the same name."""
     broker = _a_leader(simulation, draws)
     if broker is None or not all(other.running for other in simulation.brokers):
         return
@@ -288,7 +284,7 @@ async def remade_topic(simulation: Simulation, draws: Random) -> None:
         await asyncio.sleep(draws.uniform(5, 10))
         await cluster.delete_topic(REMADE)
     except (KafkaError, TimeoutError):
-        # Another fault is in the way.
+        # Another fault interferes.
         pass
     finally:
         if not broker.up:

@@ -28,7 +28,7 @@ async def expired_tokens(simulation: Simulation, draws: Random) -> None:
 
 
 async def ended_certificate(simulation: Simulation, draws: Random) -> None:
-    """Let a broker's certificate end, and replace it within 6 seconds.
+    """Let a broker's certificate expire, and replace it within 6 seconds.
 
     Open connections continue. New ones fail, because clients do not accept the certificate.
     """
@@ -47,4 +47,4 @@ async def ended_certificate(simulation: Simulation, draws: Random) -> None:
 
 
 SECURITY_KINDS = (expired_tokens, ended_certificate)
-"""In a fixed order."""
+"""Every kind of this file, in a fixed order."""

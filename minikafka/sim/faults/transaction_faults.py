@@ -1,6 +1,7 @@
 """Faults of transactions: of applications and of transaction coordinators.
 
-The names of hosts tell which ones run applications. docs/simulation.md lists all kinds.
+The prefix of a host's name shows whether it runs an application. docs/simulation.md lists all
+kinds.
 """
 
 from __future__ import annotations
@@ -35,13 +36,11 @@ __all__ = [
 _DECIDED_WITHIN_S = 5.0
 
 APPLICATION_HOST = "app-"
-"""How the names of applications' hosts begin."""
+"""The prefix of the names of applications' hosts."""
 
 
 async def application_kill(simulation: Simulation, draws: Random) -> None:
-    """Kill an application's process and start the next one soon, or after the transaction
-    timeout.
-    """
+    """Kill an application's process and restart it, before or after its transaction timeout."""
     host = drawn_host(simulation, draws, APPLICATION_HOST)
     if host is None:
         return
@@ -63,7 +62,8 @@ async def application_pause(simulation: Simulation, draws: Random) -> None:
 async def _decider(simulation: Simulation, draws: Random) -> BrokerHost | None:
     """Return a broker that coordinates transactions and may be taken down.
 
-    Half of the time one that has just decided, and whose markers are on their way.
+    In half of the calls, first wait until some transaction is prepared, so that its markers are
+    in flight.
     """
     if draws.random() < 0.5:
         with contextlib.suppress(TimeoutError):
@@ -92,9 +92,7 @@ async def decider_pause(simulation: Simulation, draws: Random) -> None:
 
 
 async def decider_cut(simulation: Simulation, draws: Random) -> None:
-    """Cut a transaction coordinator's broker off from the others, until it is deposed or
-    time is up.
-    """
+    """Cut a transaction coordinator off from its peers until it is deposed or time is up."""
     broker = await _decider(simulation, draws)
     if broker is not None:
         simulation.faults += 1
@@ -108,4 +106,4 @@ TRANSACTION_KINDS = (
     decider_pause,
     decider_cut,
 )
-"""Every kind that hits transactions, in a fixed order."""
+"""Every kind that aims at transactions, in a fixed order."""
