@@ -1,1 +1,1 @@
-"""Clients of the simulator that speak the protocol themselves."""
+"""The simulator's own clients, which send raw Kafka requests."""

@@ -1,5 +1,4 @@
-"""Connections of a trial's own clients to the coordinator of a group or transactional id,
-and backoff.
+"""Backoff and connections to group and transaction coordinators, for a trial's own clients.
 
 Counterpart: CoordinatorRequestManager, ExponentialBackoff of the Java client.
 """
@@ -19,9 +18,9 @@ from minikafka.wire.versions import ApiKey
 __all__ = ["LOOK_ELSEWHERE", "TIMEOUT_S", "Backoff", "CoordinatorLink"]
 
 TIMEOUT_S = 3.0
-"""How long an answer may take."""
+"""Seconds to wait for a response."""
 LOOK_ELSEWHERE = (ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE)
-"""What says that another broker is to be asked who coordinates."""
+"""The errors after which a client must find the coordinator again."""
 _GROUP_KEY, _TRANSACTION_KEY = 0, 1
 _LEAST_S, _MOST_S = 0.1, 1.0
 
@@ -45,8 +44,7 @@ class Backoff:
 
 
 class CoordinatorLink:
-    """A connection to the coordinator of a key. After `forget` it finds the coordinator
-    again.
+    """A connection to the coordinator of a key. After `forget` it finds the coordinator again.
 
     Args:
         key: a group id, or a transactional id if `transactional` is set.
@@ -90,7 +88,7 @@ class CoordinatorLink:
         """Close the connection, so that the next request finds the coordinator again.
 
         Args:
-            lost: close only if this is the current connection; None for any.
+            lost: close the connection only if it is this one; None closes it in any case.
         """
         known = self._connection
         if known is not None and lost in (None, known):
@@ -105,8 +103,10 @@ class CoordinatorLink:
             found = await anyone.ask(ApiKey.FIND_COORDINATOR, shape)
         finally:
             await anyone.close()
-        [told] = found.coordinators
-        check(told.error_code)
-        if not told.host:
+        [coordinator] = found.coordinators
+        check(coordinator.error_code)
+        if not coordinator.host:
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-        return await ClientConnection.open(told.host, told.port, self._client_id, TIMEOUT_S)
+        return await ClientConnection.open(
+            coordinator.host, coordinator.port, self._client_id, TIMEOUT_S
+        )

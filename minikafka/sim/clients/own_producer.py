@@ -1,5 +1,4 @@
-"""A transactional producer of a trial that supports both versions of transactions (KIP-98,
-KIP-890).
+"""A trial's transactional producer for both versions of transactions (KIP-98, KIP-890).
 
 No Python client supports the newer version yet. This producer can also send old requests again,
 as a network may do. Counterpart: TransactionManager of the Java client.
@@ -37,17 +36,17 @@ from minikafka.wire.versions import ApiKey
 __all__ = ["OwnProducer", "Sent", "committed_offsets"]
 
 PATIENCE_S = 15.0
-"""How long one step is tried."""
+"""Seconds for which the producer retries one request."""
 _PRODUCE_TIMEOUT_MS = 2_000
-_NAMED = 9  # the last version of OffsetFetch with the names of topics
-# The last version of each API that follows the older rules.
+_NAMED = 9  # the last version of OffsetFetch with topic names
+# The last version of each API that follows the rules before KIP-890.
 _OLDER = {
     ApiKey.PRODUCE: 11,
     ApiKey.ADD_PARTITIONS_TO_TXN: 3,
     ApiKey.TXN_OFFSET_COMMIT: 4,
     ApiKey.END_TXN: 4,
 }
-# The last version of each API with the names of topics, for producers of the newest rules.
+# The last version of each API with topic names, for producers of transaction version 2.
 _WITH_NAMES = {ApiKey.TXN_OFFSET_COMMIT: 5}
 _AGAIN = (
     *LOOK_ELSEWHERE,
@@ -64,7 +63,7 @@ _AGAIN = (
 
 
 class Sent(NamedTuple):
-    """A batch with all that is needed to send it again."""
+    """A batch with the fields that are needed to send it again."""
 
     place: TopicPartition
     epoch: int
@@ -77,13 +76,13 @@ class OwnProducer:
     """One process with a transactional id.
 
     Args:
-        version: transaction.version to follow: 0, or 2, where each transaction has an epoch of
-            its own.
+        version: transaction.version to follow: 0 or 2. With 2, each transaction has its own
+            epoch.
         now_ms: returns the timestamp of a record. Retention does not delete records without
             timestamps.
 
     Attributes:
-        producer_id, epoch: those of the ongoing or the next transaction.
+        producer_id, epoch: the values for the ongoing or the next transaction.
     """
 
     def __init__(
@@ -110,7 +109,7 @@ class OwnProducer:
 
     @property
     def group(self) -> str:
-        """The group whose offsets it commits."""
+        """The group whose offsets the producer commits."""
         return f"{self._name}-offsets"
 
     async def begin(self, timeout_ms: int) -> None:
@@ -144,9 +143,7 @@ class OwnProducer:
         self._sequences[sent.place] = sent.sequence
 
     def was_taken(self, sent: Sent) -> None:
-        """Continue with the next sequence number after a batch, if its epoch is still
-        current.
-        """
+        """Advance the sequence number past an accepted batch, if its epoch is still current."""
         if sent.epoch == self.epoch:
             self._sequences[sent.place] = sent.sequence + len(sent.values)
 
@@ -156,7 +153,7 @@ class OwnProducer:
         await self._tried(lambda: self.send_once(sent))
 
     async def add(self, place: TopicPartition) -> None:
-        """Add a partition to the transaction, if that takes a request of its own.
+        """Add a partition to the transaction. Only versions below 2 send a request for this.
 
         Raises:
             KafkaError, ConnectionLost: the partition may not be in the transaction.
@@ -181,7 +178,7 @@ class OwnProducer:
         self._added[place] = None
 
     async def send_once(self, sent: Sent) -> None:
-        """Send a batch, sometimes twice; raises KafkaError, ConnectionLost."""
+        """Send a batch once, without retries; raises KafkaError, ConnectionLost."""
         await self._leaders.refresh()
         batch = build_batch(
             [
@@ -261,7 +258,7 @@ class OwnProducer:
         answer = await self._link.ask(ApiKey.END_TXN, asked, self._highest(ApiKey.END_TXN))
         return ErrorCode(int(answer.error_code))
 
-    # --- asking ------------------------------------------------------------------------------
+    # --- requests ----------------------------------------------------------------------------
 
     def _who(self) -> dict[str, Any]:
         return {
@@ -281,7 +278,7 @@ class OwnProducer:
         link: CoordinatorLink | None = None,
         highest: int | None = None,
     ) -> Any:
-        """Ask a coordinator until it decides."""
+        """Send a request to a coordinator, with retries, and return the response."""
         asked = link or self._link
 
         async def ask() -> Any:
@@ -295,7 +292,7 @@ class OwnProducer:
         return await self._tried(ask)
 
     async def _tried(self, step: Callable[[], Any]) -> Any:
-        """Take a step until it is done, or nobody knows; raises what it raised last."""
+        """Retry a step after retriable errors for `PATIENCE_S`; then raise its last error."""
         backoff, loop = Backoff(self._draws), asyncio.get_running_loop()
         deadline = loop.time() + PATIENCE_S
         while True:
@@ -313,7 +310,7 @@ class OwnProducer:
 async def committed_offsets(
     link: CoordinatorLink, group: str, places: Sequence[TopicPartition], draws: Random
 ) -> dict[TopicPartition, int]:
-    """Return a group's committed offsets when no transaction has pending ones (KIP-447).
+    """Return a group's committed offsets, once no transaction has pending offsets (KIP-447).
 
     There is no time limit. Cancellation: safe.
     """
@@ -329,9 +326,9 @@ async def committed_offsets(
     while True:
         try:
             answer = await link.ask(ApiKey.OFFSET_FETCH, shape, _NAMED)
-            [told] = answer.groups
-            found = [(topic.name, each) for topic in told.topics for each in topic.partitions]
-            for code in (told.error_code, *(each.error_code for _, each in found)):
+            [result] = answer.groups
+            found = [(topic.name, each) for topic in result.topics for each in topic.partitions]
+            for code in (result.error_code, *(each.error_code for _, each in found)):
                 check(int(code))
         except ConnectionLost:
             await backoff.wait()

@@ -26,17 +26,15 @@ class TopicLeaders:
 
     @property
     def known(self) -> bool:
-        """Return True if leaders are stored. They may be outdated."""
+        """True if leaders are stored. They may be outdated."""
         return bool(self._topics)
 
     def forget(self) -> None:
-        """Request metadata again before the next use."""
+        """Drop the stored leaders, so that the client requests metadata again."""
         self._topics = {}
 
     async def refresh(self) -> None:
-        """Request metadata; raises ConnectionLost, and KafkaError for a topic that does not
-        exist.
-        """
+        """Request metadata; raises ConnectionLost, or KafkaError if a topic does not exist."""
         found = await self._cluster.topics(self._names)
         for topic in found.values():
             check(topic.error)

@@ -1,8 +1,7 @@
 """Unmodified aiokafka producers and consumers of a trial.
 
-Each runs on a host of its own and writes its operations to the history that is checked at the
-end.
-Values contain the producer's name and a count, so each is unique.
+Each client runs on its own host and writes its operations to the history, which the trial
+checks at the end. Values contain the producer's name and a count, so each is unique.
 """
 
 from __future__ import annotations
@@ -22,10 +21,10 @@ __all__ = ["ClientWorkload"]
 
 REQUEST_TIMEOUT_MS = 8_000
 RETRY_BACKOFF_MS = 500
-"""aiokafka's own 100 ms make a client that misses a broker half the work of a trial."""
+"""With aiokafka's default of 100 ms, retries to a missing broker are half of a trial's work."""
 RETRY_S = 1.0
 WATCH_S = 0.5
-"""How long the watcher waits between two questions."""
+"""Seconds that the watcher waits between two requests for end offsets."""
 
 
 class ClientWorkload:
@@ -65,7 +64,7 @@ class ClientWorkload:
         self._consumers.append(self._simulation.host(name).spawn(self._watch(name), name=name))
 
     def add_rack_reader(self, rack: str) -> None:
-        """Start a consumer that fetches from replicas in its rack where possible."""
+        """Start a consumer that fetches from replicas in its rack if possible."""
         work = read_by_rack(self._simulation, self._places, rack)
         name = f"rack-{rack}"
         self._consumers.append(self._simulation.host(name).spawn(work, name=name))
@@ -116,7 +115,7 @@ class ClientWorkload:
                     pending.append(future)
         for future in pending:
             if not future.done():
-                await asyncio.wait([future])  # noqa: TID251 - one at a time has but one order
+                await asyncio.wait([future])  # noqa: TID251 - a single future has a fixed order
         await producer.stop()
 
     async def _send(
@@ -134,7 +133,7 @@ class ClientWorkload:
             history.info(token, _now_ms())
             return None
 
-        def heard(done: asyncio.Future[Any]) -> None:
+        def on_done(done: asyncio.Future[Any]) -> None:
             simulation.operations += 1
             if done.cancelled() or done.exception() is not None:
                 history.info(token, _now_ms())
@@ -142,7 +141,7 @@ class ClientWorkload:
                 offset = done.result().offset if done.result() is not None else -1
                 history.ok(token, offset if offset >= 0 else None, _now_ms())
 
-        future.add_done_callback(heard)
+        future.add_done_callback(on_done)
         return future
 
     async def _consume(self, name: str) -> None:
@@ -172,8 +171,8 @@ class ClientWorkload:
     async def _read(self, consumer: Any, name: str) -> None:
         """Read all partitions from their beginnings, until the fetcher has ended.
 
-        aiokafka 0.14 does not tell that it has: a request that times out on a connection that is
-        gone is a KeyError.
+        aiokafka 0.14 does not report the end of its fetcher. The fetcher ends with a KeyError
+        if a request times out on a closed connection.
         """
         from aiokafka import TopicPartition
         from aiokafka.errors import KafkaError, OffsetOutOfRangeError
@@ -224,14 +223,14 @@ class ClientWorkload:
             self._history.polled(name, partition.topic, partition.partition, pairs, _now_ms())
 
     def _start_over(self, consumer: Any, name: str, partitions: list[Any]) -> None:
-        """Read logs from their beginnings: at first, and where one is shorter than we had read."""
+        """Seek to offset 0: at the start, and if a log is shorter than the read position."""
         for partition in partitions:
             consumer.seek(partition, 0)
             self._history.positioned(name, partition.topic, partition.partition, 0, _now_ms())
 
 
 async def _started(client: Any) -> None:
-    """Start a client, as often as it takes."""
+    """Start a client, and retry until that succeeds."""
     from aiokafka.errors import KafkaError
 
     while True:
@@ -244,7 +243,7 @@ async def _started(client: Any) -> None:
 
 
 async def _stopped(consumer: Any) -> None:
-    """Close a consumer, also where its fetcher has ended with an error: it says so now."""
+    """Close a consumer, even if `stop` raises the error that ended its fetcher."""
     from aiokafka.errors import KafkaError
 
     try:

@@ -1,9 +1,9 @@
 """A client of the consumer protocol (KIP-848), which no Python client supports yet.
 
-It sends raw requests over the simulated network and follows the Java client. Heartbeats contain
-changes, and the complete state after an error. The member commits offsets and gives up
-partitions before it reports this. A fenced member gives up all partitions and joins again with
-epoch 0.
+The client sends raw requests over the simulated network and behaves like the Java client. A
+heartbeat contains only changes, or the complete state after an error. The member commits
+offsets and gives up partitions before it confirms their revocation. A fenced member gives up
+all partitions and joins again with epoch 0.
 Counterpart: ConsumerMembershipManager, ConsumerHeartbeatRequestManager of the Java client.
 """
 
@@ -33,16 +33,16 @@ __all__ = ["ConsumerProtocolClient", "MemberContext"]
 
 _LEAVES = 0.01
 _DAWDLES = 0.1
-"""How often a member takes its time before it gives something up."""
+"""The probability that a member waits before it gives up revoked partitions."""
 _COMMITS = 3
-"""How often a member tries to commit before it gives up partitions."""
+"""The number of attempts to commit before a member gives up partitions."""
 _IDLE_S = 0.2
 _NAMED = 9
-"""The last version of OffsetCommit and OffsetFetch that has the names of topics."""
+"""The last version of OffsetCommit and OffsetFetch with topic names."""
 
 
 class MemberContext(Protocol):
-    """What a member needs from its trial, and reports to it."""
+    """The interface through which a member gets its trial's settings and reports records."""
 
     @property
     def simulation(self) -> Simulation:
@@ -109,10 +109,9 @@ class ConsumerProtocolClient:
         return self._groups.topics
 
     async def live(self) -> None:
-        """Read and commit until the member shall leave, or another member takes over its
-        instance id.
+        """Read and commit until the member leaves, or another one takes over its instance id.
 
-        Cancellation: only the membership remains.
+        Cancellation: the member stops without leaving the group.
         """
         self._views.clear(self._name)
         await self._prepare()
@@ -128,13 +127,13 @@ class ConsumerProtocolClient:
         await self._link.forget()
 
     async def _prepare(self) -> None:
-        """Wait until the ids of all topics are known, which heartbeats contain."""
+        """Wait for the ids of all topics, because heartbeats identify topics by id."""
         await self._reading.leaders.learn(self._draws)
 
     # --- heartbeats ------------------------------------------------------------------------
 
     def _shape(self, sends_all_fields: bool) -> dict[str, object]:
-        """Return what is to be said now: all, or what has changed."""
+        """Return the fields of the next heartbeat: all fields, or only the changed ones."""
         shape: dict[str, object] = {
             "group_id": self._plan.name,
             "member_id": self._member_id,
@@ -170,7 +169,7 @@ class ConsumerProtocolClient:
             )
 
     def _refused(self, code: ErrorCode) -> None:
-        """React to an error, before it is handled as for all members."""
+        """React to the error of a heartbeat before `Heartbeats` handles it. For subclasses."""
 
     def _give_up_all(self) -> None:
         self._groups.simulation.note(f"{self._name} gives up all and joins anew")
@@ -182,7 +181,7 @@ class ConsumerProtocolClient:
         self._reading.keep(())
 
     async def _leave(self) -> None:
-        """Say good-bye; a static member says that it will be back."""
+        """Leave the group. A static member sends the epoch for a temporary leave."""
         epoch = LEAVE_STATIC_EPOCH if self._plan.static else LEAVE_EPOCH
         shape = {**self._shape(False), "member_epoch": epoch, "topic_partitions": None}
         try:
@@ -193,7 +192,7 @@ class ConsumerProtocolClient:
     # --- reading ---------------------------------------------------------------------------
 
     async def _work(self, beating: asyncio.Task[None]) -> None:
-        """Read until it is time to leave; go where the coordinator wants us in between."""
+        """Read until the member leaves. Reconcile with the target assignment between reads."""
         backoff = Backoff(self._draws)
         while not beating.done():
             try:
@@ -227,7 +226,7 @@ class ConsumerProtocolClient:
             await self._commit(self._owned)
 
     async def _reconcile(self) -> None:
-        """Take up what is to be had, after what has to go has been committed and given up."""
+        """Commit and give up the revoked partitions, then take the newly assigned ones."""
         target, lives = self._target, self._lives
         if target is None or sorted(target) == sorted(self._owned):
             return
@@ -251,7 +250,11 @@ class ConsumerProtocolClient:
         self._heartbeats.hurry()
 
     async def _fetch_offsets(self, places: tuple[TopicPartition, ...]) -> bool:
-        """Begin where the group is; False where the coordinator does not say."""
+        """Set the positions to the group's committed offsets.
+
+        Return False if the coordinator responds with an error, or the member was fenced
+        meanwhile.
+        """
         lives = self._lives
         group = {
             "group_id": self._plan.name,
@@ -261,14 +264,14 @@ class ConsumerProtocolClient:
         }
         shape = {"groups": [group], "require_stable": True}
         answer = await self._link.ask(ApiKey.OFFSET_FETCH, shape, _NAMED)
-        [told] = answer.groups
-        if told.error_code != ErrorCode.NONE:
-            if told.error_code in LOOK_ELSEWHERE:
+        [result] = answer.groups
+        if result.error_code != ErrorCode.NONE:
+            if result.error_code in LOOK_ELSEWHERE:
                 await self._link.forget()
             return False
         if lives != self._lives:
             return False
-        for topic in told.topics:
+        for topic in result.topics:
             for each in topic.partitions:
                 place = TopicPartition(topic.name, each.partition_index)
                 if each.error_code == ErrorCode.NONE and place in self._owned:
@@ -277,7 +280,7 @@ class ConsumerProtocolClient:
         return True
 
     async def _commit(self, places: tuple[TopicPartition, ...]) -> bool:
-        """Commit behind what was processed; False where the coordinator does not take it all."""
+        """Commit the positions. Return False unless the coordinator confirms all of them."""
         positions = self._reading.positions(places)
         if not positions:
             return True
@@ -317,8 +320,8 @@ class ConsumerProtocolClient:
         return taken
 
 
-def _by_topic(places: Any, told: Any, name: str) -> list[dict[str, object]]:
+def _by_topic(places: Any, entry_of: Any, name: str) -> list[dict[str, object]]:
     found: dict[str, list[object]] = {}
     for place in places:
-        found.setdefault(place.topic, []).append(told(place))
+        found.setdefault(place.topic, []).append(entry_of(place))
     return [{"name": topic, name: found[topic]} for topic in found]

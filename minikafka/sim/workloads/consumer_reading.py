@@ -33,15 +33,14 @@ BYTES_MAX = 1 << 20
 _VERSION_MAX = 12
 _EARLIEST = -2
 _IDLE_FETCHES = 4
-"""After so many fetches without a record a member commits once more where it is."""
+"""The number of fetches without a record after which a member commits its positions again."""
 
 
 class ConsumerReading:
-    """The positions of one consumer, and its connections to leaders. It fetches from one
-    leader at a time.
+    """The positions of one consumer, and its connections. It fetches from one leader at a time.
 
     Attributes:
-        leaders: the leaders of all topics that it may read.
+        leaders: the leaders of all topics that the consumer may read.
         has_to_commit: there are new positions to commit, or no records have come for a while.
     """
 
@@ -80,13 +79,13 @@ class ConsumerReading:
         self._positions[place] = offset
 
     def processed(self, place: TopicPartition, records: list[Record]) -> None:
-        """Move the positions behind these records."""
+        """Move the position of a partition past these records."""
         if records:
             self._positions[place] = records[-1].offset + 1
             self.has_to_commit = True
 
     def positions(self, places: Iterable[TopicPartition]) -> dict[TopicPartition, int]:
-        """Return the positions of those of these partitions that have one."""
+        """Return the positions of these partitions. Leave out partitions without a position."""
         return {place: self._positions[place] for place in places if place in self._positions}
 
     def committed(self, taken: bool) -> None:
@@ -116,16 +115,16 @@ class ConsumerReading:
         self._next += 1
         leader = sorted(leaders)[self._next % len(leaders)]
         found: dict[TopicPartition, list[Record]] = {}
-        for topic, told in await self._ask(leader, leaders[leader], shared=len(leaders) > 1):
-            place = TopicPartition(topic, told.index)
-            if told.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
-                await self._begin_anew(leader, place, reset)
+        for topic, result in await self._ask(leader, leaders[leader], shared=len(leaders) > 1):
+            place = TopicPartition(topic, result.index)
+            if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
+                await self._reset_to_earliest(leader, place, reset)
                 continue
-            check(told.error_code)
+            check(result.error_code)
             position = self._positions.get(place, 0)
             found[place] = [
                 record
-                for batch in whole_batches(told.records)
+                for batch in whole_batches(result.records)
                 for record in consumer_records(place, batch, position)
             ]
         self._idle = 0 if any(found.values()) else self._idle + 1
@@ -159,7 +158,7 @@ class ConsumerReading:
             (topic.name or "", each) for topic in answer.topics for each in topic.partitions
         ]
 
-    async def _begin_anew(
+    async def _reset_to_earliest(
         self, leader: int, place: TopicPartition, reset: Callable[[TopicPartition], None]
     ) -> None:
         earliest = await self._cluster.list_offsets(

@@ -1,9 +1,8 @@
 """Consumer groups of a trial, with unmodified aiokafka members.
 
-Each member runs on a host of its own, which faults may kill or pause. Members leave and come
-back after a while. A record counts as processed when it is read, and groups that commit
-manually do so afterwards. So such a group may read an acknowledged record twice, but must not
-skip one.
+Each member runs on its own host, which faults may kill or pause. Members leave and come back
+after a while. A record counts as processed when it is read, and groups that commit manually
+commit after that. So such a group may read an acknowledged record twice, but must not skip one.
 """
 
 from __future__ import annotations
@@ -41,14 +40,14 @@ __all__ = ["GroupWorkload"]
 _DAY_MS = 86_400_000
 REQUEST_TIMEOUT_MS = 8_000
 METADATA_AGE_MS = 5_000
-"""aiokafka 0.14 asks a former leader where a partition begins until its metadata is that old."""
+"""aiokafka 0.14 requests start offsets from a former leader until its metadata is this old."""
 RETRY_S = 0.5
 STOP_S = 10.0
 """How long a member may take to leave."""
 IDLE_POLLS = 2
-"""After so many polls without a record a member commits once more where it is."""
+"""The number of polls without a record after which a member commits its positions again."""
 LEAVES = 0.01
-"""How often a member leaves after a poll."""
+"""The probability that a member leaves after a poll."""
 
 
 class GroupWorkload:
@@ -104,7 +103,7 @@ class GroupWorkload:
                 host.program = None
                 host.crash()
 
-    # --- what members tell -----------------------------------------------------------------
+    # --- interface for members -------------------------------------------------------------
 
     @property
     def simulation(self) -> Simulation:
@@ -129,11 +128,9 @@ class GroupWorkload:
             processed[partition.topic, partition.partition, bytes(record.value)] = None
 
     def owns(self, group: str, generation: int, member: str, partitions: Any) -> None:
-        """Store a member's assignment, which no other member of the generation may have
-        (G2).
+        """Store a member's partitions. No other member of the generation may own them (G2).
 
-        A group that has lost its records, as the settings permit, starts again with generation
-        1.
+        After a permitted loss of its records, a group starts again with generation 1.
         """
         losses = self._losses()
         for each in sorted(partitions):
@@ -150,7 +147,7 @@ class GroupWorkload:
                 )
 
     def _losses(self) -> int:
-        """Return how often records of groups were, or may have been, lost with a licence."""
+        """Count the permitted losses and unclean elections in `__consumer_offsets`."""
         model = self._simulation.invariants.model
         topic = None if model.image is None else model.image.topics.get(OFFSETS_TOPIC)
         return sum(
@@ -159,7 +156,7 @@ class GroupWorkload:
             if topic is not None and topic_id == topic.topic_id
         )
 
-    # --- what is owed ----------------------------------------------------------------------
+    # --- checks ----------------------------------------------------------------------------
 
     async def settled(self, timeout: float) -> None:
         """Wait until every group is stable and has committed the end of all partitions.
@@ -271,8 +268,9 @@ class GroupWorkload:
         return None if state is None else model.brokers.get(state.leader)
 
     def skipped(self) -> str | None:
-        """Return records that were acknowledged with acks=all and never read by a group that
-        commits manually.
+        """Return a problem if a group that commits manually has skipped a record, or None.
+
+        Only records that were acknowledged with acks=all count.
         """
         model = self._simulation.invariants.model
         image = model.image
@@ -295,7 +293,7 @@ class GroupWorkload:
 
 
 class _Member:
-    """One member, over all its lives."""
+    """One aiokafka member, across all restarts of its process."""
 
     def __init__(self, groups: GroupWorkload, plan: GroupPlan, name: str) -> None:
         self._groups = groups
@@ -305,17 +303,17 @@ class _Member:
         self._commits = 0
 
     async def live(self) -> None:
-        """Read and commit, for ever; an error nobody has foreseen ends the run."""
+        """Read and commit until cancelled. An unexpected error ends the run."""
         try:
             await self._live()
         except Exception as error:  # noqa: BLE001 - the run ends with it
-            # Nobody awaits what runs on a machine: a group would lack a member, and not say why.
+            # No task awaits a host's program, so the group would lose a member silently.
             ended = SimError(f"{self._name} has ended: {error!r}")
             ended.__cause__ = error
             self._groups.simulation.loop.fail(ended)
 
     async def _live(self) -> None:
-        """Read and commit, for ever; begin anew after an error, or after having left."""
+        """Read and commit in a loop, with a new consumer after each error or leave."""
         from aiokafka.errors import KafkaError
 
         self._lives += 1
@@ -327,18 +325,19 @@ class _Member:
                 await consumer.start()
                 await self._work(consumer, draws)
             except (KafkaError, OSError, KeyError):
-                # aiokafka 0.14: a request that times out on a connection that is gone is a KeyError.
+                # aiokafka 0.14 raises KeyError if a request times out on a closed connection.
                 await asyncio.sleep(RETRY_S)
             await self._leave(consumer)
             await asyncio.sleep(draws.uniform(0.0, 4.0))
 
     async def _leave(self, consumer: Any) -> None:
-        """Close a consumer; end the process where that does not come to an end.
+        """Close a consumer. Restart the process if closing fails or times out.
 
-        aiokafka 0.14 commits for ever where it has lost its coordinator when it is closed: it
-        asks for no other one then, and tries again because there is none. And it raises its
-        fetcher's CancelledError where that waits to try again, and the error its fetcher or its
-        coordination ended with; what comes after those in its order is not closed then.
+        aiokafka 0.14 retries its last commit without end if it has lost its coordinator,
+        because a closing consumer does not look for a new one. `stop` also raises the
+        CancelledError of a fetcher that is waiting to retry, and any error that ended the
+        fetcher or the coordination task. `stop` then leaves the remaining parts of the consumer
+        open.
         """
         from aiokafka.errors import KafkaError
 
@@ -358,7 +357,7 @@ class _Member:
 
         class Listener(ConsumerRebalanceListener):  # type: ignore[misc]
             async def on_partitions_revoked(self, revoked: Any) -> None:
-                """Give them up."""
+                """Do nothing: the member keeps no state for its partitions."""
 
             async def on_partitions_assigned(self, assigned: Any) -> None:
                 generation = consumer._coordinator.generation
@@ -384,14 +383,14 @@ class _Member:
         return consumer
 
     async def _work(self, consumer: Any, draws: Random) -> None:
-        """Process records until it is time to leave."""
+        """Process records until the member leaves."""
         idle = 0
         while self._groups.ending or draws.random() >= LEAVES:
             found = await consumer.getmany(timeout_ms=1_500, max_records=50)
             for partition, records in found.items():
                 self._groups.read(self._plan.name, partition, records)
             if consumer._fetcher.error_future.done():
-                # aiokafka 0.14 does not tell: a KeyError as in `_live` ends its fetcher.
+                # A KeyError as in `_live` ends the fetcher, and aiokafka 0.14 hides that.
                 self._groups.simulation.note(f"{self._name} does not fetch any more")
                 return
             idle = 0 if found else idle + 1
@@ -399,20 +398,20 @@ class _Member:
                 await self._commit(consumer, found)
 
     async def _commit(self, consumer: Any, found: Mapping[Any, list[Any]]) -> None:
-        """Commit behind what was read; where nothing was, where it stands."""
+        """Commit the offsets after these records, or the current positions without records."""
         from aiokafka.errors import CommitFailedError, IllegalStateError
         from aiokafka.structs import OffsetAndMetadata
 
         self._commits += 1
-        said = f"{self._name}:{self._lives}:{self._commits}"
+        metadata = f"{self._name}:{self._lives}:{self._commits}"
         offsets = {
-            partition: OffsetAndMetadata(records[-1].offset + 1, said)
+            partition: OffsetAndMetadata(records[-1].offset + 1, metadata)
             for partition, records in found.items()
         }
         try:
             await consumer.commit(offsets or None)
         except (CommitFailedError, IllegalStateError):
-            return  # the group has gone on without us; what was read will be read again
+            return  # the group has rebalanced without this member; the records are read again
 
 
 def _end(host: Host) -> None:
@@ -423,7 +422,7 @@ def _end(host: Host) -> None:
 
 
 def _assignor(name: str) -> Any:
-    """Return an assignor of one process alone: the sticky one keeps what it knows in its class."""
+    """Return a new subclass of an assignor, because the sticky one keeps state in its class."""
     from aiokafka.coordinator.assignors.range import RangePartitionAssignor
     from aiokafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor
     from aiokafka.coordinator.assignors.sticky.sticky_assignor import StickyPartitionAssignor

@@ -31,8 +31,8 @@ class Heartbeats:
     Args:
         shape: returns the fields of the request; with True all fields, as after an error.
         on_response: called with each successful response.
-        gone: called if the coordinator does not know the member.
-        refused: called with the error of each response that has one, before the others.
+        gone: called if the member is fenced, or the member or its group is unknown.
+        refused: called with the error code of each failed heartbeat, before any other handling.
     """
 
     def __init__(

@@ -1,7 +1,7 @@
-"""The partitions that members of the consumer protocol believe to own, and their commits.
+"""The partitions that members of the consumer protocol claim to own, and their commits.
 
 Two members may claim the same partition only if one of them was removed from the group and has
-not yet received the response that says so (KIP-848).
+not yet received the response with that error (KIP-848).
 """
 
 from __future__ import annotations
@@ -34,14 +34,12 @@ class MemberViews:
         self._acknowledged: dict[TopicPartition, int] = {}
         self._unanswered: dict[TopicPartition, list[int]] = {}
 
-    # --- who owns what ---------------------------------------------------------------------
+    # --- ownership -------------------------------------------------------------------------
 
     def take(self, host: str, member_id: str, places: Iterable[TopicPartition]) -> None:
-        """Store that a member starts to read partitions, which no other member may read
-        (G5).
+        """Store that a member starts to read partitions. No other member may read them (G5).
 
-        A member that was paused and removed meanwhile may still start to read its old
-        assignment.
+        A member that was removed while paused may still start to read its old assignment.
         """
         judged = self._is_member(host, member_id)
         for place in places:
@@ -69,29 +67,27 @@ class MemberViews:
         self.drop(host, tuple(self._owned))
 
     def _is_member(self, host: str, member_id: str) -> bool:
-        """Say whether a living member is one in what is committed, too."""
+        """Return True if the member's host is up and the group's committed state lists it."""
         if not self._simulation.host(host).up:
             return False
         offsets = self._offsets()
         return offsets is not None and offsets.consumers.has(self._group_id, member_id)
 
     def _offsets(self) -> OffsetsModel | None:
-        """Return the truth of the group's partition; None where nothing is known for sure."""
+        """Return the model of the group's offsets partition; None after a permitted loss."""
         model = self._simulation.invariants.model
         broker = next(iter(model.brokers.values()))
         offsets = model.groups.of(broker.groups.partition_for(self._group_id))
         return None if offsets.may_have_lost else offsets
 
-    # --- how far they are ------------------------------------------------------------------
+    # --- committed offsets -----------------------------------------------------------------
 
     def acknowledged(self, place: TopicPartition, offset: int) -> None:
         """Store an offset whose commit was confirmed to a member."""
         self._acknowledged[place] = offset
 
     def unanswered(self, place: TopicPartition, offset: int) -> None:
-        """Store a commit without a response. It may take effect late, even after the
-        member's later commits.
-        """
+        """Store an unconfirmed commit. It may take effect even after later commits."""
         self._unanswered.setdefault(place, []).append(offset)
 
     def reset(self, place: TopicPartition) -> None:

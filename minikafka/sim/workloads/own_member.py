@@ -1,6 +1,4 @@
-"""Members of a trial's groups that use minikafka's own clients, and when their groups have
-converged.
-"""
+"""Group members that use minikafka's own clients, and convergence checks for their groups."""
 
 from __future__ import annotations
 
@@ -50,7 +48,7 @@ class OwnMember:
                 draws = Random(f"{seed}:{self._name}:{self._lives}")  # noqa: S311 - reproducible
                 await self._life(draws).live()
                 await asyncio.sleep(draws.uniform(0.0, 4.0))
-        except Exception as error:  # noqa: BLE001 - whatever it is
+        except Exception as error:  # noqa: BLE001 - any error ends the run
             ended = SimError(f"{self._name} has ended: {error!r}")
             ended.__cause__ = error
             self._groups.simulation.loop.fail(ended)

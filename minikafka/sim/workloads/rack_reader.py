@@ -1,7 +1,6 @@
-"""A consumer of a trial that has a rack and fetches from the replicas that leaders name
-(KIP-392).
+"""A trial's consumer with a rack, which fetches from preferred read replicas (KIP-392).
 
-aiokafka does not support racks. The rules of responses check the fetched records.
+aiokafka does not support racks. The rules for Fetch responses check the fetched records.
 """
 
 from __future__ import annotations
@@ -46,19 +45,19 @@ async def read_by_rack(
             broker = nearby.get(place, leader)
             if broker is None:
                 continue
-            told = await _fetch(simulation, broker, place, offsets[place], rack)
+            result = await _fetch(simulation, broker, place, offsets[place], rack)
         except KafkaError:
             nearby.pop(place, None)
             continue
         simulation.operations += 1
-        if told.error_code or draws.random() < 0.05:
-            # As clients do: back to the leader, also from time to time.
+        if result.error_code or draws.random() < 0.05:
+            # Return to the leader after an error and from time to time, as real clients do.
             nearby.pop(place, None)
-            if told.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and broker == leader:
+            if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and broker == leader:
                 offsets[place] = 0
-        elif told.preferred_read_replica >= 0:
-            nearby[place] = told.preferred_read_replica
-        for batch in told.batches:
+        elif result.preferred_read_replica >= 0:
+            nearby[place] = result.preferred_read_replica
+        for batch in result.batches:
             offsets[place] = max(offsets[place], batch.next_offset)  # type: ignore[attr-defined]  # in process they are our Batch
 
 

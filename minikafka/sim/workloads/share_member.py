@@ -1,9 +1,9 @@
-"""A member of a share group (KIP-932). No Python client that runs in virtual time supports
-them.
+"""A member of a share group (KIP-932), which no Python client supports in virtual time.
 
-It sends raw requests over the simulated network: heartbeats to the group coordinator, and a
-share session to each leader of its partitions. It accepts most records, releases and rejects
-some, renews some locks, and lets others time out. Towards the end of the trial it accepts all records.
+The member sends raw requests over the simulated network. It sends heartbeats to the group
+coordinator, and has a share session with each leader of its partitions. It accepts most
+records, releases and rejects some, renews some locks, and lets others time out. Towards the end
+of the trial it accepts all records.
 Counterpart: ShareConsumeRequestManager, ShareMembershipManager of the Java client.
 """
 
@@ -44,29 +44,29 @@ _WAIT_MS = 400
 _RECORDS = 50
 _LEAVES = 0.01
 _DAWDLES = 0.05
-"""How often a member takes its time with what it was given, longer than it holds it or not."""
+"""The probability that a member delays acknowledging, perhaps until its locks have expired."""
 _DAWDLE_S = 4.0
 _ACCEPT, _RELEASE, _REJECT, _NOTHING = 1, 2, 3, None
 _RENEWS = 0.1
 _RENEWALS_MAX = 5
-"""How often a member takes its time with what it was given, and how often it renews the locks then."""
+"""The probability that a member renews its locks, and the largest number of renewals."""
 _RENEWAL_S = 1.5
 _IDLE_S = 0.2
 
 
 @dataclass
 class _Session:
-    """What a member reads from one leader.
+    """The share session of a member with one leader.
 
     Attributes:
-        places: what the session is about, as the leader knows it.
-        said: what is to be said of records, by place.
+        places: the partitions that the leader has in the session.
+        pending: unsent acknowledgements as (offset, acknowledge type), by partition.
     """
 
     leader: int
     places: tuple[TopicPartition, ...]
     epoch: int = INITIAL_EPOCH
-    said: dict[TopicPartition, list[tuple[int, int]]] = field(default_factory=dict)
+    pending: dict[TopicPartition, list[tuple[int, int]]] = field(default_factory=dict)
 
 
 class ShareGroupClient:
@@ -94,7 +94,7 @@ class ShareGroupClient:
             draws,
             shape=self._shape,
             on_response=self._on_response,
-            gone=self._begin_anew,
+            gone=self._reset_membership,
         )
         self._epoch = JOIN_EPOCH
         self._assigned: tuple[TopicPartition, ...] = ()
@@ -102,9 +102,9 @@ class ShareGroupClient:
         self._turn = 0
 
     async def live(self) -> None:
-        """Read and acknowledge until the member shall leave.
+        """Read and acknowledge until the member leaves.
 
-        Cancellation: only the membership remains.
+        Cancellation: the member stops without leaving the group.
         """
         self._groups.simulation.invariants.model.shares.outspoken[self._plan.name] = None
         await self._leaders.learn(self._draws)
@@ -120,12 +120,12 @@ class ShareGroupClient:
         await self._link.forget()
 
     async def _prepare(self) -> None:
-        """Let the group begin with the first record of each partition, before anybody reads."""
+        """Set the group's `share.auto.offset.reset` to `earliest` before any member reads."""
         backoff = Backoff(self._draws)
         while not self._is_prepared():
             try:
                 await self._leaders.refresh()
-                # Brokers that have all begun anew know of none of them.
+                # Just after all brokers have restarted, the metadata lists no broker.
                 ids = sorted(self._cluster.brokers) or [NO_LEADER]
                 chosen = ids[self._draws.randrange(len(ids))]
                 connection = await self._cluster.connection(chosen)
@@ -147,7 +147,7 @@ class ShareGroupClient:
             await backoff.wait()
 
     def _is_prepared(self) -> bool:
-        """Look whether every broker knows it: any of them may be the first that is asked."""
+        """Return True if every broker has the group's config. Any may get the first fetch."""
         label = (GROUP_RESOURCE, self._plan.name)
         brokers = self._groups.simulation.invariants.model.brokers.values()
         return all(label in broker.image.configs for broker in brokers)
@@ -171,7 +171,7 @@ class ShareGroupClient:
                 for number in topic.partitions
             )
 
-    def _begin_anew(self) -> None:
+    def _reset_membership(self) -> None:
         self._epoch = JOIN_EPOCH
         self._assigned = ()
 
@@ -188,7 +188,7 @@ class ShareGroupClient:
     # --- reading ---------------------------------------------------------------------------
 
     async def _work(self, beating: asyncio.Task[None]) -> None:
-        """Read until it is time to leave."""
+        """Read until the member leaves."""
         backoff = Backoff(self._draws)
         while not beating.done():
             if not self._groups.ending and self._draws.random() < _LEAVES:
@@ -204,7 +204,7 @@ class ShareGroupClient:
                 backoff.over()
 
     async def _read(self) -> None:
-        """Read from the next leader in turn; end sessions that are about something else now."""
+        """End sessions with unassigned or moved partitions, then read from the next leader."""
         wanted: dict[int, tuple[TopicPartition, ...]] = {}
         for place in self._assigned:
             leader = self._leaders.leader(place)
@@ -218,19 +218,19 @@ class ShareGroupClient:
         self._turn += 1
         leader = sorted(wanted)[self._turn % len(wanted)]
         session = self._sessions.setdefault(leader, _Session(leader, ()))
-        given = await self._fetch(session, wanted[leader])
-        if given:
-            await self._process(given, session)
-        if session.said and self._draws.random() < 0.5:
+        acquired = await self._fetch(session, wanted[leader])
+        if acquired:
+            await self._process(acquired, session)
+        if session.pending and self._draws.random() < 0.5:
             await self._acknowledge(session)
 
     async def _fetch(
         self, session: _Session, places: tuple[TopicPartition, ...]
     ) -> list[tuple[TopicPartition, int]]:
-        """Return place and offset of what was given."""
+        """Send ShareFetch, and return the partition and offset of each acquired record."""
         first = session.epoch == INITIAL_EPOCH
         if first:
-            session.said.clear()  # a session that has begun anew knows nothing of it
+            session.pending.clear()  # a new session cannot acknowledge earlier records
         new = tuple(place for place in places if first or place not in session.places)
         shape = {
             **self._asked(session, new),
@@ -243,7 +243,7 @@ class ShareGroupClient:
         }
         answer = await self._ask(session, ApiKey.SHARE_FETCH, shape)
         session.places = places
-        given: list[tuple[TopicPartition, int]] = []
+        acquired: list[tuple[TopicPartition, int]] = []
         for topic in answer.responses:
             name = self._leaders.name(topic.topic_id)
             for each in topic.partitions:
@@ -252,31 +252,33 @@ class ShareGroupClient:
                 place = TopicPartition(name, each.partition_index)
                 for batch in each.acquired_records:
                     offsets = range(batch.first_offset, batch.last_offset + 1)
-                    given += [(place, offset) for offset in offsets]
-        return given
+                    acquired += [(place, offset) for offset in offsets]
+        return acquired
 
     async def _process(
-        self, given: list[tuple[TopicPartition, int]], session: _Session
+        self, acquired: list[tuple[TopicPartition, int]], session: _Session
     ) -> None:
-        """Take some time, and think of what to say."""
+        """Sometimes wait or renew the locks, then choose an acknowledgement for each record."""
         self._groups.simulation.operations += 1
         if not self._groups.ending and self._draws.random() < _DAWDLES:
             await asyncio.sleep(self._draws.uniform(0, _DAWDLE_S))
         if not self._groups.ending and self._draws.random() < _RENEWS:
-            await self._renew(given, session)
-        for place, offset in given:
+            await self._renew(acquired, session)
+        for place, offset in acquired:
             kind = self._verdict()
             if kind is not None:
-                session.said.setdefault(place, []).append((offset, kind))
+                session.pending.setdefault(place, []).append((offset, kind))
 
-    async def _renew(self, given: list[tuple[TopicPartition, int]], session: _Session) -> None:
+    async def _renew(
+        self, acquired: list[tuple[TopicPartition, int]], session: _Session
+    ) -> None:
         """Hold records for longer than a lock lasts (KIP-1222)."""
         for _ in range(self._draws.randint(1, _RENEWALS_MAX)):
-            said, session.said = session.said, {}
-            for place, offset in given:
-                session.said.setdefault(place, []).append((offset, RENEW))
+            pending, session.pending = session.pending, {}
+            for place, offset in acquired:
+                session.pending.setdefault(place, []).append((offset, RENEW))
             shape = {**self._asked(session, ()), "is_renew_ack": True}
-            session.said = said
+            session.pending = pending
             await self._ask(session, ApiKey.SHARE_ACKNOWLEDGE, shape)
             await asyncio.sleep(_RENEWAL_S)
 
@@ -296,12 +298,12 @@ class ShareGroupClient:
         await self._ask(session, ApiKey.SHARE_ACKNOWLEDGE, self._asked(session, ()))
 
     async def _end(self, session: _Session) -> None:
-        """End a session, saying what there is to be said, or leaving it."""
+        """End a session. Send its pending acknowledgements, or drop them at random."""
         if session.epoch == INITIAL_EPOCH:
             self._sessions.pop(session.leader, None)
             return
         if self._draws.random() < 0.5:
-            session.said.clear()
+            session.pending.clear()
         session.epoch = FINAL_EPOCH
         try:
             await self._ask(session, ApiKey.SHARE_ACKNOWLEDGE, self._asked(session, ()))
@@ -311,12 +313,15 @@ class ShareGroupClient:
     def _asked(
         self, session: _Session, new: tuple[TopicPartition, ...]
     ) -> Mapping[str, object]:
-        """Return what both requests have, with all that is to be said, which is said by that."""
-        said, session.said = session.said, {}
+        """Return the fields that ShareFetch and ShareAcknowledge have in common.
+
+        This moves the session's pending acknowledgements into the request.
+        """
+        pending, session.pending = session.pending, {}
         topics: dict[uuid.UUID, list[Mapping[str, object]]] = {}
-        for place in dict.fromkeys((*new, *said)):
+        for place in dict.fromkeys((*new, *pending)):
             topic_id = self._leaders.topic_id(place.topic)
-            found = sorted(said.get(place, ()))
+            found = sorted(pending.get(place, ()))
             key = ShareKey(self._plan.name, topic_id, place.partition)
             shares = self._groups.simulation.invariants.model.shares
             shares.spoke(key, (offset for offset, kind in found if kind != RENEW))
@@ -337,11 +342,11 @@ class ShareGroupClient:
         }
 
     async def _ask(self, session: _Session, key: ApiKey, shape: Mapping[str, object]) -> Any:
-        """Return an answer that is no refusal; after any other one the session begins anew.
+        """Send a request and return the response. After an error the session starts again.
 
         Raises:
-            ConnectionLost: there was none.
-            KafkaError: it is a refusal of the whole.
+            ConnectionLost: no response came.
+            KafkaError: the response has a top-level error.
         """
         epoch, session.epoch = session.epoch, INITIAL_EPOCH
         try:

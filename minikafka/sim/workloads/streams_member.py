@@ -42,12 +42,12 @@ _THREADS = 2
 _RELEASES = (1, 1, 1, 1, 0, 2)
 """Topology epochs from which a member draws."""
 _REPORTS = 0.2
-"""How often a heartbeat reports the offsets of tasks."""
+"""The probability that a heartbeat reports the offsets of tasks."""
 _STATE_MAX = 10_000
 _DESCRIBES = 0.05
-"""How often a member describes its group before it reads."""
+"""The probability that a member describes its group before it reads."""
 _DIFFERS_MAX = 2
-"""After so many descriptions with other tasks a member joins again."""
+"""The number of consecutive descriptions with different tasks after which a member rejoins."""
 
 _UNCHANGED: Shape = dict.fromkeys(
     (
@@ -99,7 +99,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         return [*self._groups.topics, self._repartition_topic]
 
     async def _prepare(self) -> None:
-        """Begin at once: the first heartbeat lets the coordinator create the internal topics."""
+        """Do not wait: the coordinator creates the internal topics on the first heartbeat."""
 
     # --- heartbeats ------------------------------------------------------------------------
 
@@ -123,7 +123,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         return shape
 
     def _application(self) -> Shape:
-        """Return what only the first heartbeat contains."""
+        """Return the fields that only the first heartbeat contains."""
         process = int(self._name.rpartition("-")[2]) // _THREADS
         nothing: Shape = {
             "source_topics": [],
@@ -156,7 +156,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         }
 
     def _offsets(self) -> Shape:
-        """Return how much of the state of its tasks the member has."""
+        """Return random offsets that report how much state the member has for its tasks."""
         tasks = sorted(
             task
             for task in self._tasks.active | self._tasks.standby
@@ -179,7 +179,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
             )
 
     def _refused(self, code: ErrorCode) -> None:
-        """Return to the previous release of the application if the group does not accept this one.
+        """Fall back to the application's previous release if the group rejects this one.
 
         Raises:
             SimError: the Java client would stop the application.
@@ -199,7 +199,10 @@ class StreamsGroupClient(ConsumerProtocolClient):
         self._differs = 0
 
     async def _leave(self) -> None:
-        """Leave the group. A static member may only be away, or say nothing, as the Java client."""
+        """Leave the group.
+
+        Like the Java client, a static member may instead leave temporarily or send nothing.
+        """
         epochs = (
             (LEAVE_EPOCH, LEAVE_STATIC_EPOCH, None) if self._plan.static else (LEAVE_EPOCH,)
         )
@@ -221,7 +224,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
     async def _compare(self) -> None:
         """Join again if the coordinator has assigned other tasks for a while.
 
-        As in Kafka, it does not repeat an assignment whose response was lost.
+        As in Kafka, the coordinator does not repeat an assignment whose response was lost.
         """
         shape = {"group_ids": [self._plan.name], "include_authorized_operations": False}
         answer = await self._link.ask(ApiKey.STREAMS_GROUP_DESCRIBE, shape)
@@ -238,7 +241,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
     # --- tasks -----------------------------------------------------------------------------
 
     async def _reconcile(self) -> None:
-        """Take up the tasks of the last response, after the others are committed and given up."""
+        """Commit and give up the revoked tasks, then take the tasks of the last response."""
         goal, lives = self._goal, self._lives
         if goal is None or goal == self._tasks:
             return

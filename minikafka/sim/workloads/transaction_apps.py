@@ -1,7 +1,7 @@
 """Transactional applications of a trial, with aiokafka or minikafka's own producer.
 
-aiokafka 0.14 leaves two cases to the application. It commits a transaction without the records
-whose send has failed. And a producer after a fatal error does not close.
+The application has to handle two quirks of aiokafka 0.14. aiokafka commits a transaction
+without the records whose send has failed. Its producer does not close after a fatal error.
 """
 
 from __future__ import annotations
@@ -29,13 +29,13 @@ if TYPE_CHECKING:
 __all__ = ["APPLIERS", "APPLIER_GROUP", "Applier", "OwnWriter", "TransactionContext", "Writer"]
 
 APPLIERS = {"request_timeout_ms": 8_000, "retry_backoff_ms": 500, "metadata_max_age_ms": 5_000}
-"""Of every consumer of transactions."""
+"""The options of every read_committed consumer of a trial."""
 APPLIER_GROUP = "appliers"
 _STOP_S = 10.0
 _RETRY_S = 0.5
 _ABORTS = 0.25
 _DAWDLES = 0.1
-"""How often a transaction takes longer than the coordinator waits."""
+"""The probability of a pause within a transaction, which may exceed the transaction timeout."""
 _AT_ONCE = 20
 _REPEATS = 0.3
 _OFFSETS = 0.4
@@ -47,7 +47,7 @@ _NO_MEMBER = (
 
 
 class TransactionContext(Protocol):
-    """What an application needs from its trial, and reports to it."""
+    """The interface through which an application gets its trial's settings and ledger."""
 
     simulation: Simulation
     ledger: TransactionLedger
@@ -69,10 +69,10 @@ class TransactionContext(Protocol):
 
 
 class _Application:
-    """One application; each life has a producer of its own.
+    """One application. It creates a new producer after each restart or error.
 
     Args:
-        name: of its host; and its transactional id.
+        name: the name of its host, and also its transactional id.
     """
 
     def __init__(self, work: TransactionContext, name: str) -> None:
@@ -84,7 +84,7 @@ class _Application:
         self._last: Shape | None = None
 
     async def live(self) -> None:
-        """Write transactions, for ever; an error nobody has foreseen ends the run."""
+        """Write transactions until cancelled. An unexpected error ends the run."""
         try:
             while True:
                 self._lives += 1
@@ -105,7 +105,7 @@ class _Application:
             await producer.start()
             await self._write(producer, draws)
         except (ClientError, OSError, KeyError, AssertionError) as error:
-            # aiokafka 0.14: a producer that was fenced while it sends asserts that it is not.
+            # aiokafka 0.14 raises AssertionError if a producer is fenced while it sends.
             self._work.simulation.note(f"{self.name} begins anew: {error!r}")
         await self._close(producer)
 
@@ -149,7 +149,7 @@ class _Application:
         self._work.simulation.operations += 1
 
     async def _close(self, client: Any) -> None:
-        """Close a client; end the process where that does not come to an end."""
+        """Close a client. Restart the process if closing fails or times out."""
         from aiokafka.errors import KafkaError as ClientError
 
         try:
@@ -171,7 +171,7 @@ def _end_process(host: Host) -> None:
 
 
 class Writer(_Application):
-    """Writes a few records to some partitions, and commits or aborts."""
+    """An application that writes a few records to some partitions, and commits or aborts."""
 
     async def _write(self, producer: Any, draws: Random) -> None:
         while True:
@@ -196,7 +196,7 @@ class Writer(_Application):
 
 
 class Applier(_Application):
-    """Reads some partitions, and writes each of their records exactly once."""
+    """An application that reads some partitions and processes each record exactly once."""
 
     def __init__(self, work: TransactionContext, name: str, number: int) -> None:
         super().__init__(work, name)
@@ -206,7 +206,7 @@ class Applier(_Application):
         consumer = self._consumer()
         try:
             await consumer.start()
-            await self._stand(consumer, draws)
+            await self._seek_to_committed(consumer, draws)
             while not consumer._fetcher.error_future.done():
                 found = await consumer.getmany(timeout_ms=1_500, max_records=_AT_ONCE)
                 if found:
@@ -228,10 +228,11 @@ class Applier(_Application):
             **APPLIERS,
         )
 
-    async def _stand(self, consumer: Any, draws: Random) -> None:
-        """Go on where the last transaction that was committed has ended.
+    async def _seek_to_committed(self, consumer: Any, draws: Random) -> None:
+        """Seek to the offsets of the last committed transaction.
 
-        aiokafka 0.14 takes an answer that refuses to tell for one that nothing is committed.
+        aiokafka 0.14 mistakes a refused OffsetFetch for a group without committed offsets, so
+        this method fetches the offsets itself.
         """
         from aiokafka import TopicPartition as Place
 
@@ -247,7 +248,7 @@ class Applier(_Application):
             consumer.seek(Place(*place), known.get(place, 0))
 
     async def _apply(self, producer: Any, found: dict[Any, list[Any]]) -> None:
-        """Write what was read, and where that ends, in one transaction."""
+        """Write the results of these records and commit their offsets, in one transaction."""
         attempt, count = self._attempt(), self._work.plan.partitions
         await producer.begin_transaction()
         records = [
@@ -266,8 +267,9 @@ class Applier(_Application):
 
 
 class OwnWriter(_Application):
-    """Writes with both versions of transactions, and repeats and delays requests as a
-    network may do.
+    """A writer for both transaction versions.
+
+    It repeats and delays requests, as a network may do.
     """
 
     async def _live_once(self, draws: Random) -> None:
@@ -309,8 +311,8 @@ class OwnWriter(_Application):
             producer.take_back(late)
         await self._end_own(producer, attempt, commits=commits)
         if late is not None:
-            # It was on its way when the transaction was aborted. As long as there is no marker
-            # it may be taken, and is aborted like the rest.
+            # This batch was in transit when the transaction was aborted. The leader may accept
+            # it until the marker is written, and it is then aborted like the rest.
             await producer.send_once(late)
             producer.was_taken(late)
 
@@ -327,7 +329,7 @@ class OwnWriter(_Application):
     async def _commit_offsets(
         self, producer: OwnProducer, attempt: Attempt, draws: Random
     ) -> None:
-        """Commit an offset in the transaction, and now and then one besides."""
+        """Commit an offset in the transaction, and sometimes others outside of it."""
         place = TopicPartition(LEDGER, 0)
         self._offset += 1
         if draws.random() < _REPEATS:
@@ -353,5 +355,5 @@ class OwnWriter(_Application):
         attempt.confirmed = commits
         self._work.simulation.operations += 1
         if producer.version >= V2:
-            # By the older rules the next transaction would end with it: as in Kafka.
+            # Before version 2, a repeated EndTxn would end the next transaction, as in Kafka.
             self._last = ended

@@ -1,9 +1,8 @@
 """The results of transactions according to their producers, and whether the logs agree.
 
-The log has all records of a transaction or none. It has them if the producer got a successful
-response to the commit, and does not have them if no commit was requested. Otherwise both are
-right.
-docs/invariants.md has the rules.
+The logs have all records of a transaction or none. They have the records if the producer got a
+successful response to the commit, and do not have them if no commit was requested. Otherwise
+both outcomes are correct. docs/invariants.md has the rules.
 """
 
 from __future__ import annotations
@@ -42,7 +41,7 @@ class TransactionLedger:
     """All transactions of a run.
 
     Attributes:
-        attempts: by value.
+        attempts: the transaction of each record, by the record's value.
     """
 
     def __init__(self) -> None:
@@ -57,7 +56,7 @@ class TransactionLedger:
     def read(
         self, place: TopicPartition, records: Iterable[tuple[Offset, bytes]]
     ) -> str | None:
-        """Store a record that a read_committed consumer got; return a problem, or None."""
+        """Store records that a read_committed consumer got; return a problem, or None."""
         for offset, value in records:
             attempt = self.attempts.get(value)
             if attempt is None:
@@ -72,9 +71,7 @@ class TransactionLedger:
         return None
 
     def wrong(self, logs: Iterable[PartitionLog]) -> str | None:
-        """Return a problem of the records that are committed at the end, or None. It needs
-        all logs.
-        """
+        """Check the records committed at the end, in all logs; return a problem, or None."""
         found: dict[bytes, list[tuple[TopicPartition, Offset]]] = {}
         for log in logs:
             for offset, value in committed_values(log):

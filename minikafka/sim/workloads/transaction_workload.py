@@ -1,9 +1,9 @@
 """The transactional applications of a trial.
 
-Each has a transactional id and runs on a host of its own, which faults may kill or pause. Its
-next process fences the previous one. Writers commit or abort at random. Appliers read a topic,
-write each record to
-another one and commit their offsets, all in one transaction: exactly once.
+Each application has a transactional id and runs on its own host, which faults may kill or
+pause. Its next process fences the previous one. Writers commit or abort at random. Appliers
+read a topic, write each record to another topic and commit their offsets, all in one
+transaction: exactly once.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ _COORDINATORS = (OFFSETS_TOPIC, TRANSACTIONS_TOPIC)
 
 
 class TransactionWorkload:
-    """Applications on two topics of their own, with one consumer.
+    """Applications that write to two topics of their own, and one read_committed consumer.
 
     Args:
         inputs: topics that appliers read, with their numbers of partitions.
@@ -58,7 +58,7 @@ class TransactionWorkload:
         self._tasks: list[asyncio.Task[Any]] = []
         self._reader: asyncio.Task[Any] | None = None
 
-    # --- what applications ask ---------------------------------------------------------------
+    # --- interface for applications ----------------------------------------------------------
 
     @property
     def ending(self) -> bool:
@@ -81,7 +81,7 @@ class TransactionWorkload:
         """Return the partitions that one applier reads. No other applier reads them."""
         return self._inputs[number :: max(1, self.plan.appliers)]
 
-    # --- from the beginning to the end -------------------------------------------------------
+    # --- start, stop and convergence ---------------------------------------------------------
 
     def start(self) -> None:
         """Start every application."""
@@ -115,8 +115,7 @@ class TransactionWorkload:
                 return
 
     async def settled(self, timeout: float) -> None:
-        """Wait until every transaction has ended, and the appliers have processed all
-        records.
+        """Wait until all transactions have ended and the appliers have processed all records.
 
         Raises:
             Violation: L6, after `timeout` virtual seconds.
@@ -133,7 +132,7 @@ class TransactionWorkload:
             await self.simulation.sleep(_RECHECK_S)
 
     def unmet(self) -> str | None:
-        """Return what has not converged, or None."""
+        """Return the first reason why the transactions have not converged, or None."""
         model = self.simulation.invariants.model
         if model.transactions.may_have_lost:
             return None
@@ -146,7 +145,7 @@ class TransactionWorkload:
                 return f"{place} has no leader"
             log = partition.log
             if model.partition(log).may_have_lost:
-                continue  # a marker, perhaps: no coordinator writes it again
+                continue  # a marker may be lost, and no coordinator writes it again
             if log.last_stable_offset < log.high_watermark:
                 return f"the last stable offset of {place} is {log.last_stable_offset}: {scanned(log)}"
         return None if self.may_have_lost else self._lag()
@@ -165,11 +164,11 @@ class TransactionWorkload:
                 return f"{place}: {len(found)} of {len(there)} records are processed"
         return None
 
-    # --- what is owed ------------------------------------------------------------------------
+    # --- checks ------------------------------------------------------------------------------
 
     @property
     def may_have_lost(self) -> bool:
-        """True if a permitted loss may affect these applications: in a partition that they use."""
+        """True if a partition that these applications use may have had a permitted loss."""
         used = [*(place.topic for place in self._inputs), LEDGER, APPLIED, *_COORDINATORS]
         return any(
             partition.may_have_lost and partition.name.rpartition("-")[0] in used
@@ -194,7 +193,7 @@ class TransactionWorkload:
         return None
 
     def _applied(self) -> dict[TopicPartition, list[int]]:
-        """Return the offsets of records that are applied, as they lie in the output."""
+        """Return the applied offsets of each input partition, in the order of the output."""
         found: dict[TopicPartition, list[int]] = {}
         for log in self._logs():
             if log.partition.topic == APPLIED:
@@ -218,7 +217,7 @@ class TransactionWorkload:
     # --- the reader --------------------------------------------------------------------------
 
     async def _read(self) -> None:
-        """Read what is committed for ever, from the beginning on each time that it breaks."""
+        """Read committed records until cancelled. Start again at offset 0 after an error."""
         from aiokafka import AIOKafkaConsumer
         from aiokafka import TopicPartition as Place
         from aiokafka.errors import KafkaError, OffsetOutOfRangeError

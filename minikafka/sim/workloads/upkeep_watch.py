@@ -1,4 +1,4 @@
-"""Looks at what retention and expiry remove during a trial, and at what they leave."""
+"""Checks of the data that retention and expiry remove or keep during a trial."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ if TYPE_CHECKING:
 __all__ = ["overdue", "watch_upkeep"]
 
 LOOK_S = 0.5
-"""Virtual seconds between two looks at the logs."""
+"""Virtual seconds between two checks of the logs."""
 
 
 async def watch_upkeep(simulation: Simulation) -> None:
-    """Check S5 and P8 all the time. Cancellation: ends the checks."""
+    """Check rules S5 and P8 every `LOOK_S` seconds. Cancellation: ends the checks."""
     seen: dict[tuple[int, str], tuple[int, LogView]] = {}
     while True:
         now: dict[tuple[int, str], tuple[int, LogView]] = {}
@@ -29,7 +29,7 @@ async def watch_upkeep(simulation: Simulation) -> None:
             for partition in living.replicas:
                 leader, log = partition.leader, partition.log
                 if leader is None:
-                    continue  # followers do as their leader does, and truncate
+                    continue  # followers copy their leader, and may also truncate
                 key = broker, log.name
                 epoch, before = seen.get(key, (-1, None))
                 if before is not None and before.log is log and epoch == leader.leader_epoch:
@@ -45,8 +45,9 @@ def _event(living: Broker, before: LogView) -> Upkept:
 
 
 def overdue(simulation: Simulation) -> str | None:
-    """Return what brokers should have removed by now, if no client has done anything for long
-    enough (L11); or None.
+    """Describe data that brokers should have removed by now (L11), or return None.
+
+    The result is valid only if all clients have been idle for long enough.
     """
     model = simulation.invariants.model
     for broker, living in model.brokers.items():

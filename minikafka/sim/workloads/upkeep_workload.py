@@ -1,4 +1,4 @@
-"""Clients of a trial whose data grows old: for retention, compaction and expiry.
+"""Clients of a trial whose data expires, to test retention, compaction and expiry.
 
 They write to topics of their own with short retention times, leave a group, keep a transaction
 open for long, and delete records while a topic is compacted.
@@ -44,13 +44,13 @@ _GROUP = "leavers"
 _KEYS = 20
 _DELETED_MAX = 4
 _ALL = 0.2
-"""How often all records are deleted."""
+"""The probability that a DeleteRecords request deletes all records."""
 _HOST = "upkeep"
 _AGAIN_S = 1.0
 
 
 class UpkeepWorkload:
-    """The clients of a trial that let data grow old.
+    """The clients of a trial that write data for retention, compaction and expiry.
 
     Args:
         end_s: virtual time, in seconds of the run, after which they write nothing new.
@@ -86,7 +86,7 @@ class UpkeepWorkload:
         return self._simulation.now >= self._end_s
 
     async def _repeated(self, step: Callable[[], Awaitable[None]]) -> None:
-        """Repeat a step until the end; a refused request is no reason to stop."""
+        """Repeat a step until `end_s`, also after failed requests."""
         while not self._ending:
             try:
                 await step()
@@ -95,7 +95,7 @@ class UpkeepWorkload:
                 await asyncio.sleep(_AGAIN_S)
 
     async def _write(self) -> None:
-        """Write some records to the topics that grow old."""
+        """Write some records to the topics with short retention and to the compacted topic."""
         draws, client = self._draws, self._simulation.cluster.client()
         await asyncio.sleep(draws.uniform(0.1, 0.6))
         for topic in (AGED, SIZED):
@@ -144,7 +144,7 @@ class UpkeepWorkload:
             await producer.close()
 
     async def _consume(self) -> None:
-        """Be the only member of a group, commit at the beginning, and leave later."""
+        """Join a group as its only member, commit offset 0 at once, and leave later."""
         from aiokafka import AIOKafkaConsumer
         from aiokafka import TopicPartition as Place
         from aiokafka.errors import KafkaError as ClientError
