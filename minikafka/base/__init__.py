@@ -1,1 +1,1 @@
-"""What all other folders use: ids, error codes, configs, clocks and seeds."""
+"""The basics of all other folders: ids, error codes, configs, clocks and seeds."""

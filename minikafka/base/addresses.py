@@ -64,7 +64,7 @@ class ClientListener(Struct, frozen=True):
 
     @property
     def advertised(self) -> AdvertisedListener:
-        """The address that clients get; valid if `port` is the real one."""
+        """The address that clients get; valid if `port` is the bound port."""
         host = self.advertised_host or reachable_host(self.host)
         return AdvertisedListener(self.name, host, self.advertised_port or self.port)
 
@@ -93,10 +93,10 @@ def check_host(option: str, host: str) -> None:
 
 
 def listener_configs(listeners: Iterable[ClientListener], configured: str) -> dict[str, str]:
-    """Return `listeners` and `advertised.listeners` of a broker that listens there.
+    """Return `listeners` and `advertised.listeners` of a broker with these listeners.
 
     Args:
-        listeners: with the real ports.
+        listeners: with the bound ports.
         configured: the configured `listeners`. Those for controllers stay in the text.
     """
     own = {

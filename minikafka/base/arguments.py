@@ -1,7 +1,7 @@
 """Checks the arguments of public methods, so that a mistake is an error that names the argument.
 
 Requests inside of this process are objects. Without the check, `partitions="3"` would reach a
-broker, which expects what a decoder returns.
+broker, which expects the types that a decoder returns.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ __all__ = ["checks_arguments", "one_of"]
 C = TypeVar("C", bound=Callable[..., Any])
 S = TypeVar("S", bound=str)
 
-# As in `inspect`, whose import would delay the start of each cluster.
+# The value from `inspect`, whose import would delay the start of each cluster.
 _CO_COROUTINE = 0x80
 
 

@@ -45,7 +45,7 @@ class Timer(Protocol):
 
 
 class TimerSource(Protocol):
-    """Makes calls that are due later; an asyncio event loop does."""
+    """A scheduler of calls that are due later, such as an asyncio event loop."""
 
     def call_later(self, delay: float, callback: Callable[..., Any], *args: Any) -> Timer:
         """Call `callback(*args)` after `delay` seconds."""
@@ -53,7 +53,7 @@ class TimerSource(Protocol):
 
 
 class TimeSource(TimerSource, Protocol):
-    """A clock in seconds, with timers; an asyncio event loop is one."""
+    """A clock in seconds with timers, such as an asyncio event loop."""
 
     def time(self) -> float:
         """Return seconds on a monotonic clock."""

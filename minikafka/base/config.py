@@ -47,12 +47,12 @@ NEWEST_RELEASE = "4.4"
 """The release of Apache Kafka that brokers emulate by default."""
 
 _CACHED_COUNT = 256
-"""How many parsed configs are kept. All brokers of a later test mostly have the same ones again."""
+"""The number of cached configs. The brokers of later tests mostly have the same configs."""
 
 
 @lru_cache(maxsize=_CACHED_COUNT)
 def _broker_value(name: str, text: str | None) -> ConfigValue:
-    """Return the typed value of a broker config; each broker of a cluster asks for the same ones."""
+    """Return the typed value of a broker config; cached, because brokers repeat the values."""
     return BROKER_KEYS[name].parse(text)
 
 
@@ -189,7 +189,8 @@ class BrokerConfig(Struct, frozen=True):
     ) -> BrokerConfig:
         """Return the config of broker `node_id`, with Kafka's defaults for what `overrides` lacks.
 
-        Names that Kafka does not know have no effect; `config_names.unknown_configs` finds them.
+        Names that are no configs of Kafka have no effect; `config_names.unknown_configs` finds
+        them.
 
         Raises:
             ConfigError: a value is invalid.

@@ -40,7 +40,7 @@ _ATTRIBUTES = (
 
 
 class ClientMetricsError(ConfigError):
-    """Kafka refuses these mistakes with INVALID_REQUEST, and other ones with INVALID_CONFIG."""
+    """A config error for which Kafka returns INVALID_REQUEST instead of INVALID_CONFIG."""
 
 
 def resolve_client_metrics(overrides: Mapping[str, str]) -> dict[str, ConfigValue]:

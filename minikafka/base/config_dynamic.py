@@ -52,7 +52,7 @@ def check_reconfiguration(old: BrokerConfig, new: BrokerConfig) -> None:
 
 
 def _check_pools(old: BrokerConfig, new: BrokerConfig) -> None:
-    """Let a number of threads at most double and at most halve."""
+    """Check that a number of threads at most doubles and at most halves."""
     for name in _POOLS:
         before, after = old.whole(name), new.whole(name)
         problem = (

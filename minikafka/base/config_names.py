@@ -1,4 +1,4 @@
-"""Finds config names that Kafka does not know, and the known names that they resemble.
+"""Finds names that are no configs of Kafka, and the configs that they resemble.
 
 Kafka ignores unknown broker configs, because plugins and other releases may have them, and logs
 a warning. It refuses unknown topic configs. Counterpart:

@@ -1,4 +1,4 @@
-"""The broker configs that minikafka has beside Kafka's."""
+"""The broker configs that minikafka has in addition to Kafka's."""
 
 from __future__ import annotations
 
@@ -9,4 +9,4 @@ __all__ = ["OWN_KEYS"]
 OWN_KEYS = read_table("""
 log.memory.max.bytes LONG ~ R 0..
 """)
-"""All of them by name. Tools do not list them, because Kafka's brokers do not have them."""
+"""These configs by name. Tools do not list them, because Kafka's brokers lack them."""

@@ -24,7 +24,7 @@ message.downconversion.enable BOOLEAN true T
 # KIP-1030 raised the lowest value in 4.0.
 _BEFORE_4_0 = {**FORMER_TOPIC_KEYS, **read_table("segment.bytes INT 1073741824 T 14..")}
 
-# The releases before each of these lack its configs.
+# Topic configs by the first release that has them.
 _ADDED = {
     "3.9": (
         "compression.gzip.level", "compression.lz4.level", "compression.zstd.level",

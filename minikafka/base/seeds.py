@@ -32,7 +32,7 @@ class Seeds:
         return random.Random(f"{self._seed}:{name}")  # noqa: S311 - reproducible by intent
 
     def child(self, name: str) -> Seeds:
-        """Return the generators of a part, for example of one broker."""
+        """Return the generators of a component, for example of one broker."""
         return Seeds(f"{self._seed}:{name}")
 
 
