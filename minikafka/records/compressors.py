@@ -121,7 +121,7 @@ def _decompress(codec: Codec, data: _Bytes, bytes_max: int) -> memoryview:
         try:
             return memoryview(buffer)[: module.decompress_into(data, buffer)]
         except _decompression_error():
-            # The buffer is too small, or the data is invalid; the last attempt tells which.
+            # The buffer is too small, or the data is invalid; the last attempt shows which.
             size *= _FIRST_GUESS
     buffer = bytearray(bytes_max)
     return memoryview(buffer)[: module.decompress_into(data, buffer)]

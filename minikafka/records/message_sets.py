@@ -64,7 +64,7 @@ def batch_of(messages: memoryview) -> Batch:
 
 
 def _messages(data: memoryview) -> Iterator[_Message]:
-    """Yield the messages at the top; the last one may be incomplete, and is then left out."""
+    """Yield the top-level messages, without the last message if it is incomplete."""
     position = 0
     while position + _PREFIX.size <= len(data):
         _, size, crc = _PREFIX.unpack_from(data, position)
@@ -100,8 +100,8 @@ def _nullable(data: memoryview, position: int) -> tuple[bytes | None, int]:
 def message_set(batches: Iterable[Batch], magic: int) -> bytes:
     """Return the records of stored batches as uncompressed messages of format `magic`, 0 or 1.
 
-    Headers are lost, as in Kafka. Clients of these formats do not know control batches, so those
-    are left out.
+    Headers are lost, as in Kafka. Control batches are left out, because clients of these
+    formats do not support them.
 
     Raises:
         KafkaError: CORRUPT_MESSAGE if a batch cannot be decoded.

@@ -1,9 +1,9 @@
 """Validates the records of a produce request before the leader appends them.
 
 Reads only the batch header, unless the topic is compacted, or limits old timestamps or the
-decompressed size of records. The log checks sequence numbers and transactions. Counterparts: ProduceRequest.validateRecords,
-UnifiedLog.analyzeAndValidateRecords and LogValidator, in that order; the first error is
-returned. KIP-98, KIP-110, KIP-467, KIP-937.
+decompressed size of records. The log checks sequence numbers and transactions. Counterparts:
+ProduceRequest.validateRecords, UnifiedLog.analyzeAndValidateRecords and LogValidator, in that
+order; the first error is returned. KIP-98, KIP-110, KIP-467, KIP-937.
 """
 
 from __future__ import annotations
@@ -109,7 +109,8 @@ def only_batch(records: memoryview | None, api_version: int) -> Batch:
     """Return the only batch of a partition in a produce request.
 
     Raises:
-        KafkaError: what Kafka checks before the transaction; see `validate_produced`.
+        KafkaError: from the checks that Kafka makes before it verifies the transaction; see
+            `validate_produced`.
     """
     size = batch_size(records, 0) if records else None
     if not records or size is None:
