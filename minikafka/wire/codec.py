@@ -50,7 +50,7 @@ _CORRELATION_ID = Struct(">i")
 _Decode: TypeAlias = Callable[[int, memoryview, int], tuple[Any, int]]
 _Encode: TypeAlias = Callable[[int, Any], list[Buffer]]
 
-_NEVER = 1 << 15  # no version of 16 bits
+_NEVER = 1 << 15  # above every 16-bit version
 # By API key: the first version with a flexible response header. A lookup per response is faster
 # than a call of `response_header_is_flexible`.
 _FLEXIBLE_ANSWERS_FROM: dict[int, int] = {
@@ -283,7 +283,8 @@ def _headed(start: bytes, body: list[Buffer]) -> list[Buffer]:
         return [start + body[0]]
     body.insert(0, start)
     while not len(body[-1]):
-        # Some releases of CPython 3.12 and 3.13 never finish with an empty buffer at the end.
+        # Some releases of CPython 3.12 and 3.13 never finish a write if its last buffer is
+        # empty.
         body.pop()
     return body
 

@@ -1,7 +1,7 @@
 """The releases of Apache Kafka that a cluster can emulate: their APIs, versions and features.
 
-The tables have what a broker with default configs lists in its ApiVersions response; a conformance
-test compares them with the real brokers. The broker of 2.8 uses ZooKeeper. `versions` has what
+The tables have the ApiVersions response of a broker with default configs; a conformance test
+compares them with the real brokers. The broker of 2.8 uses ZooKeeper. `versions` has what
 minikafka serves. KIP-35, KIP-584, KIP-896.
 
 DIVERGENCE(older-releases): everything else is as in the newest release.
@@ -123,7 +123,7 @@ RELEASES: tuple[str, ...] = tuple(_VERSIONS.split("\n", 2)[1].split()[1:])
 """The names of all releases, oldest first."""
 
 _BEFORE_4_0 = ("2.8", "3.9")
-# Of the configs with another default since 4.0, the only one that applications notice.
+# Kafka 4.0 changed several defaults. Applications notice only this change.
 _OLDER_DEFAULTS = {"log.message.timestamp.after.max.ms": str(2**63 - 1)}
 
 _ONLY_LISTED = (4, 5, 6, 7, ApiKey.ALTER_PARTITION)

@@ -72,7 +72,7 @@ def _load_kio() -> None:
 
 @lru_cache(maxsize=1)
 def error_codes() -> dict[int, Any]:
-    """Return the error codes in entities, by number: kio's, and our own for later ones."""
+    """Return the error codes in entities, by number: kio's, and new ones for later codes."""
     _load_kio()
     from kio.schema.errors import ErrorCode as KioErrorCode
 

@@ -171,7 +171,7 @@ def request_is_flexible(api_key: int, api_version: int) -> bool:
 def response_header_is_flexible(api_key: int, api_version: int) -> bool:
     """Return True if responses have header v1.
 
-    ApiVersions always has v0: a client reads that response before it knows the versions of the
+    ApiVersions always has v0: a client reads that response before it has the versions of the
     broker (KIP-511).
 
     Raises:

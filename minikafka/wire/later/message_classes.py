@@ -1,8 +1,8 @@
 """Makes classes of messages and their structs, equal in form to those of kio.
 
 A field is written as its type: `"int32"`, a struct, `[type]` for an array, `null(type)` if it can
-be null and is null by default, `(type, default)` if it has another default than zero. `fields_of`
-takes the fields of an older version over.
+be null and is null by default, `(type, default)` if it has another default than zero.
+`fields_of` returns the fields of an older version.
 Counterpart: org.apache.kafka.message.MessageGenerator.
 """
 
