@@ -14,7 +14,7 @@ METADATA_FIX = (
     "Restore the directory from a backup. If the other voters are intact, start this broker "
     "with an empty data directory instead: it copies everything from them."
 )
-"""What a user can do about a damaged file of the metadata quorum."""
+"""The advice to the user if a file of the metadata quorum is damaged."""
 
 
 class DamagedFile(Exception):

@@ -1,10 +1,9 @@
 """The file that records a clean shutdown: the broker epoch in which all logs were flushed.
 
 A broker deletes it at start, before it accepts records. If the file exists, the broker wrote
-nothing since that shutdown, and its logs must still be what the file says. Counterpart:
+nothing since that shutdown, and its logs must still match the file. Counterpart:
 CleanShutdownFileHandler, with its file name and fields, and recovery-point-offset-checkpoint,
-replication-offset-checkpoint.
-KIP-966.
+replication-offset-checkpoint. KIP-966.
 """
 
 from __future__ import annotations
@@ -34,7 +33,7 @@ _VERSION = 0
 
 
 class LogExtent(Struct, frozen=True):
-    """What a log had when the broker shut down; the checksum is that of its last batch."""
+    """The offsets and the size of a log at shutdown, and the checksum of its last batch."""
 
     high_watermark: Offset
     log_end_offset: Offset

@@ -80,7 +80,7 @@ class Compaction:
     Args:
         found: the current result of `backlog`.
         now_timestamp_ms: wall-clock time, for delete horizons.
-        producer_expiry_ms: after this time without a write, a producer's last batch may go.
+        producer_expiry_ms: a producer's last batch may be removed after this idle time.
 
     Attributes:
         end: exclusive end of what this pass reads.
@@ -95,7 +95,7 @@ class Compaction:
     ) -> None:
         self._log = log
         self._segments = log.segments[: found.segments]
-        self.end = log.segments[found.segments].base_offset  # of closed ones only
+        self.end = log.segments[found.segments].base_offset  # only closed segments are read
         self._dirty_from = found.dirty_from
         self._now_ms = now_timestamp_ms
         self._active_since_ms = now_timestamp_ms - producer_expiry_ms
@@ -177,7 +177,7 @@ class Compaction:
         return found or keep_records(batch, (), now_timestamp_ms=self._now_ms)
 
     def _compacted_marker(self, batch: Batch) -> Batch | None:
-        """Return what is kept of a control batch: a marker goes some time after its transaction.
+        """Return the compacted control batch; a marker is removed later than its transaction.
 
         A consumer or follower that has read part of the transaction has delete.retention.ms to
         reach the marker (KAFKA-8522). A producer's last marker stays until the producer
@@ -185,7 +185,7 @@ class Compaction:
         epoch from it.
         """
         if batch.record_count and decode_marker(batch) is None:
-            return batch  # not of a transaction
+            return batch  # not a transaction marker
         if batch.producer_id in self._unended:
             # This pass has read records of the transaction; it may have removed them.
             del self._unended[batch.producer_id]
@@ -216,7 +216,7 @@ def compacted_batch(
     now_timestamp_ms: int,
     delete_retention_ms: int,
 ) -> Batch | None:
-    """Return what is kept of a batch: the batch itself if all of it is, None if nothing is.
+    """Return the compacted batch: the batch itself if all records stay, None if none stays.
 
     A tombstone stays for delete.retention.ms after the first pass that reads it, so that a
     consumer that reads the whole log within that time sees the deletion (KAFKA-8522).

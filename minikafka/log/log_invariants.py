@@ -1,6 +1,6 @@
 """Invariants of a partition's log, for tests and the simulator.
 
-Recomputes from the batches what the log maintains incrementally.
+Recomputes from the batches the state that the log maintains incrementally.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ def check_segments(
             size += batch.size
             if expected < batch.base_offset <= gaps_below:
                 expected = batch.base_offset
-            # A text for each batch would take most of the time.
+            # Build messages only on failure: one for each batch would take most of the time.
             if batch.base_offset != expected:
                 raise BrokerBug(f"{batch!r} at offset {expected}")
             if batch.leader_epoch < epoch:
@@ -135,7 +135,7 @@ def check_producers(
 
 
 def _behind(entry: ProducerEntry, said: ProducerEntry, start: Offset) -> tuple[object, ...]:
-    """Return what must agree on the batches from `start` on; earlier ones may be lost."""
+    """Return the producer state to compare, from `start` on; earlier batches may be lost."""
     batches = [kept for kept in entry.batches if kept[2] >= start]
     opened = entry.transaction_start
     return (

@@ -17,7 +17,7 @@ from minikafka.records.batch import Batch
 __all__ = ["UNREAD_BYTES_MAX", "DamagedRecords", "LogMemory", "MemoryUser"]
 
 BATCH_BYTES = 600
-"""What a batch takes in memory beside its bytes."""
+"""The memory that a batch takes in addition to its bytes."""
 
 
 UNREAD_BYTES_MAX = 32 << 20
@@ -60,7 +60,7 @@ class LogMemory:
         unread_bytes_max: how much of a log a start may have to read after a crash.
 
     Attributes:
-        used_bytes: what the records in memory take now.
+        used_bytes: the memory that the records take now.
         on_damage: called before a reader gets the error; it may raise another one.
     """
 

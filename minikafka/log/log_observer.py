@@ -1,6 +1,6 @@
 """Hooks that observe changes of a log, for invariant checks and tools that draw its history.
 
-A log without an observer pays nothing for them.
+They cost nothing if a log has no observer.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """The file that marks a log whose disk has lost records before the log's end.
 
 A follower fetches only from its log end, so it would never get these records back. The mark stays
-on the disk until the partition has a leader, also through another restart.
+on the disk until the partition has a leader, even across another restart.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """The state of a log, loaded from its files.
 
 After a clean shutdown the records below the high watermark still count as committed. Otherwise
-only compacted records do: the leader determines the rest. Counterpart: LogLoader.
+only compacted records count, until the leader sends its high watermark. Counterpart: LogLoader.
 """
 
 from __future__ import annotations

@@ -203,7 +203,7 @@ class PartitionLog(ReadableLog):
     # --- offsets ---
 
     def advance_high_watermark(self, offset: Offset) -> bool:
-        """Raise the high watermark to `offset`, exclusive; return False if it is there already.
+        """Raise the high watermark to `offset`, exclusive; return False if it does not move.
 
         Raises:
             BrokerBug: `offset` is beyond the log end offset.
@@ -321,7 +321,7 @@ class PartitionLog(ReadableLog):
         self.durable_end_offset = self.log_end_offset
 
     def save_point(self) -> None:
-        """Let the next start read the log from its present end on, and not from the beginning.
+        """Write a recovery point, so that the next start reads the log from its present end on.
 
         No effect if that saves little, or if the log is in memory.
         """
@@ -332,7 +332,7 @@ class PartitionLog(ReadableLog):
         self._schedule_point()
 
     def distrust(self, name: str) -> None:
-        """Let the next start read a file of this log whole, and remove the damage in it."""
+        """Make the next start read a whole file of this log, and remove the damage in it."""
         for segment in self._segments:
             if segment.name == name:
                 segment.distrust()
@@ -353,7 +353,7 @@ class PartitionLog(ReadableLog):
     # --- inside ---
 
     def _continue(self, saved: SavedLog) -> None:
-        """Take over the state of the log that the files were copied from."""
+        """Adopt the state of the log that the files were copied from."""
         _, self._segments, opened, self.durable_end_offset, self.compacted_to = saved
         self.log_start_offset, self.log_end_offset, self.high_watermark = opened[:3]
         self.epochs, self.producers = opened[3:]
@@ -418,7 +418,7 @@ class PartitionLog(ReadableLog):
         self._save_log_start()
 
     def _drop_below_start(self) -> None:
-        """Delete whole segments.
+        """Delete the segments that lie entirely below the log start offset.
 
         DIVERGENCE(segments-deleted-at-once): Kafka does this in its next check.
         """

@@ -106,7 +106,7 @@ class ProducerEntry:
         self.restored_offset: Offset | None = None
 
     def restored(self) -> ProducerEntry:
-        """Return an entry with the same state, for a producer that may have gone on since then."""
+        """Return a copy of the entry, for a producer that may have written more since."""
         other = copy(self)
         other.batches = self.batches.copy()
         other.restored_offset = self.last_offset
@@ -131,7 +131,7 @@ class ProducerEntry:
         )
 
     def begin_epoch(self, producer_epoch: int) -> None:
-        """Start a new producer epoch: forget the sequence numbers of the old one."""
+        """Start a new producer epoch, and drop the sequence numbers of the old epoch."""
         if producer_epoch != self.producer_epoch:
             self.producer_epoch = producer_epoch
             self.batches.clear()
@@ -147,8 +147,8 @@ class ProducerEntry:
 class Verification:
     """A producer whose transaction the coordinator has to verify before the next batch.
 
-    It stays until a batch of the transaction is appended. So if the first batch is refused, the
-    batches that the producer sent after it are refused as well, and it sends all of them again in
+    The entry stays until a batch of the transaction is appended. So if the first batch is
+    refused, the later batches are refused as well, and the producer sends all of them again in
     order.
 
     Attributes:
@@ -169,7 +169,7 @@ class Verification:
         self.timestamp_ms = timestamp_ms
 
     def arrived(self, batch: Batch) -> None:
-        """Take note of another batch that arrived before any was appended."""
+        """Record another batch that arrived before any was appended."""
         if batch.producer_epoch > self.producer_epoch:
             self.producer_epoch = batch.producer_epoch
             self.lowest_sequence = batch.base_sequence
@@ -209,7 +209,7 @@ class ProducerStates:
                 self.take(batch)
 
     def restored(self) -> ProducerStates:
-        """Return the same producers, whose state can change on its own."""
+        """Return an independent copy of the producers."""
         other = ProducerStates()
         other.entries = {producer: entry.restored() for producer, entry in self.entries.items()}
         other.transactions = self.transactions.copy()
@@ -218,7 +218,7 @@ class ProducerStates:
     def begin_verification(
         self, batch: Batch, timestamp_ms: int, *, has_own_epochs: bool
     ) -> None:
-        """Take note of a batch that arrived and whose transaction must be verified (KIP-890)."""
+        """Record the arrival of a batch whose transaction must be verified (KIP-890)."""
         known = self.verifications.get(batch.producer_id)
         if known is not None:
             known.arrived(batch)
@@ -308,7 +308,7 @@ class ProducerStates:
         entry = self.entries.setdefault(batch.producer_id, ProducerEntry())
         entry.begin_epoch(batch.producer_epoch)
         verification = self.verifications.get(batch.producer_id)
-        # The marker may have the epoch of the next transaction, whose first batch is here already.
+        # The marker may have the epoch of the next transaction, whose first batch has arrived.
         if verification is not None and not (
             verification.has_own_epochs and verification.producer_epoch == batch.producer_epoch
         ):

@@ -52,7 +52,7 @@ class ReadableLog:
 
     @property
     def extent(self) -> LogExtent:
-        """What the files have, for the record of a clean shutdown."""
+        """The offsets, size and last checksum of the log, as a clean shutdown records them."""
         last = self._segments.last_header
         checksum = 0 if last is None else last.crc
         return LogExtent(self.high_watermark, self.log_end_offset, self.size_bytes, checksum)
@@ -75,8 +75,8 @@ class ReadableLog:
             return watermark
         if first >= self.log_start_offset:
             return first
-        # DeleteRecords has moved the log start into the transaction. As in Kafka, the offset is then
-        # that of the whole batch.
+        # DeleteRecords has moved the log start into the transaction. As in Kafka, the result is
+        # then the base offset of the first batch.
         batch = next(self.batches(), None)
         return watermark if batch is None else min(batch.base_offset, watermark)
 

@@ -2,8 +2,9 @@
 
 Keeps the longest prefix of complete batches with a correct CRC, offsets without gaps and epochs
 that never decrease. A power loss may leave a torn tail (KAFKA-3919, KAFKA-10471). Compaction
-leaves gaps and removes the first batches of epochs, so files beside the segments store how far
-it came and the epochs up to there. Counterparts: LogLoader, LogSegment.recover.
+leaves gaps and removes the first batches of epochs, so files beside the segments store the
+offset that it reached and the epochs up to that offset. Counterparts: LogLoader,
+LogSegment.recover.
 
 Rules of this file
     corrupt-tail-removed: A torn or corrupt batch is removed, with everything after it.
@@ -140,7 +141,7 @@ def recovered_epochs(
 
 
 def restore_fix(log_name: str) -> str:
-    """Return what a user can do about a damaged file of a partition."""
+    """Return the advice to the user if a file of a partition is damaged."""
     return (
         f"Restore the file. If another broker has the partition, delete the directory {log_name} "
         "instead: this broker copies it again."
@@ -163,7 +164,7 @@ def read_log_start(storage: Storage, log_name: str) -> Offset | None:
 
 
 def write_log_start(storage: Storage, log_name: str, log_start_offset: Offset | None) -> None:
-    """Store the log start offset durably; None stands for the first segment's base offset.
+    """Store the log start offset durably; None means the first segment's base offset.
 
     DIVERGENCE(log-start-file): Kafka has one file, of the same format, for all partitions.
     """
@@ -210,7 +211,7 @@ def _compacted(text: str, name: str, log_name: str) -> tuple[Offset, _Epochs]:
 def write_compacted(
     storage: Storage, log_name: str, gaps_below: Offset, epochs: _Epochs
 ) -> None:
-    """Store what `read_compacted` returns, durably; offset 0 means no gaps."""
+    """Store the values for `read_compacted` durably; offset 0 means no gaps."""
     name = f"{log_name}/{_COMPACTED_FILE}"
     if not gaps_below:
         storage.delete(name)

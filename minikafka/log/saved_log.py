@@ -1,8 +1,8 @@
 """The state of open logs beside a copy of their files, so that a restored broker parses no batch.
 
-Without it, a broker that restarts reads all batches to find epochs, producers and transactions, and
-learns the high watermark from other replicas. Kafka stores parts of this state in checkpoint files
-and producer snapshots.
+Without it, a broker that restarts reads all batches to find epochs, producers and transactions,
+and gets the high watermark from other replicas. Kafka stores parts of this state in checkpoint
+files and producer snapshots.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class SavedLog(NamedTuple):
     compacted_to: Offset
 
     def copy(self, storage: Storage) -> SavedLog:
-        """Return a state that can change on its own, for a log in `storage`."""
+        """Return an independent copy of the state, for a log in `storage`."""
         opened = self.opened
         return self._replace(
             segments=self.segments.copy(storage),

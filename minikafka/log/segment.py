@@ -111,7 +111,7 @@ class Segment:
         self.roll_after_timestamp_ms = _NEVER
 
     def copy(self) -> Segment:
-        """Return a segment with the same batches, which can change on its own."""
+        """Return an independent copy of the segment."""
         other = copy(self)
         other.batches = self.batches.copy()
         other._base_offsets = self._base_offsets.copy()
@@ -171,7 +171,7 @@ class Segment:
         return index
 
     def position_of(self, offset: Offset) -> int:
-        """Return where the first batch begins in the file that ends at or after `offset`."""
+        """Return the file position of the first batch that ends at or after `offset`."""
         index = self.index_of(offset)
         return self._ends[index - 1] if index else self._start
 
@@ -228,7 +228,7 @@ class Segment:
         return self
 
     def distrust(self) -> None:
-        """Let the next start read the whole file, because it is damaged."""
+        """Make the next start read the whole file, because it is damaged."""
 
     def close(self) -> None:
-        """Release what the segment holds; it has left the log."""
+        """Release the memory of a segment that has left the log."""

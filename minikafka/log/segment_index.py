@@ -24,14 +24,14 @@ _RELATIVE_MAX = 2**31 - 1
 
 
 class IndexEntry(NamedTuple):
-    """The last offset of a batch, and where the batch begins in the file."""
+    """The last offset of a batch, and the position of the batch in the file."""
 
     offset: Offset
     position: int
 
 
 class SegmentIndex:
-    """Where some of the batches of a segment are, by offset and by timestamp.
+    """The positions of some batches of a segment, by offset and by timestamp.
 
     Args:
         base_offset: of the segment.
@@ -71,10 +71,10 @@ class SegmentIndex:
         self._latest_offset: Offset = -1
 
     def take(self, last_offset: Offset, position: int, size: int, timestamp_ms: int) -> None:
-        """Take note of a batch that is appended at `position`.
+        """Record a batch that is appended at `position`; add index entries if they are due.
 
         Args:
-            timestamp_ms: the largest one of its records.
+            timestamp_ms: the largest timestamp of its records.
         """
         if timestamp_ms > self.latest_ms:
             self.latest_ms, self._latest_offset = timestamp_ms, last_offset
@@ -87,7 +87,10 @@ class SegmentIndex:
         self._since_entry += size
 
     def note_latest(self) -> None:
-        """Add the largest timestamp to the time index, unless it is there. Kafka does so when a segment closes."""
+        """Add the largest timestamp to the time index, unless the index has it.
+
+        Kafka does so when a segment closes.
+        """
         if self.latest_ms > (self._time(-1)[0] if self.times else NO_TIMESTAMP):
             relative = min(self._latest_offset - self._base_offset, _RELATIVE_MAX)
             self.times += TIME_ENTRY.pack(self.latest_ms, relative)
@@ -102,9 +105,10 @@ class SegmentIndex:
         return self._entry(index) if index >= 0 else None
 
     def offset_before(self, timestamp_ms: int) -> Offset | None:
-        """Return an offset; no batch before that with it has a record at or after `timestamp_ms`.
+        """Return the offset at whose batch a search for `timestamp_ms` can start.
 
-        None stands for the start of the file.
+        No earlier batch has a record at or after `timestamp_ms`. None means the start of the
+        file.
         """
         places = range(len(self.times) // TIME_ENTRY_BYTES)
         index = bisect_right(places, timestamp_ms, key=lambda place: self._time(place)[0]) - 1

@@ -1,8 +1,8 @@
 """The segments of one log, and their files.
 
 Finds the segment of an offset, adds segments and removes them at either end. Independent of
-epochs and watermarks. `stored_segments` has those of a log that is larger than the memory. Counterpart: org.apache.kafka.storage.internals.log.LogSegments,
-LocalLog.
+epochs and watermarks. `stored_segments` has those of a log that is larger than the memory.
+Counterpart: org.apache.kafka.storage.internals.log.LogSegments, LocalLog.
 """
 
 from __future__ import annotations
@@ -34,13 +34,13 @@ class Segments:
     Args:
         storage: of the broker; existing files of this log are loaded.
         log_name: directory of the files.
-        repair: remove at once what does not belong to the log; otherwise `repair` does that.
+        repair: remove the `lost` parts at once; otherwise the method `repair` does that.
 
     Attributes:
         gaps_below: compaction may have left gaps below this offset.
         stored_epochs: the epochs that started below it when it was stored.
         committed_below: the high watermark at the last clean shutdown, or 0.
-        lost: what recovery found that does not belong to the log.
+        lost: the parts of the files that do not belong to the log, as recovery found them.
         point: the state up to the offset from which a start has read the files; None if it has
             read them whole, as for a log in memory.
     """
@@ -237,16 +237,16 @@ class Segments:
 
     @property
     def is_point_due(self) -> bool:
-        """True if a start would have to read more than a little; False for a log in memory."""
+        """True if a new recovery point would save enough reading; False for a log in memory."""
         return False
 
     @property
     def bytes_to_next_point(self) -> int:
-        """After how many more bytes the log needs another recovery point."""
+        """The number of bytes to append until the log needs another recovery point."""
         return _NEVER
 
     def save_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
-        """Let the next start read the log from its present end on; everything is flushed already."""
+        """Write a recovery point at the log end offset; the caller has flushed the log."""
 
     def save_indexes(self, index: int, producers: ProducerStates) -> None:
         """Write the indexes of one segment durably; no effect for a log in memory."""

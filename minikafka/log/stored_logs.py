@@ -1,8 +1,9 @@
 """The logs on a broker's disk, read before the broker registers with the controller.
 
-A broker that shut down cleanly keeps its place in ISRs, because it has all that it had. So the
+A broker that shut down cleanly keeps its place in ISRs, because it has lost no records. So the
 broker must find damage before it registers: a leader with a damaged log would make the other
-replicas delete what it lacks. DIVERGENCE(damaged-log): Kafka does not notice a missing first file.
+replicas delete the records that it lacks. DIVERGENCE(damaged-log): Kafka does not notice a
+missing first file.
 
 A broker with partitions and without its metadata log does not start: it would be an empty
 cluster. Counterpart: LogManager.loadLogs.
@@ -126,7 +127,7 @@ class StoredLogs:
 
 
 def _change(known: LogExtent | None, segments: Segments) -> str:
-    """Return how a log differs from what it was at the last clean shutdown, or an empty text."""
+    """Describe how a log has changed since the last clean shutdown; "" if it has not."""
     if known is None:
         return ""
     end = segments.active.next_offset if segments else 0

@@ -33,7 +33,7 @@ _INDEXES = (".index", ".timeindex")
 
 
 class _Place(NamedTuple):
-    """Where a batch begins in the file, and the offset after the batch before it."""
+    """The file position of a batch, and the end offset of the previous batch."""
 
     position: int
     end_before: Offset
@@ -106,7 +106,7 @@ class StoredSegment(Segment):
         self._index.take(batch.last_offset, position, size, timestamp_ms)
 
     def drop(self, count: int) -> None:
-        """Keep the `count` oldest batches in memory only in the file."""
+        """Drop the `count` oldest batches from memory; they stay in the file."""
         last = self.batches[count - 1]
         self._memory.forget(count, self._ends[count - 1] - self._start)
         self._start, self._start_offset = self._ends[count - 1], last.next_offset
@@ -141,7 +141,7 @@ class StoredSegment(Segment):
             offset = found[-1].next_offset
 
     def position_of(self, offset: Offset) -> int:
-        """Return where the first batch begins in the file that ends at or after `offset`."""
+        """Return the file position of the first batch that ends at or after `offset`."""
         if offset >= self._start_offset:
             return super().position_of(offset)
         try:
@@ -212,7 +212,7 @@ class StoredSegment(Segment):
             self.drop(len(self.batches))
 
     def _keep(self, size: int) -> None:
-        """Let the segment have the first `size` bytes of the file, and no batch in memory."""
+        """Set the segment to the first `size` bytes of the file, with no batch in memory."""
         self.size = self._start = size
         self._last_header = self._index_end()
         self._start_offset = (
@@ -243,7 +243,7 @@ class StoredSegment(Segment):
         self._saved = len(index.offsets), len(index.times)
 
     def reopen(self, end_offset: Offset) -> None:
-        """Take over the batches that end below `end_offset`, for which the file has indexes.
+        """Adopt the file's batches that end below `end_offset`, by means of the stored indexes.
 
         Do nothing if the indexes are missing, or do not fit. The file must be read then.
         """
@@ -260,7 +260,7 @@ class StoredSegment(Segment):
             self._keep(0)
 
     def distrust(self) -> None:
-        """Let the next start read the whole file, because it is damaged."""
+        """Make the next start read the whole file, because it is damaged."""
         self._storage.delete(self._sibling(_INDEXES[0]))
 
     def _sibling(self, suffix: str) -> str:
@@ -270,7 +270,7 @@ class StoredSegment(Segment):
         return b"".join(self._storage.read(name, 0, self._storage.size(name)))
 
     def _write_rest(self, name: str, data: bytearray, known: int) -> None:
-        """Make the file have `data`, of which it has the first `known` bytes."""
+        """Write `data` durably to a file that already has the first `known` bytes of it."""
         size = self._storage.size(name)
         if size == len(data) == known:
             return
@@ -316,7 +316,7 @@ class StoredSegment(Segment):
         return _Place(self._start, self._start_offset)
 
     def _position_of_end(self, end_offset: Offset) -> int:
-        """Return where the batches end in the file that end at or before `end_offset`."""
+        """Return the file position after the batches that end at or before `end_offset`."""
         entry = self._index.before(end_offset - 1)
         start, end = 0 if entry is None else entry.position, self._storage.size(self.name)
         for position, header in self._headers(start, end):

@@ -96,12 +96,12 @@ class StoredSegments(Segments):
 
     @property
     def is_point_due(self) -> bool:
-        """True if a start would have to read more than a little."""
+        """True if a new recovery point would save the next start enough reading."""
         return self._unread_bytes > self._memory.unread_bytes_max // _LITTLE_PART
 
     @property
     def bytes_to_next_point(self) -> int:
-        """After how many more bytes the log needs another recovery point."""
+        """The number of bytes to append until the log needs another recovery point."""
         return max(0, self._memory.unread_bytes_max - self._unread_bytes)
 
     @property
@@ -114,7 +114,7 @@ class StoredSegments(Segments):
         return sum(segment.size for segment in self.items[index:]) - size
 
     def save_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
-        """Let the next start read the log from its present end on; everything is flushed already."""
+        """Write a recovery point at the log end offset; the caller has flushed the log."""
         offset, last = self.active.next_offset, self._unread[0]
         for index in range(self.index_of(last), len(self.items)):
             self.save_indexes(index, producers)

@@ -1,7 +1,8 @@
 """Tracks which transactions of one log are open or aborted, and the last stable offset.
 
 `producer_state.py` updates it. Recovery points (`recovery_point.py`) store the aborted
-transactions; a restart finds the others in batches and markers. Counterparts: TransactionIndex, and the transactions of ProducerStateManager. KIP-98.
+transactions; a restart finds the others in batches and markers.
+Counterparts: TransactionIndex, and the transactions of ProducerStateManager. KIP-98.
 
 Invariant: below `first_unstable` every transaction has ended, and its marker is committed.
 """
@@ -17,7 +18,7 @@ from minikafka.log.files.aborted_transactions import AbortedTransaction
 __all__ = ["NEVER", "TransactionIndex"]
 
 NEVER: Offset = 2**63 - 1
-"""After every offset."""
+"""A value above every offset."""
 
 
 class TransactionIndex:
@@ -41,7 +42,7 @@ class TransactionIndex:
         self.first_unstable = NEVER
 
     def copy(self) -> TransactionIndex:
-        """Return an index with the same transactions, which can change on its own."""
+        """Return an independent copy of the index."""
         other = TransactionIndex()
         other._open, other._last_offsets = self._open.copy(), self._last_offsets.copy()
         other.aborted, other.unreplicated = self.aborted.copy(), self.unreplicated.copy()

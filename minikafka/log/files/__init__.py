@@ -28,6 +28,6 @@ entries:
 
     storage.append(name, encode_offset_index([IndexedOffset(offset, position)], base_offset))
 
-A content that Kafka cannot have written raises `UnreadableFile`. Its caller decides what to do:
-indexes and snapshots can be made again from the `.log` files, and the other files cannot.
+A content that Kafka cannot have written raises `UnreadableFile`. The caller handles it: indexes
+and snapshots can be made again from the `.log` files, and the other files cannot.
 """

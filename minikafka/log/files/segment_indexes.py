@@ -1,4 +1,4 @@
-"""`.index` and `.timeindex`: where a segment has the batch of an offset or of a timestamp.
+"""`.index` and `.timeindex`: the positions of a segment's batches by offset and by timestamp.
 
 Kafka adds an entry to each index after every `index.interval.bytes`, so both are sparse. While a
 segment is active, its indexes have their full size, `segment.index.bytes`, and end with zeros.
