@@ -100,8 +100,8 @@ class PartitionFollower:
 def _up_to_a_gap(batches: Sequence[Batch], leader_high_watermark: Offset) -> Sequence[Batch]:
     """Return the batches before the first gap above the leader's high watermark.
 
-    A new leader may have compacted above its high watermark: it knew a higher one before, and
-    will reach it again.
+    A new leader may have compacted above its high watermark: it had a higher high watermark
+    before, and will reach it again.
     """
     for index, (batch, following) in enumerate(pairwise(batches)):
         gap = following.base_offset != batch.next_offset

@@ -1,6 +1,6 @@
 """The leader of one partition: tracks its followers, the high watermark and the ISR.
 
-Does not send or wait: the broker wakes waiting requests, and sends what `isr_wish` returns to
+Does not send or wait: the broker wakes waiting requests, and sends the result of `isr_wish` to
 the controller. Counterpart: kafka.cluster.Partition. KIP-497, KIP-903, KAFKA-15583.
 
 Rules of this file
@@ -174,7 +174,7 @@ class PartitionLeader:
         return moved and self.maybe_advance_high_watermark(now_ms)
 
     def maybe_advance_high_watermark(self, now_ms: int) -> bool:
-        """Advance the high watermark to what all awaited replicas have; return True if it moved.
+        """Advance the high watermark as far as all awaited replicas allow; return True if so.
 
         It does not move while the ISR is below min.insync.replicas (KAFKA-15583). It also waits
         for a caught-up follower outside the ISR, which could otherwise never reach it under

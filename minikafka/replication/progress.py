@@ -1,4 +1,4 @@
-"""What a partition leader tracks about one follower.
+"""The state of one follower, as the partition leader tracks it.
 
 Counterpart: kafka.cluster.Replica and its ReplicaState.
 """

@@ -34,7 +34,10 @@ Selector: TypeAlias = Callable[[str, ReplicaView, Sequence[ReplicaView]], Broker
 
 
 def _rack_aware(rack: str, leader: ReplicaView, followers: Sequence[ReplicaView]) -> BrokerId:
-    """Return the most advanced follower in the client's rack; the leader if none or it is there."""
+    """Return a replica in the client's rack: the leader, else the most advanced follower.
+
+    Return the leader if the rack has no replica.
+    """
     near = [replica for replica in followers if replica.rack == rack]
     if not rack or leader.rack == rack or not near:
         return leader.broker_id
