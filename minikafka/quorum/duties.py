@@ -86,7 +86,7 @@ class LeaderDuties(LogKeeper):
     def parting(
         self, fetch_offset: Offset, last_fetched_epoch: int
     ) -> tuple[int, Offset] | SnapshotId | None:
-        """Return what `on_fetch` returns, without recording anything."""
+        """Return the result of `on_fetch`, without recording anything."""
         return divergence(self.log, self.snapshots, fetch_offset, last_fetched_epoch)
 
     def on_snapshot_fetch(

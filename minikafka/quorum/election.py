@@ -46,7 +46,7 @@ def may_grant(
     Args:
         role: of this node.
         own_end: of this node's log.
-        state: this node's vote in this epoch, and the last leader that it knew.
+        state: this node's vote in this epoch, and its last known leader.
         heard_leader: True if the leader that it follows has answered a fetch.
     """
     if not is_up_to_date(request.log_end, own_end):

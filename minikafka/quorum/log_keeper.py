@@ -59,7 +59,7 @@ class LogKeeper(EpochKeeper):
         self._note_voters(batches)
 
     def _cut(self, epoch: int, end_offset: Offset) -> None:
-        """Truncate what the leader does not have, with the voters in it."""
+        """Truncate the records that the leader lacks, including their changes of voters."""
         log = self.log
         log.truncate_to(truncation_target(log, epoch, end_offset))
         self.history.truncate(log.log_end_offset)

@@ -79,13 +79,13 @@ class QuorumMachine(LeaderDuties):
         return self.take_effects()
 
     def campaign(self, now_ms: int, now_timestamp_ms: int = NO_TIMESTAMP) -> list[Effect]:
-        """Start an election now, if this node is a voter that knows no leader."""
+        """Start an election now, if this node is a voter without a known leader."""
         if self.is_voter and self.role is Role.UNATTACHED:
             self._ask_around(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
         return self.take_effects()
 
     def tick(self, now_ms: int, now_timestamp_ms: int = NO_TIMESTAMP) -> list[Effect]:
-        """Do what is due at `now_ms`: reminders, a resignation, repeated requests, an election."""
+        """Run the due actions: reminders, a resignation, repeated requests, an election."""
         ballot, leadership = self._ballot, self.leadership
         if ballot is not None:
             self._effects += [SendVote(voter, ballot.request) for voter in ballot.due(now_ms)]
@@ -180,7 +180,7 @@ class QuorumMachine(LeaderDuties):
     def on_leader_unavailable(self, now_ms: int) -> None:
         """Record that the leader could not be reached, or responded that it does not lead.
 
-        DIVERGENCE(remembered-leader): a voter that knows this leader only from before its start
+        DIVERGENCE(remembered-leader): a voter that has this leader only from its stored state
         does not wait for the fetch timeout. A leader that restarts never leads its epoch again.
         """
         if self._remembers_leader and self.role is Role.FOLLOWER and self.is_voter:

@@ -1,6 +1,6 @@
 """Messages between the nodes of the quorum, as plain values.
 
-Fetch has its own in `wire.fetch`. Counterparts: the request classes of KafkaRaftClient;
+Fetch is in `wire.fetch`. Counterparts: the request classes of KafkaRaftClient;
 KIP-595, KIP-996.
 """
 
@@ -17,7 +17,7 @@ __all__ = ["LogEnd", "VoteAnswer", "VoteRequest"]
 
 
 class LogEnd(NamedTuple):
-    """The end of a log. The larger of two belongs to the log that is at least as complete."""
+    """The end of a log. If `a >= b`, the log of `a` is at least as complete as that of `b`."""
 
     epoch: int  # of its last batch, -1 of an empty log
     offset: Offset
@@ -39,7 +39,7 @@ class VoteRequest(Struct, frozen=True):
 
 
 class VoteAnswer(Struct, frozen=True):
-    """The answer to a vote request, with the epoch and leader that the voter knows."""
+    """The answer to a vote request, with the voter's epoch and known leader."""
 
     epoch: int
     leader_id: BrokerId

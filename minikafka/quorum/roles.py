@@ -19,7 +19,7 @@ __all__ = ["LEADER_UNKNOWN", "TRANSITIONS", "Cause", "Role", "next_role"]
 class Role(Enum):
     """The role of a node in its quorum epoch."""
 
-    UNATTACHED = "unattached"  # knows the epoch, not its leader; may have voted in it
+    UNATTACHED = "unattached"  # has an epoch but no known leader; may have voted in it
     PROSPECTIVE = "prospective"  # asks for pre-votes, which change no durable state (KIP-996)
     CANDIDATE = "candidate"  # voted for itself in a new epoch; asks for votes
     LEADER = "leader"  # has a majority; the only one to append
@@ -91,7 +91,7 @@ TRANSITIONS: _Table = _frozen(
 )
 
 LEADER_UNKNOWN = (Role.UNATTACHED, Role.PROSPECTIVE, Role.CANDIDATE, Role.RESIGNED)
-"""Roles in which a node has no leader to turn to, even if its stored state names one."""
+"""Roles in which a node has no leader to contact, even if its stored state names one."""
 
 
 def next_role(role: Role, cause: Cause) -> Role:

@@ -1,4 +1,4 @@
-"""The durable election state of a quorum node: its epoch, its vote and the leader it knew.
+"""The durable election state of a quorum node: its epoch, its vote and the last known leader.
 
 Counterpart: org.apache.kafka.raft.FileQuorumStateStore, with its file name and fields. KIP-595,
 KIP-853.
