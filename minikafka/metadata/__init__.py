@@ -1,1 +1,1 @@
-"""The cluster's metadata: its records, the image that they add up to, and the controller."""
+"""The cluster's metadata: its records, the resulting image, and the controller."""

@@ -5,7 +5,7 @@ KIP-497, KIP-841, KIP-903.
 
 Rules of this file
     isr-from-current-leader: An ISR change is accepted only from the current leader, and only if
-        the leader knows the current state of the partition.
+        the leader has the current state of the partition.
     isr-of-live-brokers: The new ISR contains only live replicas, in their current registration.
 """
 

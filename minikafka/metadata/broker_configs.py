@@ -150,7 +150,7 @@ def _refuse(reason: str, names: list[str]) -> None:
 
 
 def _config_with(image: MetadataImage, name: str, wanted: Mapping[str, str]) -> BrokerConfig:
-    """Return the config of this node's broker if `wanted` are the configs of the resource."""
+    """Return this broker's config as it would be if the resource had the configs `wanted`."""
     config = image.static_config
     own = image.configs.get((BROKER_RESOURCE, str(config.node_id)), {})
     default = image.configs.get((BROKER_RESOURCE, ""), {})

@@ -132,7 +132,7 @@ def preprocess(
         image: of the node that checks.
         resources: in the order of the request.
         receiver: the broker that received the client's request: a BROKER resource must have its
-            id, or the name "". None on the controller, which does not know the receiver.
+            id, or the name "". None on the controller, which does not have the receiver's id.
         replaces: as in `AlterConfigs`.
         may_change_brokers: False if the client has no permission to do so.
     """

@@ -128,7 +128,8 @@ class ConfigEntry(Struct, frozen=True):
     """One config as in DescribeConfigs responses (KIP-133, KIP-226, KIP-569).
 
     `config_source`: 1 topic, 2 this broker (dynamic), 3 all brokers (dynamic), 4 static file, 5
-    default, 6 logger, 7 client metrics, 8 group. `value` is None if it is null or secret. `config_type` is a ConfigType.
+    default, 6 logger, 7 client metrics, 8 group. `value` is None if it is null or secret.
+    `config_type` is a ConfigType.
     """
 
     name: str
@@ -255,8 +256,8 @@ class ResourceResult(Struct, frozen=True):
 class IsrChange(Struct, frozen=True):
     """A leader's request to change the ISR of one partition.
 
-    `new_isr` has each broker id with the broker epoch that the leader knows, or -1 (KIP-903).
-    Both epochs are those in the leader's image.
+    `new_isr` has each broker id with the broker epoch that the leader has for it, or -1
+    (KIP-903). Both epochs are those in the leader's image.
     """
 
     topic_id: TopicId
@@ -289,7 +290,7 @@ class IsrChangeResult(Struct, frozen=True):
 
 
 class ElectionType(IntEnum):
-    """Which leader to elect (KIP-460)."""
+    """The type of a leader election (KIP-460)."""
 
     PREFERRED = 0
     UNCLEAN = 1

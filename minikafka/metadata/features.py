@@ -24,13 +24,13 @@ METADATA_VERSION = "metadata.version"
 KRAFT_VERSION = "kraft.version"
 ELR_VERSION = "eligible.leader.replicas.version"
 
-# metadata.version can go below these levels only with a loss, which Kafka refuses.
+# metadata.version can go below these levels only with a loss of metadata, which Kafka refuses.
 _LEVELS_WITH_NEW_METADATA = frozenset((3, 5, 6, 7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33))
 _UNSUPPORTED = FeatureRange(0, 0, 0)
 
 
 class UpgradeType(IntEnum):
-    """What an update may do to the level of a feature."""
+    """The kind of change that an update may make to the level of a feature."""
 
     UNKNOWN = 0
     UPGRADE = 1

@@ -59,7 +59,7 @@ class _Cache(Struct, eq=False):
     client_metrics: Mapping[str, Mapping[str, str]] | None = None
 
     def __eq__(self, other: object) -> bool:
-        # The content follows from the other fields of an image, so images differ in those.
+        # All caches are equal: their content follows from the other fields of the image.
         return isinstance(other, _Cache)
 
     def __hash__(self) -> int:

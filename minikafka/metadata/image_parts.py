@@ -70,7 +70,7 @@ class BrokerImage(Struct, frozen=True):
     def address(self, listener: str) -> tuple[str, int] | None:
         """Return host and port for clients of a listener; None if the broker does not have it.
 
-        An empty name stands for the first listener.
+        An empty name means the first listener.
         """
         if not listener or (listener == DEFAULT_LISTENER and not self.listeners):
             return self.host, self.port
@@ -127,7 +127,8 @@ class TopicImage(Struct, frozen=True):
 class QuotaEntity(NamedTuple):
     """The clients that share quotas: a user, a client id, both, or an address (KIP-546).
 
-    A part that does not matter is None; the name "" stands for all without quotas of their own.
+    A part that does not matter is None; the name "" is the default for all that have no quotas
+    of their own.
     """
 
     user: str | None = None
@@ -136,7 +137,7 @@ class QuotaEntity(NamedTuple):
 
 
 class ScramCredential(Struct, frozen=True):
-    """What the broker stores of a user's password (RFC 5802)."""
+    """The stored values that are derived from a user's password (RFC 5802)."""
 
     iterations: int
     salt: bytes

@@ -66,7 +66,7 @@ class Liveness:
         return session is not None and now_ms - session.last_contact_ms <= self._timeout_ms
 
     def expired(self, now_ms: int) -> list[BrokerId]:
-        """Return the brokers whose session has expired, the longest silent first."""
+        """Return the brokers whose session has expired, the oldest heartbeat first."""
         late = [
             (session.last_contact_ms, broker_id)
             for broker_id, session in self._sessions.items()

@@ -204,8 +204,8 @@ class ProducerIdsAllocated(Struct, frozen=True):
 class ClientQuotaChanged(Struct, frozen=True):
     """A quota of an entity was set, or removed if `value` is None.
 
-    Users, client ids and addresses that are not part of the entity are None; the name "" stands
-    for the default entity.
+    Users, client ids and addresses that are not part of the entity are None; the name "" means
+    the default entity.
     """
 
     user: str | None
@@ -216,7 +216,7 @@ class ClientQuotaChanged(Struct, frozen=True):
 
 
 class ScramCredentialSet(Struct, frozen=True):
-    """A user got a SCRAM credential, or another one; `mechanism` is Kafka's number."""
+    """A SCRAM credential of a user was set or replaced; `mechanism` is Kafka's number."""
 
     user: str
     mechanism: int

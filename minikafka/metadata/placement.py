@@ -73,7 +73,7 @@ class _Rack:
 
 
 class _Placer:
-    """Returns the replicas of one partition after the other."""
+    """A placement in progress, which chooses the replicas of one partition at a time."""
 
     def __init__(self, brokers: list[BrokerImage], generator: Generator) -> None:
         by_rack: dict[str | None, list[BrokerImage]] = {}
