@@ -265,8 +265,8 @@ def assign_simply(spec: GroupSpec, assignable: Partitions) -> dict[str, Partitio
     """Return the partitions that each member reads. Several members can read the same partition.
 
     First, each member gets one partition, chosen by the hash of its id. Then it keeps its previous
-    partitions that no member got in this way, up to its share. At last, the other partitions are
-    distributed in turn.
+    partitions that no member got in this way, up to its share. Finally, the other partitions
+    are distributed in turn.
 
     Args:
         assignable: the partitions that have share state.
@@ -298,7 +298,7 @@ def _begin(wanted: Mapping[str, Sequence[_Place]]) -> _Owners:
     begun: _Owners = {}
     for member_id, places in wanted.items():
         if places:
-            # Java's remainder has the sign of the hash, and its absolute value is this one.
+            # Java's remainder has the sign of the hash; this is its absolute value.
             place = places[abs(java_hash(member_id)) % len(places)]
             begun.setdefault(place, []).append(member_id)
     return begun

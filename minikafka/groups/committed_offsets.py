@@ -178,7 +178,7 @@ class OffsetTable:
     ) -> tuple[OffsetCommitted, ...]:
         """Return the records that delete all offsets of deleted topics, pending ones included.
 
-        A topic with the same name can exist again, and have offsets. They have its new id.
+        A new topic with the same name may have offsets. They have the new topic id, and stay.
         """
         gone = {
             (group_id, partition): None

@@ -199,7 +199,7 @@ class PartitionResult(NamedTuple):
     error: ErrorCode
 
 
-# --- looking in --------------------------------------------------------------------------
+# --- inspection --------------------------------------------------------------------------
 
 
 class ListedGroup(NamedTuple):
@@ -239,7 +239,7 @@ class ConsumerHeartbeat(Struct, frozen=True):
     request.
 
     Attributes:
-        owned: the partitions that the member owns, according to itself.
+        owned: the partitions that the member reports as its own.
         makes_own_id: true for API version 1 and later, in which members create their ids.
         may_describe: whether the user may describe a topic; None without an authorizer.
     """

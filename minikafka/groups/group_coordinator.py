@@ -249,7 +249,7 @@ class GroupCoordinator:
                 yield from ((group_id, member_id) for member_id in group.members)
 
     def end_sessions(self, present: Container[tuple[str, ...]], now: Moment) -> None:
-        """Let the sessions of all members but the present ones expire; `tick` removes them.
+        """Expire the sessions of all members that are not in `present`; `tick` removes them.
 
         Args:
             present: group ids and member ids, as from `members`.
@@ -259,18 +259,19 @@ class GroupCoordinator:
         )
 
     def check_now(self, now: Moment) -> None:
-        """Let the next `tick` delete expired offsets, whenever that is due."""
+        """Make the next `tick` delete expired offsets, even if the check is not due yet."""
         self._table.timers.schedule(_CLEANUP, now.ms, self._cleanup)
 
     def skip(self, ms: int, connected: Container[TimerKey], *, first: bool) -> None:
         """Prepare for a clock that is about to skip `ms`, in several steps.
 
-        The caller ends with `check_now`, so the periodic check needs no steps. Connected members keep their sessions, because their clients would have sent heartbeats.
-        They had no time to take part in a rebalance that began since the first step, so its
-        timeout does not pass either.
+        The caller ends with `check_now`, so the periodic check needs no steps. Connected
+        members keep their sessions, because their clients would have sent heartbeats. They had
+        no time to take part in a rebalance that began since the first step, so its timeout does
+        not pass either.
 
         Args:
-            ms: what is left to skip, in this step and the later ones.
+            ms: the time that is left to skip, in this step and the later ones.
             connected: group id and member id of each member with a connected client.
             first: True for the first step.
         """
@@ -468,7 +469,7 @@ class GroupCoordinator:
     def describe_streams_group(self, group_id: str) -> tuple[StreamsGroup, StreamsGroup]:
         """Return the committed state of a streams group, and the group with its latest state.
 
-        Only the second one has what the log does not have, such as the configured topology.
+        Only the second has the state that is not in the log, such as the configured topology.
 
         Raises:
             KafkaError: GROUP_ID_NOT_FOUND.

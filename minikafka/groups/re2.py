@@ -178,7 +178,7 @@ _CATEGORIES = [
     "Zp",
     "Zs",
 ]
-# The scripts that subscriptions have been seen to name; none but the first two has ASCII in it.
+# The Unicode scripts that an expression can name; only the first two contain ASCII characters.
 _SCRIPTS = [
     "Latin",
     "Common",

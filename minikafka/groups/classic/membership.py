@@ -146,7 +146,8 @@ def _first_record(join: _Join) -> Decision[None]:
 def _has_room(table: GroupTable, group: ClassicGroup, member_id: str) -> bool:
     """Return whether group.max.size permits the member (KIP-389).
 
-    During a rebalance, only members that have joined again count. So the last ones are rejected.
+    During a rebalance, only members that have joined again count. So the last members to join
+    are rejected.
     """
     limit = table.limits.group_max_size
     member = group.members.get(member_id)
@@ -242,8 +243,8 @@ def _rejoin(join: _Join, member: ClassicGroupMember) -> Decision[None]:
 def _replace_static(join: _Join, instance_id: str, new_id: str) -> Decision[None]:
     """Give a static member that joins without its member id a new one (KIP-345).
 
-    It replaces its previous self. In a stable group it keeps the assignment, and there is no
-    rebalance.
+    The new member id replaces the old id. In a stable group the member keeps the assignment,
+    and there is no rebalance.
     """
     table, group, now = join.table, join.group, join.now
     old_id = group.static_members[instance_id]
@@ -279,7 +280,7 @@ def _store_static(
         answer = generation_answer(group, member.member_id)
         leads = group.leader == member.member_id
         if command.supports_skip_assignment:
-            # KIP-814: the response names the leader, and tells it to skip the assignment.
+            # KIP-814: the response names the leader, and sets `skip_assignment`.
             answer = _with(answer, skip_assignment=leads)
         else:
             # The response must not name this member as leader, or it would compute an assignment.

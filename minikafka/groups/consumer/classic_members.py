@@ -3,7 +3,7 @@
 They send JoinGroup, SyncGroup, Heartbeat and LeaveGroup. JoinGroup does the same as a heartbeat of
 the consumer protocol, and SyncGroup returns the assignment. Heartbeat returns REBALANCE_IN_PROGRESS
 if the member has partitions to revoke or to get. No request waits for other members.
-Counterpart: classicGroupJoinToConsumerGroup and its like in GroupMetadataManager. KIP-848.
+Counterpart: classicGroupJoinToConsumerGroup and similar in GroupMetadataManager. KIP-848.
 """
 
 from __future__ import annotations
@@ -276,7 +276,7 @@ def _await_join(table: GroupTable, group_id: str, member: ConsumerMember, now: M
 def heartbeat_mixed(
     table: GroupTable, group: ConsumerGroup, command: Heartbeat, now: Moment
 ) -> Decision[ErrorCode]:
-    """Extend the session of a member. REBALANCE_IN_PROGRESS tells it to join again.
+    """Extend the session of a member. REBALANCE_IN_PROGRESS makes it join again.
 
     This happens if there is a new target assignment, if the member has to revoke partitions, or if the
     partitions that it waits for are free.

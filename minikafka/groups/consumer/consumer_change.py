@@ -1,4 +1,4 @@
-"""How one member changes its group, by a ConsumerGroupHeartbeat or by a JoinGroup.
+"""Applies a member's ConsumerGroupHeartbeat or JoinGroup to its consumer group.
 
 Counterpart: the numbered steps of GroupMetadataManager.consumerGroupHeartbeat,
 TargetAssignmentBuilder, CurrentAssignmentBuilder. KIP-848, KIP-1251, KIP-1263.
@@ -105,7 +105,7 @@ class _Step:
         self._owned = owned
 
     def still_owns(self, partitions: Partitions) -> bool:
-        """Return whether the member has any of these. Without a report, we assume that it has."""
+        """Return True if the member reports any of these partitions, or sends no report."""
         if self._owned is None:
             return True
         return any(
@@ -276,7 +276,7 @@ def static_member(
     *,
     speaks_classic: bool = False,
 ) -> ConsumerMember:
-    """Return a static member that joins, which can replace its previous self (KIP-345).
+    """Return a static member that joins, possibly in place of its old member id (KIP-345).
 
     Raises:
         KafkaError: UNRELEASED_INSTANCE_ID if the previous member has not left. A classic member,

@@ -79,7 +79,7 @@ def check_room(
 ) -> None:
     """Raise KafkaError GROUP_MAX_SIZE_REACHED if a new member exceeds the limit.
 
-    A static member can replace its previous self.
+    A static member can replace the member with the same group.instance.id.
     """
     if group.static_member(instance_id) is not None:
         return

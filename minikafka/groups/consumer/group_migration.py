@@ -65,7 +65,7 @@ def upgrade(
 ) -> ConsumerGroup:
     """Return a classic group with members as a consumer group, with its records.
 
-    Members that wait for a rebalance get a response that tells them to join again.
+    Members that wait for a rebalance get a response that makes them join again.
 
     Raises:
         KafkaError: GROUP_ID_NOT_FOUND if the group cannot be converted.
@@ -170,7 +170,7 @@ def _once(partitions: Partitions, taken: set[tuple[TopicId, int]]) -> Partitions
     return partitions_of((topic_id, (number,)) for topic_id, number in mine)
 
 
-# --- and back ----------------------------------------------------------------------------
+# --- to a classic group ------------------------------------------------------------------
 
 
 def may_downgrade(

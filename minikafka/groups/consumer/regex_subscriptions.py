@@ -32,7 +32,7 @@ REFRESH_INTERVAL_MIN_MS = 10_000
 
 
 class ExpressionChange(Enum):
-    """What a request does to a member's subscription by expression."""
+    """The effect of a request on a member's subscription by regular expression."""
 
     NONE = 0
     UNRESOLVED = 1

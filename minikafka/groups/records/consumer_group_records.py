@@ -67,7 +67,8 @@ class GroupEpoch(RecordOfGroup[StoredEpoch], frozen=True):
 class PartitionMetadata(RecordOfGroup[bytes], frozen=True):
     """The topics of a group (ConsumerGroupPartitionMetadata).
 
-    Kafka wrote this record until version 4.0. We only delete it, as later versions do.
+    Kafka wrote this record until version 4.0. The coordinator only deletes it, as later
+    versions do.
     """
 
 

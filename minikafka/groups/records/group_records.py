@@ -1,8 +1,8 @@
 """The records of `__consumer_offsets`, equal to those of Apache Kafka 4.4 byte by byte.
 
 A key begins with the number of its record type, and a value with its version. A null value deletes
-the entry of the key. We read the older versions that Kafka reads. The other modules of this
-folder have the records of consumer groups, share groups and streams groups.
+the entry of the key. The decoder reads the same older versions as Kafka. The other modules of
+this folder have the records of consumer groups, share groups and streams groups.
 Counterpart: GroupCoordinatorRecordHelpers, GroupCoordinatorRecordSerde and the generated classes
 OffsetCommitKey, OffsetCommitValue, GroupMetadataKey, GroupMetadataValue. KIP-848, KIP-915.
 """

@@ -49,7 +49,7 @@ class RecordOfMember(Struct, Generic[T], frozen=True):
 
 
 class RecordLayout(NamedTuple):
-    """How records of one class are stored.
+    """The storage format of one class of records.
 
     The last field of the class is `value`; None deletes the entry. The key has the fields before
     it, which are strings.
@@ -57,7 +57,7 @@ class RecordLayout(NamedTuple):
     Attributes:
         kind: the number at the start of the key.
         write: encodes a value.
-        read: decodes a value of version 0, from behind the version.
+        read: decodes a value of version 0, starting after the version.
     """
 
     record: Any
@@ -72,7 +72,7 @@ class RecordLayout(NamedTuple):
         return key, None if record.value is None else self.write(record.value)
 
     def decode(self, key: RecordReader, value: bytes | None) -> Any:
-        """Return the record; `key` is read from behind the kind."""
+        """Return the record; `key` is read starting after the kind."""
         names = [key.string() for _ in self.record.__match_args__[:-1]]
         if value is None:
             return self.record(*names, None)

@@ -204,7 +204,7 @@ def _reconciled(
     records: list[ShareGroupRecord],
     now: Moment,
 ) -> ShareMember:
-    """Return the member with its target assignment, and add the records of what changed.
+    """Return the member with its target assignment, and add the records of the changes.
 
     Args:
         epoch: the group epoch. A new target assignment is computed if the last one is older, but

@@ -1,7 +1,7 @@
 """One group of the classic protocol: its members, its generation, its state.
 
-The group keeps these facts consistent. `classic/membership.py` and `classic/rebalance.py` decide
-who may join and when a rebalance ends.
+The group keeps these facts consistent. `classic/membership.py` and `classic/rebalance.py`
+decide which members may join and when a rebalance ends.
 Counterpart: ClassicGroup, ClassicGroupMember, ClassicGroupState. KIP-62, KIP-345, KIP-394.
 
 Rules of this file
@@ -147,8 +147,8 @@ class ClassicGroupMember:
     def has_satisfied_heartbeat(self) -> bool:
         """Return whether the member is alive without a heartbeat, because it waits for a response.
 
-        This is false for a new member. We do not read from a connection that waits for a response,
-        so we cannot notice that the client is gone.
+        This is false for a new member. The coordinator does not notice if the client of a
+        waiting request is gone.
         """
         if self.is_new:
             return False
@@ -446,7 +446,7 @@ class ClassicGroup:
             raise KafkaError(ErrorCode.REBALANCE_IN_PROGRESS)
 
     def is_subscribed_to(self, topic: str) -> bool:
-        """Return whether a consumer may be subscribed to the topic, also if we cannot read that."""
+        """Return True if a consumer subscribes to the topic or a subscription is unreadable."""
         if self.subscribed is None:
             return self.protocol_type == CONSUMER_PROTOCOL_TYPE
         return topic in self.subscribed
@@ -462,7 +462,7 @@ class ClassicGroup:
             topics.update(dict.fromkeys(named))
         return tuple(topics)
 
-    # --- looking in -----------------------------------------------------------------------------
+    # --- inspection ---------------------------------------------------------------------------
 
     def listed(self) -> ListedGroup:
         """Return the group for ListGroups."""

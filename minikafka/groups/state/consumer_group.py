@@ -215,7 +215,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         self._regexes: dict[str, int] = {}
         self._assignors: dict[str, int] = {}
 
-    # --- looking in ------------------------------------------------------------------------
+    # --- inspection ------------------------------------------------------------------------
 
     @property
     def state(self) -> ConsumerState:
@@ -263,7 +263,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
 
         Args:
             former: members that change or leave.
-            updated: what the changed members become, and new members.
+            updated: the new state of the changed members, and new members.
             expressions: resolved expressions to use instead of the group's.
         """
         known = self.expressions if expressions is None else expressions

@@ -66,7 +66,10 @@ class Timers:
                 self.schedule(key, now_ms, action)
 
     def postpone(self, ms: int, is_spared: Callable[[TimerKey], bool], since: int) -> int:
-        """Move deadlines that were set after number `since`; return the number of the last one."""
+        """Delay by `ms` the deadlines that `is_spared` selects, if set after number `since`.
+
+        Return the number of the last deadline that was set.
+        """
         for key, (deadline_ms, number, action) in self._set.items():
             if number > since and is_spared(key):
                 self._set[key] = (deadline_ms + ms, number, action)

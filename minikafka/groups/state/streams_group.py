@@ -159,7 +159,7 @@ class StreamsMember(Struct, frozen=True):
         )
 
 
-# --- what the log does not have ----------------------------------------------------------
+# --- state that is not in the log --------------------------------------------------------
 
 
 class GroupStatus(Struct, frozen=True):
@@ -209,7 +209,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         topology: None while the first record is being replayed.
         configured: the topology and the topics at the last check. Like the attributes below, it is
             not in the log, and is lost with the coordinator.
-        task_offsets: what members reported, by member id.
+        task_offsets: the offsets that members reported, by member id.
         shutdown_member_id: the member that requested the shutdown of the application.
         endpoint_epoch: increases when the endpoints or their tasks change.
     """
@@ -258,7 +258,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         return found[-1] if found else None
 
     def request_shutdown(self, member_id: str) -> None:
-        """Let all members stop. The first request counts until the group is empty."""
+        """Request that all members stop. The first request counts until the group is empty."""
         self.shutdown_member_id = self.shutdown_member_id or member_id
 
     # --- offsets ---------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 """Compares a topology with the topics of the cluster, and finds the internal topics to create.
 
-The number of tasks of a subtopology is the highest partition number of its source topics. A
-repartition topic without a number of its own gets that of the subtopologies that write to it, or
+The number of tasks of a subtopology is the highest partition count of its source topics. A
+repartition topic without a count of its own gets that of the subtopologies that write to it, or
 of the topics that it is joined with. A changelog topic has one partition per task.
 Counterpart: InternalTopicManager, RepartitionTopics, CopartitionedTopicsEnforcer, ChangelogTopics.
 KIP-1071.
@@ -132,7 +132,7 @@ class _Counts:
     # --- repartition topics ----------------------------------------------------------------
 
     def _repartition_counts(self) -> dict[str, int]:
-        """Return the partition count of each repartition topic, following the data."""
+        """Return the partition count of each repartition topic, upstream topics first."""
         sources = [each for part in self._topology for each in part.repartition_source_topics]
         counts = {each.name: each.partitions for each in sources if each.partitions}
         waiting = [

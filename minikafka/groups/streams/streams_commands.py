@@ -33,7 +33,7 @@ class StreamsHeartbeat(Struct, frozen=True):
 
     Attributes:
         endpoint_epoch: the epoch of the endpoint information that the member has.
-        owned: the tasks that the member owns, according to itself.
+        owned: the tasks that the member reports as its own.
         tags: names and values, sorted by name.
         offsets: sums of changelog offsets by task.
         shuts_down: whether all members should stop.

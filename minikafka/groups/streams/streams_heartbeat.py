@@ -3,7 +3,7 @@
 Counterpart: GroupMetadataManager.streamsGroupHeartbeat, TargetAssignmentBuilder. KIP-1071.
 
 Rules of this file
-    1. The member is created or updated, and the first one brings the topology of the group.
+    1. The member is created or updated, and the first one sets the topology of the group.
     2. The topology is compared with the topics of the cluster. The caller creates missing internal
        topics.
     3. The group epoch grows if members, topics or configs changed, and leads to a new target
@@ -167,7 +167,7 @@ class _Beat:
         return member
 
     def _returned(self, holder: StreamsMember) -> StreamsMember:
-        """Return a static member that joins in place of its former self (KIP-345)."""
+        """Return a static member that joins in place of its old member id (KIP-345)."""
         group, member_id = self._group, self._command.member_id
         if holder.epoch != LEAVE_STATIC_EPOCH:
             raise KafkaError(

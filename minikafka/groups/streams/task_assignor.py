@@ -1,8 +1,8 @@
 """The sticky task assignor: distributes tasks over the members of a streams group.
 
-A member keeps its active tasks as long as they are not more than its share. Then come the members
-that have the state of a task, and last the process with the fewest tasks per thread. Standby tasks
-follow the same order. No process gets two copies of a task.
+A member keeps its active tasks as long as they are not more than its share. The other tasks go
+to members that have their state, or else to the process with the fewest tasks per thread.
+Standby tasks follow the same order. No process gets two copies of a task.
 Counterpart: StickyTaskAssignor, ProcessState. KIP-1071.
 """
 
@@ -21,7 +21,7 @@ _Holder: TypeAlias = Callable[[TaskId], str | None]
 
 
 class TaskMember(Struct, frozen=True):
-    """A member with the tasks that it has now, and what it reported of their state."""
+    """A member with the tasks that it has now, and the offsets that it reported for tasks."""
 
     process_id: str
     active: frozenset[TaskId] = frozenset()
@@ -109,7 +109,7 @@ class _Assignor:
         self._quota = _Quota(count + copies * standby_count, len(members))
 
     def targets(self) -> dict[str, TargetTasks]:
-        """Return what was assigned."""
+        """Return the tasks that were assigned to each member."""
         return {
             member_id: TargetTasks(frozenset(tasks), frozenset(self._standby[member_id]))
             for member_id, tasks in self._active.items()
@@ -138,7 +138,7 @@ class _Assignor:
         self._quota.reached(process.counts[member_id])
 
     def _least_loaded(self, candidates: Iterable[str]) -> str | None:
-        """Return the first candidate, unless the process and the thread of a later one have less."""
+        """Return the first candidate, or a later one with less load in process and thread."""
         best, process_load, member_load = None, 0.0, 0
         for member_id in candidates:
             process, count = self._process(member_id), self._count(member_id)
@@ -173,7 +173,7 @@ class _Assignor:
     # --- standby tasks ---------------------------------------------------------------------
 
     def assign_standby(self) -> None:
-        """Give copies of the tasks with state to other processes, as many as there are."""
+        """Give copies of stateful tasks to other processes, as far as processes suffice."""
         tasks = sorted(self._tasks(stateful_only=True), key=_by_partition, reverse=True)
         left: dict[TaskId, int] = {}
         for task in tasks if self._standby_count else ():

@@ -83,7 +83,7 @@ class _TaskStep:
         self._owned = owned
 
     def still_owns(self, tasks: AssignedTasks) -> bool:
-        """Return whether the member has any of these. Without a report, we assume that it has."""
+        """Return True if the member reports any of these tasks, or sends no report."""
         owned = self._owned
         if owned is None:
             return True
