@@ -22,7 +22,7 @@ _THROTTLED_MIN = 2
 
 
 class AcquireMode(IntEnum):
-    """How `max_records` is meant, with Kafka's numbers (`share.acquire.mode` of consumers)."""
+    """The meaning of `max_records`: a consumer's `share.acquire.mode`, by Kafka's numbers."""
 
     BATCH_OPTIMIZED = 0
     """A limit that the end of a batch may exceed."""

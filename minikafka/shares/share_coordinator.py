@@ -82,7 +82,7 @@ class ShareCoordinator:
             else:
                 self._shares[key] = record.value
                 self._note_leader(key, record.value.leader_epoch)
-                # As in Kafka, a snapshot that was not due for the updates does not reset them.
+                # As in Kafka, a snapshot resets the count of updates only at its limit.
                 if self._updates.get(key, 0) >= self._updates_per_snapshot:
                     self._updates[key] = 0
 

@@ -141,7 +141,7 @@ class SharePartition:
             if state is RecordState.ARCHIVING:
                 late = count >= self.limits.delivery_count_limit
                 self._note_dead(stored, DELIVERED_TOO_OFTEN if late else REJECTED)
-        # Invariant: from `start_offset` up to here nothing may be delivered.
+        # Invariant: no record from `start_offset` up to this offset can be delivered.
         self._quiet_until = start_offset
         self.move_start()
 
@@ -195,7 +195,7 @@ class SharePartition:
         Args:
             fetch_offset: the offset from which the log was read.
             batches: first and last offset of each batch in the log, both inclusive.
-            max_records: stop after this many records; `mode` says how strictly.
+            max_records: stop after this many records; `mode` determines how strictly.
             batch_size: split new records into pieces of about this many, at the ends of
                 batches.
             aborted: first and last offset of each batch that the group must not get.
@@ -229,7 +229,7 @@ class SharePartition:
         return without(acquisition.acquired, aborted)
 
     def _room(self, fetch_offset: Offset, max_records: int, last: Offset) -> tuple[Offset, int]:
-        """Return the last offset to acquire, and how many records; `max_record_locks` limits new ones."""
+        """Return the last offset and count to acquire; `max_record_locks` limits new ones."""
         room = self.limits.max_record_locks - self.in_flight_count
         if room <= 0 and fetch_offset < self.end_offset:
             return min(last, self.end_offset - 1), min(
@@ -390,7 +390,7 @@ class SharePartition:
         return dead
 
     def bury(self, dead: DeadRecords) -> list[StateBatch]:
-        """Archive records after they were written to the dead-letter topic; return the states to persist."""
+        """Archive records that reached the dead-letter topic; return the states to persist."""
         dead.records.become(RecordState.ARCHIVED, dead.delivery_count)
         return [
             StateBatch(dead.first, dead.last, int(RecordState.ARCHIVED), dead.delivery_count)
@@ -447,7 +447,7 @@ class SharePartition:
         self.start_offset = self._flight.take_done(self.start_offset)
 
     def check_invariants(self) -> None:
-        """Assert what must hold between two calls."""
+        """Assert the invariants that hold between two calls."""
         position = self.start_offset
         for each in self._flight:
             assert position <= each.first <= each.last < self.end_offset
