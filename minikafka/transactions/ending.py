@@ -52,7 +52,7 @@ _V2_CURRENT: Mapping[tuple[TransactionState, bool], TransactionState | ErrorCode
     MappingProxyType(
         {
             **_V1,
-            # A producer may abort without knowing whether the transaction has begun.
+            # A producer may abort if it is uncertain whether the transaction has begun.
             (_S.EMPTY, False): _S.PREPARE_ABORT,
             (_S.COMPLETE_COMMIT, True): _INVALID,
             (_S.COMPLETE_COMMIT, False): _S.PREPARE_ABORT,

@@ -48,7 +48,7 @@ class MarkersOwed(Struct, frozen=True):
 
 
 class MarkerOutcome(Enum):
-    """How to continue after the response of a partition leader."""
+    """The next action after the response of a partition leader."""
 
     WRITTEN = "written"
     AGAIN = "again"
@@ -79,7 +79,7 @@ _OUTCOMES: Mapping[ErrorCode, MarkerOutcome] = MappingProxyType(
 
 
 def outcome_of(error: ErrorCode) -> MarkerOutcome:
-    """Return how to continue after an error code; unknown errors are retried."""
+    """Return the next action after an error code; unknown errors are retried."""
     return _OUTCOMES.get(error, MarkerOutcome.AGAIN)
 
 

@@ -72,7 +72,7 @@ class TransactionMetadata(Struct, frozen=True):
     def bumped(
         self, timeout_ms: int, expected_epoch: int | None, timestamp_ms: int
     ) -> TransactionMetadata:
-        """Return it initialized with the next epoch, or with the current one if the owner retries.
+        """Return the state with the next epoch, or with the current epoch if the owner retries.
 
         Args:
             expected_epoch: the epoch that the producer has (KIP-360); None for a new producer.
@@ -95,7 +95,7 @@ class TransactionMetadata(Struct, frozen=True):
     def rotated(
         self, producer_id: ProducerId, timeout_ms: int, keeps_last: bool, timestamp_ms: int
     ) -> TransactionMetadata:
-        """Return it initialized with another producer id, at epoch 0.
+        """Return the state initialized with another producer id, at epoch 0.
 
         Args:
             keeps_last: the owner has sent its epoch, and may retry with it.
@@ -123,7 +123,7 @@ class TransactionMetadata(Struct, frozen=True):
     def added(
         self, partitions: Iterable[TopicPartition], version: int, timestamp_ms: int
     ) -> TransactionMetadata:
-        """Return it with more partitions; the first ones begin the transaction."""
+        """Return the state with more partitions; the first partitions begin the transaction."""
         begins = self.state in ENDED
         return self._transit(
             replace(
@@ -143,7 +143,7 @@ class TransactionMetadata(Struct, frozen=True):
         next_producer_id: ProducerId,
         timestamp_ms: int,
     ) -> TransactionMetadata:
-        """Return it with the decision; from version 2 on, this also increments the epoch (KIP-890).
+        """Return the state with the decision, and from version 2 on the next epoch (KIP-890).
 
         Args:
             next_producer_id: for the next transaction, if the epochs are exhausted; otherwise
@@ -167,7 +167,7 @@ class TransactionMetadata(Struct, frozen=True):
         )
 
     def fenced(self, version: int, timestamp_ms: int) -> TransactionMetadata:
-        """Return it with an abort by the coordinator, in an epoch that fences the producer."""
+        """Return the state with the coordinator's abort, whose epoch fences the producer."""
         former = self
         if version < V2:
             epoch = min(self.producer_epoch + 1, EPOCH_MAX)
@@ -177,7 +177,7 @@ class TransactionMetadata(Struct, frozen=True):
         )
 
     def completed(self, timestamp_ms: int) -> TransactionMetadata:
-        """Return it after all markers are written."""
+        """Return the state after all markers are written."""
         state = (
             TransactionState.COMPLETE_COMMIT
             if self.state is TransactionState.PREPARE_COMMIT

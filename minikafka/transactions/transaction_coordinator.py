@@ -256,7 +256,7 @@ class TransactionCoordinator:
             raise KafkaError(ErrorCode.PRODUCER_FENCED)
         return known
 
-    # --- looking in ------------------------------------------------------------------------
+    # --- inspection ------------------------------------------------------------------------
 
     def describe(self, transactional_id: str) -> TransactionMetadata:
         """Return a transactional id, without the partitions that already have their marker.
@@ -323,7 +323,7 @@ class TransactionCoordinator:
         return None
 
     def check_now(self, now: Moment) -> None:
-        """Let the next `tick` look for timeouts and unused ids, whenever that is due."""
+        """Make the next `tick` look for timeouts and unused ids, even if no check is due."""
         self._next_abort_check_ms = self._next_expiry_check_ms = now.ms
 
     @property
