@@ -1,1 +1,1 @@
-"""Security of client connections: TLS certificates, SASL, and who the client is."""
+"""Security of client connections: TLS certificates, SASL, and the client's principal."""

@@ -1,7 +1,7 @@
 """One ACL, and filters for ACLs.
 
-Counterpart: org.apache.kafka.metadata.authorizer.StandardAcl, org.apache.kafka.common.acl.AclBindingFilter;
-KIP-290.
+Counterpart: org.apache.kafka.metadata.authorizer.StandardAcl,
+org.apache.kafka.common.acl.AclBindingFilter; KIP-290.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from minikafka.security.authorization import Operation, ResourceType
 __all__ = ["EVERYONE", "WILDCARD", "Acl", "AclFilter", "PatternType", "Permission"]
 
 WILDCARD = "*"
-"""Stands for every resource name, if the pattern is literal, and for every host."""
+"""Matches every host, and every resource name if the pattern is literal."""
 
 EVERYONE = "User:*"
 
@@ -33,7 +33,7 @@ class PatternType(IntEnum):
 
 
 class Permission(IntEnum):
-    """What an ACL does, with Kafka's numbers of AclPermissionType; ANY is for filters only."""
+    """The effect of an ACL, numbered as Kafka's AclPermissionType; ANY is for filters only."""
 
     UNKNOWN = 0
     ANY = 1

@@ -68,7 +68,7 @@ class AclIndex(Struct, frozen=True):
         if literal:
             if name in literal:
                 found.append(literal[name])
-            # Kafka's search passes over the wildcard if the name begins with the same character.
+            # As in Kafka, wildcard ACLs are skipped if the name itself begins with `*`.
             if WILDCARD in literal and not name.startswith(WILDCARD):
                 found.append(literal[WILDCARD])
         prefixed = self.patterns.get((resource_type, PatternType.PREFIXED))

@@ -1,4 +1,4 @@
-"""What a user may do with which resource: Kafka's operations, resource types and errors.
+"""The terms of authorization: Kafka's operations, resource types and errors.
 
 Counterpart: org.apache.kafka.common.acl.AclOperation, org.apache.kafka.common.resource.ResourceType,
 org.apache.kafka.security.authorizer.AclEntry.
@@ -64,7 +64,10 @@ class ResourceType(IntEnum):
 
 
 class Authorizer(Protocol):
-    """Decides what users may do. Counterpart: org.apache.kafka.server.authorizer.Authorizer."""
+    """The interface that allows or denies the operations of users.
+
+    Counterpart: org.apache.kafka.server.authorizer.Authorizer.
+    """
 
     def allows(
         self,
@@ -74,13 +77,13 @@ class Authorizer(Protocol):
         resource_type: ResourceType,
         name: str,
     ) -> bool:
-        """Return True if the user may do this with the resource, from this address."""
+        """Return True if the user may do the operation on the resource, from this address."""
         ...
 
     def allows_any(
         self, principal: Principal, host: str, operation: Operation, resource_type: ResourceType
     ) -> bool:
-        """Return True if the user may do this with at least one resource of the type (KIP-679)."""
+        """Return True if the user has the permission for some resource of the type (KIP-679)."""
         ...
 
 

@@ -1,9 +1,9 @@
 """Kafka's own authorizer: decides by the ACLs in the cluster's metadata.
 
-A matching DENY has precedence over every ALLOW. Without a matching ACL the answer is no, except if
-`allow.everyone.if.no.acl.found` is set and the resource has no ACL at all. Counterpart:
-org.apache.kafka.metadata.authorizer.StandardAuthorizerData, org.apache.kafka.server.authorizer.Authorizer;
-KIP-801.
+A matching DENY has precedence over every ALLOW. Without a matching ACL the operation is denied,
+unless `allow.everyone.if.no.acl.found` is set and the resource has no ACL at all. Counterpart:
+org.apache.kafka.metadata.authorizer.StandardAuthorizerData,
+org.apache.kafka.server.authorizer.Authorizer; KIP-801.
 """
 
 from __future__ import annotations
@@ -27,11 +27,11 @@ _IMPLIED_BY: Mapping[int, tuple[Operation, ...]] = MappingProxyType(
         _O.DESCRIBE_CONFIGS: (_O.ALL, _O.DESCRIBE_CONFIGS, _O.ALTER_CONFIGS),
     }
 )
-"""The operations that an ACL can allow instead; a DENY implies nothing."""
+"""For each operation, the operations whose ALLOW implies it; a DENY implies nothing."""
 
 
 class StandardAuthorizer:
-    """Decides what users may do.
+    """An authorizer that allows or denies the operations of users by ACLs.
 
     Args:
         acls: returns the present ACLs.
@@ -50,7 +50,7 @@ class StandardAuthorizer:
         resource_type: ResourceType,
         name: str,
     ) -> bool:
-        """Return True if the user may do this with the resource, from this address."""
+        """Return True if the user may do the operation on the resource, from this address."""
         user = str(principal)
         if user in self._super_users:
             return True
@@ -73,11 +73,11 @@ class StandardAuthorizer:
     def allows_any(
         self, principal: Principal, host: str, operation: Operation, resource_type: ResourceType
     ) -> bool:
-        """Return True if the user may do this with at least one resource of the type (KIP-679).
+        """Return True if the user may do the operation on some resource of the type (KIP-679).
 
         Implied operations do not count here.
         """
-        # As in Kafka, any name will do if no ACL denies it.
+        # As in Kafka, first try an arbitrary name: one allowed resource is enough.
         if self.allows(principal, host, operation, resource_type, "hardcode"):
             return True
         users, host = (str(principal), EVERYONE), java_address(host)

@@ -1,1 +1,1 @@
-"""Authenticates clients; time, chance and credentials are arguments."""
+"""Authenticates clients; time, randomness and credentials are arguments."""

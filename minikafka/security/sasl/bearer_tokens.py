@@ -25,13 +25,13 @@ __all__ = [
 ]
 
 SignatureCheck: TypeAlias = Callable[[dict[str, Any], bytes, bytes], None]
-"""Raises TokenRejected if the signature does not fit: (header, signed data, signature)."""
+"""Raises TokenRejected if the signature is invalid: (header, signed data, signature)."""
 
 _PARTS = 3
 
 
 class TokenRejected(Exception):
-    """A token is not accepted; `scope` is the one that it lacks, as the client gets it."""
+    """A token is rejected; `scope` is the missing scope, as it is sent to the client."""
 
     def __init__(self, reason: str, scope: str | None = None) -> None:
         super().__init__(reason)
@@ -46,7 +46,7 @@ class BearerUser(Struct, frozen=True):
 
 
 class TokenRules(Struct, frozen=True):
-    """What a token must contain.
+    """The requirements for the claims of a token.
 
     Args:
         user_claim: the claim with the name of the user.
@@ -54,7 +54,7 @@ class TokenRules(Struct, frozen=True):
         scope: each of these must be in the scope of the token.
         skew_ms: how far the clocks of brokers and issuers may differ.
         audience: the token must be for one of these, if there are any.
-        issuer: who must have issued the token, or None.
+        issuer: the required issuer of the token, or None.
     """
 
     user_claim: str = "sub"

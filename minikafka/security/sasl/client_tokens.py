@@ -16,9 +16,9 @@ from minikafka.security.sasl.scram_exchange import SCRAM_HASHES
 __all__ = ["BrokerWithoutPassword", "ClientTokens", "plain_tokens", "scram_tokens"]
 
 ClientTokens: TypeAlias = Generator[bytes, bytes, None]
-"""Yields the tokens of a client, and is sent those of the broker."""
+"""A generator that yields the client's tokens and receives the broker's tokens."""
 
-# Kafka's clients have the lower limit. The upper one bounds the time of the hash.
+# The lower limit is that of Kafka's clients. The upper limit bounds the time for hashing.
 _ITERATIONS = range(4096, 1_000_001)
 
 

@@ -1,4 +1,4 @@
-"""What all SASL mechanisms have in common."""
+"""The interface and the errors that all SASL mechanisms share."""
 
 from __future__ import annotations
 

@@ -63,7 +63,7 @@ def signature_check(key_set: bytes) -> SignatureCheck:
 
 
 def _public_key(key: Mapping[str, str]) -> rsa.RSAPublicKey | ec.EllipticCurvePublicKey | None:
-    """Return a public key, or None for a kind of key that is not served."""
+    """Return a public key, or None for a kind of key that is not supported."""
     if key["kty"] == "RSA":
         return rsa.RSAPublicNumbers(_number(key["e"]), _number(key["n"])).public_key()
     if key["kty"] == "EC":

@@ -1,4 +1,7 @@
-"""SASL/OAUTHBEARER (RFC 7628). Counterparts: OAuthBearerSaslServer, OAuthBearerClientInitialResponse."""
+"""SASL/OAUTHBEARER (RFC 7628).
+
+Counterparts: OAuthBearerSaslServer, OAuthBearerClientInitialResponse.
+"""
 
 from __future__ import annotations
 

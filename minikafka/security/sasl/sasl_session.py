@@ -1,7 +1,7 @@
 """The authentication of one connection: which requests are allowed, and when it must be repeated.
 
 Before a client is authenticated, it can send ApiVersions, SaslHandshake and SaslAuthenticate only.
-If the session has an end, the client authenticates again over the same connection before.
+If the session can expire, the client first authenticates again over the same connection.
 Counterparts: SaslServerAuthenticator, KafkaChannel; KIP-43, KIP-152, KIP-368.
 """
 
@@ -26,7 +26,7 @@ _REAUTHENTICATION_MS_MIN = 1000
 
 
 class SaslRequest(Enum):
-    """What a request is for the authentication."""
+    """The kinds of requests that the authentication distinguishes."""
 
     API_VERSIONS = auto()
     HANDSHAKE = auto()
@@ -46,7 +46,7 @@ class SaslService(Protocol):
         ...
 
     def session_ms_max(self, mechanism: str) -> int:
-        """Return `connections.max.reauth.ms`; 0 if sessions have no end."""
+        """Return `connections.max.reauth.ms`; 0 if sessions do not expire."""
         ...
 
 
@@ -126,7 +126,7 @@ class SaslSession(Session):
         return request is SaslRequest.HANDSHAKE and self._state is not _State.FAILED
 
     def _begins_again(self, now_ms: int) -> bool:
-        """Begin to authenticate again, if the session has an end and it is not too soon."""
+        """Begin to authenticate again, if the session can expire and it is not too soon."""
         if self._ends_ms is None:
             return False
         if self._begun_ms is not None and now_ms - self._begun_ms < _REAUTHENTICATION_MS_MIN:
@@ -158,7 +158,7 @@ class SaslSession(Session):
     def authenticate(self, token: bytes, now_ms: int, wall_ms: int) -> tuple[bytes, int]:
         """Return the response to a token, and for how many milliseconds the session lasts.
 
-        The session lasts 0 ms if it has no end, or if the client must send more tokens.
+        The duration is 0 if the session does not expire, or the client must send more tokens.
 
         Raises:
             AuthenticationRefused: the client is rejected; the message is for the client.

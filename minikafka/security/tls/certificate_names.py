@@ -130,7 +130,7 @@ def distinguished_name(certificate: bytes) -> str:
 
 
 def _header(encoded: bytes) -> tuple[int, int]:
-    """Return where the content of a DER value begins and ends."""
+    """Return the start and the end position of the content of a DER value."""
     length, start = encoded[1], 2
     if length & 0x80:
         start += length & 0x7F
