@@ -20,7 +20,7 @@ M = TypeVar("M", bound=Meter)
 
 
 class ClientQuota(Generic[M]):
-    """The limits of one quota, and what the clients use.
+    """The limits of one quota, and the usage of the clients.
 
     Args:
         make: returns a new meter for clients that share a limit.
@@ -31,7 +31,7 @@ class ClientQuota(Generic[M]):
         self._meters: Meters[Sharing, M] = Meters(make)
 
     def set_limits(self, limits: Mapping[QuotaEntity, float]) -> None:
-        """Replace all limits; what clients have used still counts."""
+        """Replace all limits; the recorded usage still counts."""
         self._limits = QuotaLimits(limits)
 
     def limit(self, user: str, client_id: str) -> float | None:
@@ -58,7 +58,7 @@ class RateQuota(ClientQuota[QuotaRate]):
         self._throttle_ms_max = throttle_ms_max
 
     def record(self, user: str, client_id: str, value: float, now_ms: int) -> int:
-        """Count what a client has used; return for how many milliseconds it must wait."""
+        """Record a client's usage; return its throttle time in milliseconds."""
         found = self._meter(user, client_id, now_ms)
         if found is None:
             return 0
@@ -70,17 +70,17 @@ class RateQuota(ClientQuota[QuotaRate]):
         return excess_ms
 
     def take_back(self, user: str, client_id: str, value: float, now_ms: int) -> None:
-        """Do not count a value that was recorded at this time."""
+        """Subtract a value that was recorded at `now_ms`."""
         found = self._meter(user, client_id, now_ms)
         if found is not None:
             found[0].record(-value, now_ms)
 
     def rates(self, now_ms: int) -> dict[Sharing, float]:
-        """Return what clients use per second, by user and client id."""
+        """Return the usage per second, by user and client id."""
         return {client: meter.rate(now_ms) for client, meter in self._meters.items()}
 
     def burst(self, user: str, client_id: str) -> float | None:
-        """Return what a client can use at once after a pause; None without a limit."""
+        """Return the largest burst of a client after a pause; None without a limit."""
         limit = self.limit(user, client_id)
         return None if limit is None else limit * self._window.burst_s
 
@@ -94,7 +94,7 @@ class BucketQuota(ClientQuota[TokenBucket]):
     def take(
         self, user: str, client_id: str, count: int, now_ms: int, *, strict: bool
     ) -> tuple[bool, int]:
-        """Ask for some changes.
+        """Count `count` changes against the limit of a client.
 
         Args:
             strict: refuse the changes if earlier ones have exceeded the limit.

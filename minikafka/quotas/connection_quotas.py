@@ -25,7 +25,7 @@ from minikafka.quotas.quota_rate import QuotaRate, QuotaWindow
 __all__ = ["ConnectionLimits", "ConnectionQuotas", "ConnectionVerdict"]
 
 _LOOK_AGAIN_MS = 1_000
-"""How soon a waiting connection notices that a limit was raised."""
+"""The interval in which a waiting connection is checked again, since a limit may be raised."""
 
 
 class ConnectionLimits(Struct, frozen=True):
@@ -51,7 +51,7 @@ class ConnectionLimits(Struct, frozen=True):
 
 
 class ConnectionVerdict(Struct, frozen=True):
-    """What happens to a connection.
+    """The decision to admit or to close a new connection.
 
     Attributes:
         number: the connection.
@@ -71,7 +71,7 @@ class _Client(Struct):
 
 
 class _Acceptor:
-    """The connections that wait at one listener; `ready_ms` is when the first one may go on."""
+    """The connections that wait at one listener; the rates delay the first until `ready_ms`."""
 
     def __init__(self, window: QuotaWindow) -> None:
         self.queue: deque[_Client] = deque()
@@ -97,7 +97,7 @@ class ConnectionQuotas:
         self._rates: Meters[str, QuotaRate] = Meters(lambda: QuotaRate(window))
 
     def arrive(self, number: int, listener: str, address: str) -> None:
-        """Let a new connection wait until `admissions` decides on it."""
+        """Queue a new connection until `admissions` decides on it."""
         self._acceptor(listener).queue.append(_Client(number, listener, address))
 
     def count(self, number: int, listener: str, address: str) -> None:
@@ -107,7 +107,7 @@ class ConnectionQuotas:
         self._acceptor(listener).count += 1
 
     def leave(self, number: int) -> None:
-        """Forget a connection that has closed."""
+        """Stop counting a connection that has closed."""
         client = self._open.pop(number, None)
         if client is None:
             for acceptor in self._acceptors.values():
@@ -121,7 +121,7 @@ class ConnectionQuotas:
             del self._counts[client.address]
 
     def admissions(self, now_ms: int) -> tuple[list[ConnectionVerdict], int | None]:
-        """Decide on the connections whose time has come.
+        """Decide on the waiting connections that no limit delays any longer.
 
         Returns:
             The decisions, and when to call this method again; None if no connection waits.

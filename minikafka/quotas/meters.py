@@ -1,4 +1,4 @@
-"""Keeps a meter for each client, and forgets those of idle clients.
+"""Keeps a meter for each client, and removes the meters of idle clients.
 
 Clients choose their ids freely, so that the number of meters has no other bound.
 """
@@ -11,14 +11,14 @@ from typing import Generic, Protocol, TypeVar
 __all__ = ["METERS_MIN", "Meter", "Meters"]
 
 METERS_MIN = 1_000
-"""Meters before the first look for idle ones."""
+"""The least number of meters at which idle meters are removed."""
 
 
 class Meter(Protocol):
-    """Measures what a client uses."""
+    """A measurement of one client's usage."""
 
     def is_idle(self, now_ms: int) -> bool:
-        """Return True if the meter is like a new one."""
+        """Return True if the meter is in its initial state."""
         ...
 
 
@@ -46,7 +46,7 @@ class Meters(Generic[K, M]):
         return self._meters.items()
 
     def get(self, client: K, now_ms: int) -> M:
-        """Return the meter of a client, which may be a new one."""
+        """Return the meter of a client; create it if it does not exist."""
         meter = self._meters.get(client)
         if meter is None:
             if len(self._meters) >= self._count_max:

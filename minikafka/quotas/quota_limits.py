@@ -33,7 +33,7 @@ class QuotaLimits:
         return bool(self._limits)
 
     def find(self, user: str, client_id: str) -> tuple[Sharing, float] | None:
-        """Return which requests share the limit of a client, and the limit; None without one."""
+        """Return the `Sharing` and the limit of a client; None if it has no limit."""
         shared_user, shared_id = sharing = self._sharing(user, client_id)
         if shared_user and shared_id:
             found = self._first(
@@ -44,12 +44,12 @@ class QuotaLimits:
         elif shared_id:
             found = self._first((None, shared_id), (None, ""))
         else:
-            # As in Kafka, the default of client ids is not for clients without one.
+            # As in Kafka, the default for client ids does not apply to a client without an id.
             found = None
         return None if found is None else (sharing, found)
 
     def _sharing(self, user: str, client_id: str) -> Sharing:
-        """Return whose requests count together."""
+        """Return the user and the client id whose requests count against the same limit."""
         if self._kinds <= {(False, True)}:
             return "", client_id
         if self._kinds == {(True, False)}:

@@ -24,7 +24,7 @@ def quota_window(config: BrokerConfig, prefix: str = "quota") -> QuotaWindow:
 
 
 class ClientRate(Struct, frozen=True):
-    """What the clients that share a limit use per second.
+    """The usage per second of the clients that share a limit.
 
     Attributes:
         metric: Kafka's name of the metric, after that of its group.
@@ -73,7 +73,7 @@ class QuotaManager:
             )
 
     def rates(self, now_ms: int) -> Iterator[ClientRate]:
-        """Yield what clients with a limit use; partitions have no rate."""
+        """Yield the usage of clients that have a limit; the partition quota has no rate."""
         for metric, quota in (
             ("produce_byte_rate", self.produced),
             ("fetch_byte_rate", self.fetched),
@@ -83,5 +83,5 @@ class QuotaManager:
                 yield ClientRate(metric, user, client_id, rate)
 
     def limits(self, user: str, client_id: str) -> bool:
-        """Return True if a client has any limit."""
+        """Return True if any limit applies to a client."""
         return any(quota.limit(user, client_id) is not None for quota in self._by_name.values())

@@ -1,4 +1,4 @@
-"""Measures what clients use against a limit: a rate over a window, and a token bucket.
+"""Measures the usage of clients against a limit: a rate over a window, and a token bucket.
 
 Pure: time is an argument. Counterparts: Rate, SampledStat and TokenBucket in
 org.apache.kafka.common.metrics.stats; org.apache.kafka.server.quota.QuotaUtils.
@@ -41,8 +41,8 @@ class _Sample:
 class QuotaRate:
     """A rate per second.
 
-    A sample counts until a whole window has passed since its last value. The time that has
-    passed is at least that of all samples but one, so that a short burst is no violation.
+    A sample counts until a whole window has passed since its last value. The elapsed time
+    counts as at least the length of all samples but one, so that a short burst is no violation.
     """
 
     __slots__ = ("_samples", "_window")
@@ -52,7 +52,7 @@ class QuotaRate:
         self._samples: deque[_Sample] = deque()
 
     def record(self, value: float, now_ms: int) -> None:
-        """Add a value; a negative one takes back an earlier one."""
+        """Add a value; a negative value cancels an earlier value."""
         samples = self._samples
         if not samples or now_ms - samples[-1].start_ms >= self._window.sample_ms:
             self._drop_old(now_ms)
@@ -66,7 +66,7 @@ class QuotaRate:
         return sum(each.value for each in self._samples) * 1000 / elapsed_ms
 
     def excess_ms(self, limit: float, now_ms: int) -> int:
-        """Return after what time without new values the rate is `limit`; 0 if it is not above."""
+        """Return the idle time until the rate is down to `limit`; 0 if it is not above."""
         rate = self.rate(now_ms)
         if rate <= limit:
             return 0
@@ -91,9 +91,9 @@ class QuotaRate:
 
 
 class TokenBucket:
-    """Tokens that come back at the rate of the quota, up to those of one window (KIP-599).
+    """A bucket that refills at the rate of the quota, up to the tokens of one window (KIP-599).
 
-    A request may take more tokens than there are. The next one then has to wait.
+    A request may take more tokens than the bucket has. The next request then has to wait.
     """
 
     __slots__ = ("_tokens", "_updated_ms", "_window")
@@ -104,7 +104,7 @@ class TokenBucket:
         self._updated_ms = 0
 
     def tokens(self, limit: float, now_ms: int) -> float:
-        """Return the tokens that there are now."""
+        """Refill the bucket, and return its tokens; negative if it has a debt."""
         burst = limit * self._window.sample_count * self._window.sample_ms / 1000
         if self._tokens is None:
             self._tokens = burst
@@ -114,11 +114,11 @@ class TokenBucket:
         return self._tokens
 
     def take(self, count: float, limit: float, now_ms: int) -> None:
-        """Take tokens, also if there are too few."""
+        """Take tokens, even if the bucket has too few."""
         self._tokens = self.tokens(limit, now_ms) - count
 
     def missing_ms(self, limit: float, now_ms: int) -> int:
-        """Return after what time the bucket has no debt; 0 if it has none."""
+        """Return the time until the bucket has no debt; 0 if it has none."""
         tokens = self.tokens(limit, now_ms)
         return int(-tokens / limit * 1000 + 0.5) if tokens < 0 else 0
 
