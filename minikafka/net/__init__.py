@@ -1,1 +1,1 @@
-"""Connections between brokers and from clients: listener, channels, links. Knows only frames."""
+"""Connections between brokers and from clients: listener, channels, links; only frames."""

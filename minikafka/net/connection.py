@@ -30,7 +30,7 @@ RESET_ON_CLOSE = Struct("ii").pack(1, 0)
 # read has filled it.
 SCRATCH_BYTES_MIN = 8 * 1024
 SCRATCH_BYTES = 128 * 1024
-# Pending requests of one connection at which it stops reading.
+# The number of pending requests at which a connection stops reading.
 PENDING_MAX = 1_000
 # Approximate limit of one write; the next one waits if the client does not read.
 WRITE_BYTES = 256 * 1024
@@ -55,7 +55,7 @@ def _nothing() -> None:
 
 @cache
 def _descriptors_for_clients() -> int:
-    """Return the descriptor from which on the broker needs the rest for its own files."""
+    """Return the limit for the descriptors of clients; the broker's files need the rest."""
     try:
         from resource import RLIM_INFINITY, RLIMIT_NOFILE, getrlimit
     except ImportError:  # Windows
@@ -65,7 +65,7 @@ def _descriptors_for_clients() -> int:
 
 
 def _bad_frame(data: bytes, frame_bytes_max: int) -> str:
-    """Return what a client sent instead of a frame with a valid length."""
+    """Describe what a client sent instead of a frame with a valid length."""
     if data.startswith(_HTTP_METHODS):
         return "it sent an HTTP request; the HTTP API has a port of its own"
     if data[:2] == b"\x16\x03":
@@ -133,8 +133,8 @@ class Connection(asyncio.BufferedProtocol):
         peer_port: port of the client.
         client_id: from the first request; None before.
         refusal: why the broker closed the connection, if the client made a mistake.
-        on_made: called once when the connection is open; None if nothing needs to know.
-        session: who the client is.
+        on_made: called once when the connection is open; may be None.
+        session: the authenticated state of the client.
     """
 
     def __init__(
@@ -371,8 +371,8 @@ class Connection(asyncio.BufferedProtocol):
                     # On a closing transport `write` does nothing, but in CPython 3.12 and 3.13
                     # `writelines` fails, or leaves the descriptor registered with the selector.
                     self._transport.writelines(buffers)
-                    # Some releases of CPython 3.12 and 3.13 forget this after `writelines`, and
-                    # queue any amount for a client that does not read.
+                    # Some releases of CPython 3.12 and 3.13 omit this call after `writelines`,
+                    # and queue without limit for a client that does not read.
                     getattr(self._transport, "_maybe_pause_protocol", _nothing)()
         if self._last is not None and slots and slots[0] is self._last:
             self.close()

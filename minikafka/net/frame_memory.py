@@ -1,7 +1,7 @@
 """Memory for large frames, which the log keeps.
 
 A new page costs more than the copy of its bytes from the socket, if the kernel maps the pages one
-by one. So it maps all pages of a large frame at once, where it can.
+by one. So this module maps all pages of a large frame at once, if the system supports that.
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ _FLAGS = getattr(mmap, "MAP_POPULATE", 0) and (
 
 
 def new_memory(size: int) -> memoryview:
-    """Return writable memory; it is free again when the last view of it is gone.
+    """Return writable memory; it is freed when its last view is gone.
 
     Raises:
-        MemoryError: there is not enough.
+        MemoryError: there is not enough memory.
     """
     if _FLAGS and size >= MAPPED_BYTES_MIN:
-        # Without memory, and at the limit of mappings, `bytearray` decides.
+        # If memory or mappings run out, fall back to `bytearray`.
         with contextlib.suppress(OSError):
             return memoryview(mmap.mmap(-1, size, flags=_FLAGS))
     return memoryview(bytearray(size))

@@ -19,7 +19,7 @@ Endpoint: TypeAlias = int | str
 """A broker id, or the name of a client."""
 
 CLIENTS_MAX = 10_000
-"""Client ids that a cluster remembers."""
+"""The number of client ids that a cluster keeps."""
 
 
 class _Link:
@@ -120,7 +120,7 @@ class LinkTable:
         return link is not None and link.cut
 
     def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
-        """Return True if neither end is paused, and neither direction is cut."""
+        """Return True if neither end is frozen, and neither direction is cut."""
         return not (self._is_frozen(a, b) or self.is_cut(a, b) or self.is_cut(b, a))
 
     def meet(self, client_id: str) -> None:
@@ -138,7 +138,7 @@ class LinkTable:
         return source in self._frozen or target in self._frozen
 
     def _let_go(self) -> None:
-        """Deliver what waits on links that are neither cut nor frozen any more."""
+        """Deliver the waiting data of links that are neither cut nor frozen any more."""
         for (source, target), link in self._links.items():
             if not link.cut and not self._is_frozen(source, target):
                 while link.in_flight < len(link.waiting):

@@ -1,4 +1,4 @@
-"""Timers that come earlier if the clock is advanced."""
+"""Timers that fire earlier if the clock is advanced."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ __all__ = ["MovableTimers"]
 
 
 class _MovableTimer(Struct, eq=False):
-    """One call that is due later; `when` is on the clock below."""
+    """One call that is due later; `_when` is a time of the underlying clock."""
 
     _pending: dict[_MovableTimer, None]
     _when: float
@@ -41,12 +41,12 @@ class _MovableTimer(Struct, eq=False):
 
     def _call(self) -> None:
         self._pending.pop(self, None)
-        self._set = None  # it refers back to this timer, and only a collection frees a cycle
+        self._set = None  # break the reference cycle, which only a collection would free
         self._callback(*self._args)
 
 
 class MovableTimers:
-    """Timers on a clock that only passes, which `advance` brings nearer."""
+    """Timers on a clock that cannot be set; `advance` makes them fire earlier instead."""
 
     def __init__(self, time: TimeSource) -> None:
         self._time = time
@@ -62,6 +62,6 @@ class MovableTimers:
         return timer
 
     def advance(self, seconds: float) -> None:
-        """Bring all timers `seconds` nearer. Those that are due then keep their order."""
+        """Make all timers fire `seconds` earlier. Timers that become due keep their order."""
         for timer in tuple(self._pending):
             timer.arm(self._time, seconds)

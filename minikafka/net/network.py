@@ -127,5 +127,5 @@ class Network:
         self.links.heal()
 
     def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
-        """Return True if neither end is paused, and neither direction is cut."""
+        """Return True if neither end is frozen, and neither direction is cut."""
         return self.links.are_connected(a, b)

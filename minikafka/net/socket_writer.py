@@ -63,7 +63,7 @@ class SocketWriter:
         self.go_on()
 
     def go_on(self) -> None:
-        """Send what waits, until the socket is full. asyncio has called `pause_writing` then."""
+        """Send the waiting buffers until the socket is full; asyncio then pauses writing."""
         transport = self._transport
         while self._left and not transport.is_closing():
             queued = transport.get_write_buffer_size()
@@ -73,7 +73,7 @@ class SocketWriter:
                 transport.write(self._take(_PIECE_BYTES))
 
     def finish(self) -> None:
-        """Pass everything that waits to the transport, which closes after it has sent it."""
+        """Pass all waiting buffers to the transport, which sends them before it closes."""
         while self._left:
             self._transport.write(self._left.popleft())
 

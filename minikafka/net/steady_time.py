@@ -1,14 +1,14 @@
-"""Timers on a clock that stands still while the event loop cannot run.
+"""Timers on a clock that stops while the event loop cannot run.
 
 The loop of a test's cluster shares its process with the application, and its machine with other
 programs. A C call that holds the GIL for seconds, a blocking call in the loop, or a busy machine
 stops all brokers at once. If their clock went on meanwhile, the sessions of brokers and clients
-would expire at the end of the pause, although all of them are well.
+would expire at the end of the pause, although none of them has failed.
 
-The clock therefore moves by at most `STEP_S` between two ticks, which come often enough while a timer
-is set. Requests read it, too. If the loop is so busy with them that no timer can run, the clock must
-not go on: a broker that cannot send its heartbeats would lose its session, and the elections would
-lead to more requests.
+The clock therefore moves by at most `STEP_S` between two ticks, which come often enough while a
+timer is set. Requests read the clock, too. If the loop is so busy with requests that no timer
+can run, the clock must not go on: a broker that cannot send its heartbeats would lose its
+session, and the elections would lead to more requests.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ class SteadyTime:
     Only the thread of the loop may use them, except for `last_time`.
 
     Attributes:
-        last_time: what `time` last returned, for other threads.
+        last_time: the last result of `time`, for other threads.
     """
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
@@ -127,7 +127,7 @@ class SteadyTime:
             self._tick = self._loop.call_later(max(0.0, self._tick_at - now), self._on_tick)
 
     def _on_tick(self) -> None:
-        """Make the calls that are due now; what they add waits for the next tick."""
+        """Make the calls that are due now; timers that they set wait for the next tick."""
         self._tick = None
         now, heap, due = self.time(), self._heap, []
         self._left = STEP_S

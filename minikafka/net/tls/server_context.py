@@ -1,4 +1,4 @@
-"""The TLS settings of a listener, and the parts that a client has, too.
+"""The TLS settings of a listener, and the parts that clients share.
 
 Counterparts: SslFactory, DefaultSslEngineFactory.
 """
@@ -84,7 +84,7 @@ def load_key(context: ssl.SSLContext, keystore: KeyStore) -> None:
 
 
 def _missing_part(pem: bytes) -> str | None:
-    """Return what a keystore lacks; OpenSSL has the same text for all of these."""
+    """Return why a keystore is unusable; OpenSSL has the same message for all these causes."""
     if b"PRIVATE KEY-----" not in pem:
         return "it has no private key"
     if b"CERTIFICATE-----" not in pem:

@@ -1,8 +1,8 @@
 """TLS between a socket and a connection, on the server side.
 
-asyncio has TLS, too. But if a handshake fails, it drops the alert, which tells a client whether its
-certificate is missing, unknown or expired. It also does not report connections whose handshake is
-under way, so that a stopping server could not close them.
+asyncio has TLS, too. But if a handshake fails, it drops the alert, which shows a client whether
+its certificate is missing, unknown or expired. It also does not report connections whose
+handshake is under way, so that a stopping server could not close them.
 
 DIVERGENCE(tls-alerts): OpenSSL chooses other alerts than Java.
 """
@@ -165,7 +165,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
         self._closing = True
         if self._open:
             with suppress(ssl.SSLError):
-                self._tls.unwrap()  # says that the end is not an interruption
+                self._tls.unwrap()  # sends close_notify, which marks an orderly end
         self._flush()
         self._socket.close()
 
