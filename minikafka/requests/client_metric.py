@@ -1,7 +1,7 @@
 """Decodes the metrics that clients push to brokers: OpenTelemetry's protocol buffers.
 
-Only what clients of Kafka send is read: gauges and sums of numbers, with their labels. Counterpart:
-opentelemetry/proto/metrics/v1/metrics.proto. KIP-714.
+Reads only the types that Kafka's clients send: gauges and sums of numbers, with their labels.
+Counterpart: opentelemetry/proto/metrics/v1/metrics.proto. KIP-714.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class ClientMetric(Struct, frozen=True):
 
 
 class PushedMetrics(Struct, frozen=True, dict=True):
-    """What a client pushed at once.
+    """The metrics in one push of a client.
 
     Attributes:
         broker: the broker that received it.

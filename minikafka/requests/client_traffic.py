@@ -1,4 +1,4 @@
-"""What all brokers of a cluster share about the requests of clients."""
+"""The request journal and the fault rules, which all brokers of a cluster share."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class ClientTraffic:
     """The journal of requests, and the fault rules.
 
     Attributes:
-        rules: None until the first rule comes, so that most clusters never import them.
+        rules: None until the first rule is added, so that most clusters never import them.
     """
 
     __slots__ = ("journal", "rules")

@@ -46,8 +46,8 @@ class FaultRule:
         nth: the first matching request that fails, counted from 1.
         chance: probability that a matching request fails, from 0 to 1. The cluster's seed
             decides.
-        when: called for each matching request; the rule rests while it returns False. It runs on
-            the cluster's event loop, so it must not wait.
+        when: called for each matching request; the rule does not fire if it returns False.
+            It runs on the cluster's event loop, so it must not wait.
 
     Raises:
         TypeError: an argument has the wrong type.

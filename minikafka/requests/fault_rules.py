@@ -1,4 +1,4 @@
-"""The fault rules of a cluster, and the decision which of them a request meets.
+"""The fault rules of a cluster, and the choice of the rules that apply to a request.
 
 Rules of this file
     A request, or a part of it, gets the error or the closed connection of one rule only: the
@@ -82,7 +82,7 @@ class ActiveFault:
         return True
 
     def let_go(self) -> None:
-        """Let the requests continue that this rule holds, and hold no more."""
+        """Release the requests that this rule holds, and hold no further requests."""
         self.released = True
         waiting, self.on_release = self.on_release, []
         for wake in waiting:
@@ -106,7 +106,7 @@ class PartError:
 
 @dataclass(slots=True)
 class Injection:
-    """What happens to one request."""
+    """The faults that are injected into one request."""
 
     faults: list[ActiveFault] = field(default_factory=list)
     errors: list[PartError] = field(default_factory=list)
@@ -141,10 +141,10 @@ class FaultRules:
     def add(
         self, rule: FaultRule, remove: Callable[[ActiveFault], None] | None = None
     ) -> ActiveFault:
-        """Apply a rule to the requests that come from now on.
+        """Apply a rule to all later requests.
 
         Args:
-            remove: what the rule's own `remove` calls; the default is the method of this object.
+            remove: called by the rule's own `remove`; the default is the method of this object.
         """
         self._count += 1
         draw = self._generator(f"fault:{self._count}")
@@ -153,7 +153,7 @@ class FaultRules:
         return fault
 
     def remove(self, fault: ActiveFault) -> None:
-        """Remove a rule, and let the requests continue that it holds."""
+        """Remove a rule, and release the requests that it holds."""
         self.active = tuple(each for each in self.active if each is not fault)
         fault.let_go()
 
@@ -169,7 +169,7 @@ class FaultRules:
         client_id: str | None,
         find_parts: Callable[[], Sequence[Part]],
     ) -> Injection | None:
-        """Return what happens to a request, or None if no rule fires.
+        """Return the faults to inject into a request, or None if no rule fires.
 
         Args:
             find_parts: returns the parts of the request; called only if a rule can match.

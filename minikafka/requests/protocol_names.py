@@ -9,7 +9,7 @@ from minikafka.wire.versions import SERVED, ApiKey
 
 __all__ = ["api_named", "did_you_mean", "error_named"]
 
-# Names that Kafka gave up, and that some clients still use.
+# Names that Kafka no longer uses, and that some clients still use.
 _FORMER_NAMES = {
     "groupcoordinatornotavailable": ErrorCode.COORDINATOR_NOT_AVAILABLE,
     "grouploadinprogress": ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,

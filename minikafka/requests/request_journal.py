@@ -1,7 +1,7 @@
 """Records the requests of clients and their responses, cheaply and within bounds.
 
 Rules of this file
-    A recorded request costs the broker a few references: it is decoded when somebody looks.
+    A recorded request costs the broker a few references: it is decoded only when it is read.
     The journal keeps no record batch of a large request or response.
 """
 
@@ -97,13 +97,13 @@ class RequestJournal:
         self._trim()
 
     def _trim(self) -> None:
-        """Forget the oldest requests until the journal keeps its limits."""
+        """Remove the oldest requests until the journal is within its limits."""
         exchanges = self.exchanges
         while len(exchanges) > ENTRIES_MAX or (self._size > BYTES_MAX and len(exchanges) > 1):
             self._size -= exchanges.popleft()[-1]
 
     def clear(self) -> None:
-        """Forget all requests."""
+        """Remove all requests."""
         self.exchanges.clear()
         self._size = 0
 

@@ -99,7 +99,7 @@ class RecordedRequest:
         return tuple(dict.fromkeys(_errors_in(self.response)))
 
     def __repr__(self) -> str:
-        """Return one line: who asked which broker for what, and what went wrong."""
+        """Return one line with the API, the client, the broker, the topics and the errors."""
         text = f"{self.api} v{self.version} from {self.client_id!r} to broker {self.broker}"
         if self.topics:
             text += f" for {', '.join(self.topics)}"
@@ -186,5 +186,5 @@ class RequestLog(Sequence[RecordedRequest]):
         ]
 
     def clear(self) -> None:
-        """Forget all requests so far."""
+        """Remove all requests that were recorded so far."""
         self._journal.clear()

@@ -68,7 +68,7 @@ _GROUP_KEY = 0
 
 
 class Part(NamedTuple):
-    """One thing that a message names; None for what it does not name."""
+    """A partition, topic, group or transactional id in a message; other fields are None."""
 
     group: str | None = None
     transactional_id: str | None = None
@@ -78,7 +78,7 @@ class Part(NamedTuple):
 
 
 def parts_of(message: Any) -> Iterator[Part]:
-    """Return the smallest things that a message names: partitions, else topics, else groups."""
+    """Return the smallest parts that a message names: partitions, else topics, else groups."""
     return _parts(message, Part())
 
 
@@ -161,7 +161,7 @@ def _parts(message: Any, outer: Part) -> Iterator[Part]:
 
 
 def _keep(message: Any, outer: Part, gone: Callable[[Part], bool]) -> tuple[Any, bool]:
-    """Return a struct without the parts that go, and whether anything is left of it."""
+    """Return a struct without the `gone` parts, and whether anything is left of it."""
     here = _here(message, outer)
     kept_arrays: dict[str, Any] = {}
     named = left = False

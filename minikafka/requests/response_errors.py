@@ -99,7 +99,7 @@ def errors_for(api_key: int, version: int, parts: Sequence[Part], code: ErrorCod
 def _errors(
     levels: tuple[_Level, ...], parts: Sequence[Part], code: ErrorCode
 ) -> dict[str, object]:
-    """Return the arrays with one struct for each thing that the parts name at this level."""
+    """Return the arrays with one struct for each id that the parts have at this level."""
     arrays: dict[str, object] = {}
     for level in levels:
         groups: dict[tuple[object, ...], list[Part]] = {}
@@ -158,7 +158,7 @@ def merged(response: Any, errors: Any) -> Any:
 
 
 def _merged_items(own: Iterable[Any], wrong: Iterable[Any]) -> list[Any]:
-    """Return the own structs, those with an error replaced, and the other errors after them."""
+    """Return `own` with matching structs replaced from `wrong`, then the rest of `wrong`."""
     waiting = list(wrong)
     items = []
     for item in own:
@@ -173,7 +173,7 @@ def _merged_items(own: Iterable[Any], wrong: Iterable[Any]) -> list[Any]:
 
 
 def _identity(item: Any) -> frozenset[tuple[str, object]]:
-    """Return the ids of a struct; one that is equal makes two structs the same."""
+    """Return the ids of a struct; two structs match if they have an id in common."""
     names = field_names(type(item))
     found = ((name, getattr(item, name)) for name in _IDENTIFYING if name in names)
     return frozenset((name, value) for name, value in found if value not in (None, ZERO_ID))
