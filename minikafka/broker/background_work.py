@@ -63,7 +63,7 @@ class BackgroundWork:
         return answer
 
     def keep_going(self, what: str, coroutine: Coroutine[Any, Any, None]) -> None:
-        """Run a coroutine until `stop`; report to the event loop if it ends before."""
+        """Run a coroutine until `stop`; report its exception to the event loop if it fails."""
 
         def ended(done: Deferred[None]) -> None:
             try:
@@ -113,7 +113,7 @@ class BackgroundWork:
         for timer in self._periodic.values():
             timer.cancel()
         self._periodic.clear()
-        # Metadata that arrives meanwhile can start another one.
+        # Metadata that arrives meanwhile can start another task.
         while tasks := [task for task in self._tasks if not task.done()]:
             for task in tasks:
                 task.cancel()

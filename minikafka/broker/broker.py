@@ -77,8 +77,8 @@ def incarnation_id(seeds: Seeds) -> uuid.UUID:
 class BrokerObserver(LogObserver, GroupObserver, Protocol):
     """Follows the work of one broker, for the invariants of simulated runs.
 
-    A method is called after the event that it names, if it does not say otherwise. An observer
-    must not change anything. A broker works without an observer.
+    The broker calls a method after the event that it names, unless its docstring differs. An
+    observer must not change anything. A broker works without an observer.
     """
 
     def started(self, broker: Broker) -> None:
@@ -127,7 +127,7 @@ class BrokerObserver(LogObserver, GroupObserver, Protocol):
         ...
 
     def failed(self, api_key: int, error: Exception) -> None:
-        """The handler of a request raised an exception that is no error of Kafka."""
+        """The handler of a request raised an exception other than a `KafkaError`."""
         ...
 
 
@@ -321,7 +321,7 @@ class Broker:
 
         return TransactionVerifier(self.services.channels, self.transactions)
 
-    # What only share groups need is imported with the first of them.
+    # The modules for share groups are imported when the first share group needs them.
 
     @cached_property
     def persister(self) -> Persister:
@@ -442,7 +442,7 @@ class Broker:
         interval_ms = config.log_retention_check_interval_ms
         delay_ms = config.whole("log.initial.task.delay.ms")
         self.work.every("retention", interval_ms, self.cleaner.run_retention, delay_ms)
-        # After 0 or less, Kafka does not check a second time.
+        # If the interval is 0 or less, Kafka checks only once.
         interval_ms = config.whole("log.flush.scheduler.interval.ms")
         interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
         self.work.every("flush", interval_ms, self._flush_due, delay_ms)

@@ -1,7 +1,7 @@
-"""Which metrics a client is to push, and the metrics that clients have pushed.
+"""The metrics subscriptions of clients, and the metrics that clients have pushed.
 
-Pure: time, metadata and chance are arguments. Counterpart: org.apache.kafka.server.ClientMetricsManager.
-KIP-714.
+Pure: time, metadata and the random generator are arguments. Counterpart:
+org.apache.kafka.server.ClientMetricsManager. KIP-714.
 """
 
 from __future__ import annotations
@@ -24,11 +24,11 @@ from minikafka.requests.client_metric import PushedMetrics
 __all__ = ["ClientIdentity", "ClientSubscription", "ClientTelemetry"]
 
 INSTANCES_MAX = 16_384
-"""Client instances that are known; the one that was silent longest is forgotten first."""
+"""The limit of stored client instances; the least recently active one is dropped first."""
 
 PUSHES_MAX = 1_000
 PUSHED_BYTES_MAX = 64 * 1024 * 1024
-"""What `pushed` keeps; the oldest is dropped first."""
+"""The limits of `pushed`; the oldest push is dropped first."""
 
 _INTERVAL_MS = 300_000
 _ALL = "*"
@@ -49,7 +49,7 @@ class ClientIdentity(Struct, frozen=True):
 
 
 class ClientSubscription(Struct):
-    """What one client instance is to push, and when it sent its last requests."""
+    """The subscription of one client instance, and the times of its last requests."""
 
     instance_id: uuid.UUID
     subscription_id: int
@@ -81,13 +81,13 @@ class ClientTelemetry:
         self.pushed: deque[PushedMetrics] = deque()
 
     def apply(self, configs: Mapping[str, Mapping[str, str]]) -> None:
-        """Take over the configs of all subscriptions, by name; clients get the changes."""
+        """Apply the configs of all subscriptions, by name; clients get the changes."""
         if configs != self._configs:
             self._configs = configs
             self._version += 1
 
     def on_disconnect(self, connection_id: int) -> None:
-        """Forget the client that used a connection: it may ask again at once."""
+        """Forget the client of a closed connection, so that it may subscribe again at once."""
         instance_id = self._of_connections.pop(connection_id, None)
         if instance_id is not None:
             self._instances.pop(instance_id, None)
@@ -95,7 +95,7 @@ class ClientTelemetry:
     def subscribe(
         self, instance_id: uuid.UUID | None, client: ClientIdentity, now_ms: int
     ) -> ClientSubscription:
-        """Return what a client is to push; without an instance id, the client gets a new one.
+        """Return a client's subscription; a client without an instance id gets a new id.
 
         Raises:
             KafkaError: THROTTLING_QUOTA_EXCEEDED if the client asks again too soon.
@@ -118,7 +118,7 @@ class ClientTelemetry:
         client: ClientIdentity,
         now_ms: int,
     ) -> None:
-        """Take over the metrics of a client.
+        """Store the metrics that a client pushes.
 
         Args:
             metrics: with the payload as the client sent it, compressed.
@@ -188,7 +188,7 @@ class ClientTelemetry:
             self._pushed_bytes -= len(self.pushed.popleft().payload)
 
     def _instance(self, instance_id: uuid.UUID, client: ClientIdentity) -> ClientSubscription:
-        """Return a client instance; it is new after a change of subscriptions."""
+        """Return an instance's subscription; compute it again if the configs have changed."""
         found = self._instances.get(instance_id)
         if found is None or found.version != self._version:
             found = self._subscription(instance_id, client)
@@ -202,7 +202,7 @@ class ClientTelemetry:
     def _subscription(
         self, instance_id: uuid.UUID, client: ClientIdentity
     ) -> ClientSubscription:
-        """Join the subscriptions that match a client."""
+        """Merge the subscriptions that match a client."""
         metrics: dict[str, None] = {}
         interval_ms = _INTERVAL_MS
         for overrides in self._configs.values():

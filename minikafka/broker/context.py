@@ -1,4 +1,4 @@
-"""What a handler gets besides the request."""
+"""The inputs of a handler besides the request."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ __all__ = ["RequestContext"]
 
 
 class RequestContext(Struct):
-    """The circumstances of one request.
+    """The connection, the user and the limits of one request.
 
     Attributes:
         connection_id: number of the connection; 0 for an in-process call.
@@ -29,7 +29,8 @@ class RequestContext(Struct):
         client_port: the port of the client's end of the connection.
         session: the authentication of the client.
         listener: name of the listener that the client uses. Addresses in the response are those
-            of this listener. Empty for an in-process call, which gets those of the first one.
+            of this listener. Empty for an in-process call, which gets the addresses of the
+            first listener.
         authorizer: decides what the user may do. None allows everything: the broker has no
             authorizer, or the request is a broker's own or comes from this process.
         quotas: limit what the client may use. None limits nothing, as for `authorizer`.
@@ -55,7 +56,7 @@ class RequestContext(Struct):
 
     @property
     def forwarded_client(self) -> ForwardedClient | None:
-        """The client for the controller; None if it has no user, no quota, and no need of permission."""
+        """The client to name to the controller; None if anonymous, without ACLs and quotas."""
         session = self.session
         unlimited = self.authorizer is None and self.quotas is None
         if unlimited and session.principal == ANONYMOUS:

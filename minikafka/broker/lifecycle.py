@@ -57,7 +57,8 @@ class BrokerLifecycle:
     Attributes:
         broker_epoch: identifies the registration; -1 before the first one.
         refusal: the error of the last attempt to register, for messages to users.
-        is_duplicate: the controller refused it because another process has this id.
+        is_duplicate: the controller refused the registration because another process has this
+            id.
     """
 
     def __init__(
@@ -203,7 +204,7 @@ class BrokerLifecycle:
 
     async def _ask(self, key: ApiKey, version: int, shape: dict[str, object]) -> Any:
         request = build_request(key, version, shape)
-        # The broker must repeat a heartbeat without a response within its session (KAFKA-14392).
+        # An unanswered heartbeat must be repeated before the session ends (KAFKA-14392).
         timeout_ms = self._services.config.broker_session_timeout_ms // 2
         channel = self._services.channels.to_controller("lifecycle", timeout_ms)
         response = await settled(channel.request(key, version, request))

@@ -1,6 +1,6 @@
 """The loggers of minikafka, whose levels clients read and change as configs of a broker.
 
-`root` stands for the logger `minikafka`, above all others. They are loggers of Python's `logging`,
+`root` means the logger `minikafka`, above all others. They are loggers of Python's `logging`,
 so the brokers of one process share them: DIVERGENCE(broker-loggers). Counterparts:
 org.apache.kafka.server.logger.LoggingController, RuntimeLoggerManager; KIP-412.
 """
@@ -46,7 +46,7 @@ def levels() -> dict[str, str]:
 def change_levels(
     node_id: BrokerId, name: str, ops: Iterable[ConfigOp], *, validate_only: bool
 ) -> None:
-    """Set levels, or remove them, so that the logger has the level of the one above it.
+    """Set or remove levels; a logger without a level inherits the level of its parent.
 
     Args:
         node_id: the broker that received the request.

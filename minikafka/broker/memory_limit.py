@@ -31,7 +31,7 @@ class MemoryLimit:
 
     __slots__ = ("_max_bytes", "_node_id", "_noted_from", "_storage")
 
-    # _noted_from: below so many bytes, there is nothing to do.
+    # _noted_from: the size in bytes below which `check` neither warns nor raises.
 
     def __init__(self, node_id: int, storage: MemoryStorage, max_bytes: int) -> None:
         self._node_id = node_id

@@ -22,24 +22,24 @@ __all__ = ["Alarm", "Condition", "Delayed", "Purgatory", "Watcher", "settled"]
 T = TypeVar("T")
 
 _Entry: TypeAlias = list[Any]
-"""Deadline, number and operation, which becomes None when it is done, to free its memory."""
+"""Deadline, number and operation. A finished operation is set to None to free its memory."""
 
 
 class Watcher:
-    """Is called on every wake of the conditions that hold it."""
+    """An object that is called whenever one of its conditions wakes."""
 
     __slots__ = ()
 
     def on_wake(self, condition: Condition) -> None:
-        """React to a change of the thing that `condition` stands for."""
+        """React to a change that `condition` reports."""
         raise NotImplementedError
 
 
 class Condition:
-    """A thing that changes, with its watchers in the order in which they came.
+    """A source of changes, with its watchers in the order in which they were added.
 
     Args:
-        owner: tells a watcher what has changed.
+        owner: the object that changes; identifies the condition for a watcher.
     """
 
     __slots__ = ("owner", "watchers")
@@ -137,7 +137,7 @@ class Purgatory:
     def watch(
         self, operation: Delayed, conditions: Iterable[Condition], deadline_ms: int
     ) -> None:
-        """Let `operation` wait; the caller has just seen that it cannot be answered yet.
+        """Let `operation` wait; the caller has just checked that it cannot be answered yet.
 
         Args:
             deadline_ms: monotonic; a deadline in the past ends the wait in the next turn of the

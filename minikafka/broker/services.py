@@ -1,4 +1,4 @@
-"""What all parts of one broker share: its identity, time, tasks, metadata and ways to others.
+"""The shared parts of one broker: its identity, time, tasks, metadata and channels.
 
 This module imports no part of the broker, so that a part depends on this module and on the
 neighbours that it uses, and never on the whole broker.
@@ -52,7 +52,7 @@ class MetadataView:
 
     @property
     def controller_id(self) -> BrokerId | None:
-        """The active controller, or None if this broker knows of none."""
+        """The active controller, or None if it is unknown to this broker."""
         leader_id = self._machine.leader_id
         return None if leader_id == NO_LEADER else leader_id
 
@@ -71,7 +71,7 @@ class MetadataView:
     async def wait_for_controller(
         self, deadline_ms: int, *, other_than: BrokerId | None = None
     ) -> bool:
-        """Wait until this broker knows an active controller; return False at the deadline.
+        """Wait until this broker has an active controller; return False at the deadline.
 
         Args:
             other_than: a controller that does not count, because it has failed.
@@ -120,7 +120,7 @@ class Channels:
         """Return the channel to the active controller for `purpose`; see `to`.
 
         Raises:
-            KafkaError: NOT_CONTROLLER if this broker knows of no active controller.
+            KafkaError: NOT_CONTROLLER if the active controller is unknown.
         """
         target = self._metadata.controller_id
         if target is None:
@@ -134,7 +134,7 @@ class Channels:
 
 
 class BrokerServices(Struct, frozen=True):
-    """What the parts of one broker share.
+    """The services that all parts of one broker share.
 
     Attributes:
         config: the static configs; `metadata.image.broker_config()` has the dynamic ones, too.

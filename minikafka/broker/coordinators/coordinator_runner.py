@@ -1,9 +1,9 @@
 """Runs a coordinator on one partition of an internal topic that this broker leads.
 
 The runner carries out the decisions of a machine: it appends records, waits until they are
-committed, and calls the machine when a deadline comes. It knows no API and no record format, so
-groups, share state and transactions use the same runner. Counterpart: CoordinatorRuntime,
-CoordinatorLoaderImpl, CoordinatorPartitionWriter. KIP-848.
+committed, and calls the machine when a deadline comes. It depends on no API and no record
+format, so groups, share state and transactions use the same runner. Counterpart:
+CoordinatorRuntime, CoordinatorLoaderImpl, CoordinatorPartitionWriter. KIP-848.
 
 Rules of this file
     log-before-memory: A record is in the log before it changes the state in memory.
@@ -57,7 +57,7 @@ class CoordinatorMachine(Protocol):
     """A machine whose state follows from the records of one partition."""
 
     def replay(self, records: Sequence[Any], /) -> None:
-        """Apply records that are written."""
+        """Apply records that are in the log, committed or not."""
 
     def commit(self, records: Sequence[Any], /) -> None:
         """Make committed records visible to readers."""
@@ -66,13 +66,13 @@ class CoordinatorMachine(Protocol):
         """Start work: the whole log is replayed."""
 
     def unload(self, error: ErrorCode, /) -> None:
-        """Stop work, and answer what waits with `error`."""
+        """Stop work, and fail the waiting requests with `error`."""
 
     def next_deadline_ms(self) -> int | None:
         """Return the latest time for the next `tick`, or None."""
 
     def tick(self, now: Moment, /) -> Decision[None] | None:
-        """Do the first thing that is due; return None if nothing is due."""
+        """Do the first task that is due; return None if nothing is due."""
 
     def check_now(self, now: Moment, /) -> None:
         """Let the next `tick` do all periodic checks."""
@@ -122,7 +122,7 @@ class _Write(Delayed):
         self._failed = failed
 
     def settle(self, error: ErrorCode) -> None:
-        """Answer, unless there was an answer."""
+        """Send the answer, unless it was sent already."""
         if self.done:
             return
         self.finish()
@@ -203,8 +203,8 @@ class CoordinatorRunner(Watcher, Generic[C]):
         """Let the machine decide; the value is set when the records are committed.
 
         Raises:
-            KafkaError: COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, and what the decision
-                refuses. The value fails with COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR or
+            KafkaError: COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, and the errors of the
+                decision. The value fails with COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR or
                 UNKNOWN_SERVER_ERROR if the log refused the records.
         """
         self._check_active()
@@ -247,7 +247,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
 
     @property
     def waiting_count(self) -> int:
-        """How many decisions wait for records to be committed."""
+        """The number of decisions that wait for records to be committed."""
         return len(self._waiting)
 
     def _check_active(self) -> None:
@@ -365,7 +365,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
     def _append(
         self, records: Sequence[Any], producer: tuple[ProducerId, int] | None = None
     ) -> Offset:
-        """Append records as one batch with acks=all; return the offset behind the batch."""
+        """Append records as one batch with acks=all; return the batch's end offset."""
         leader = self._partition.leader
         if leader is None:
             raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)

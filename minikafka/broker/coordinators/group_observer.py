@@ -1,4 +1,4 @@
-"""What checks of group coordinators can follow."""
+"""The interface through which checks follow group coordinators."""
 
 from __future__ import annotations
 

@@ -58,7 +58,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         )
 
     def end_sessions(self, present: Container[tuple[str, ...]]) -> Deferred[None]:
-        """Remove all members but the present ones; the value is set when that is committed.
+        """Remove all members not in `present`; the value is set when that is committed.
 
         Args:
             present: group ids and member ids.
@@ -78,7 +78,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
             self._observer.coordinated(self, decision, answer)
 
     def _read(self, batch: Batch) -> list[GroupRecord]:
-        """Return also transaction markers, and mark the offsets of transactions as pending."""
+        """Decode a batch, also a transaction marker; mark transactional offsets as pending."""
         if batch.is_control:
             marker = decode_marker(batch)
             if marker is None:

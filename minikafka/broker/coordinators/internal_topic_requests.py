@@ -9,7 +9,7 @@ __all__ = ["InternalTopicRequests"]
 
 
 class InternalTopicRequests:
-    """Which topics the controller is creating, and which it refused.
+    """The topics that the controller is creating, and the topics that it refused.
 
     Attributes:
         requested: the names of topics whose creation has not ended.

@@ -84,7 +84,7 @@ class MarkerSender:
 
     def _leader_of(self, partition: TopicPartition) -> BrokerId | None:
         # A new coordinator has applied all metadata that its predecessor had. So a partition
-        # that is not in the image was deleted; it is not one that will still appear.
+        # that is not in the image was deleted, and will not appear later.
         state = self._services.metadata.image.partition(partition)
         return None if state is None else state.leader
 

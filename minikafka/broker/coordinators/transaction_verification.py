@@ -2,7 +2,7 @@
 
 A late batch, which arrives after the markers of its transaction, would open a transaction that
 nothing ends. The last stable offset would then stop, and read_committed consumers with it. So a
-leader that knows no open transaction of the producer asks the coordinator before it appends.
+leader whose log has no open transaction of the producer asks the coordinator before it appends.
 Counterpart: AddPartitionsToTxnManager,
 ReplicaManager.maybeSendPartitionsToTransactionCoordinator. KIP-890: part 1 verifies; from
 Produce 12 on, part 2 adds the partition to the transaction.
@@ -55,18 +55,18 @@ class TransactionUnverified(KafkaError):
 
 
 class Unverified(NamedTuple):
-    """A producer's transaction that this leader does not know, at the arrival of a batch."""
+    """A transaction that was not open in the leader's log when a batch of it arrived."""
 
     partition: Partition
     producer_id: ProducerId
     producer_epoch: int
     last_offset: Offset
-    """What the producer wrote last here, a marker perhaps; -1 for nothing."""
+    """The producer's last offset in this partition, possibly a marker; -1 if it has none."""
     is_fenced: bool = False
     """The log has a later epoch of the producer, so the coordinator need not be asked."""
 
     def check(self) -> None:
-        """Refuse the batch if a transaction of the producer has ended since.
+        """Refuse the batch if a transaction of the producer has ended since the batch arrived.
 
         Another broker may have led meanwhile, and written the marker.
 
@@ -90,7 +90,7 @@ class Unverified(NamedTuple):
 def unverified(
     partition: Partition, producer_id: ProducerId, producer_epoch: int
 ) -> Unverified | None:
-    """Return what to verify; None if the transaction is open or this broker does not lead."""
+    """Return the transaction to verify; None if it is open or this broker does not lead."""
     leader = partition.leader
     if leader is None:
         return None
@@ -219,9 +219,9 @@ class TransactionVerifier:
 
 
 def _refusal(code: ErrorCode, api_version: int) -> KafkaError:
-    """Return the producer's error: it retries, aborts, or has lost its transactional id.
+    """Return the error that makes the producer retry, abort, or stop as fenced.
 
-    DIVERGENCE(verified-together): it depends on the version of this request alone.
+    DIVERGENCE(verified-together): the error depends on the version of this request alone.
     """
     if code is ErrorCode.CONCURRENT_TRANSACTIONS and api_version >= ADDS_FROM:
         return KafkaError(code)

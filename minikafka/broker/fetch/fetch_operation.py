@@ -39,10 +39,10 @@ READ_COMMITTED = 1
 
 
 class _Gathered(Struct):
-    """What one pass over the targets found.
+    """The result of one pass over the targets.
 
     Attributes:
-        quiet: targets whose only news is the high watermark. The next response includes them.
+        quiet: targets whose only change is the high watermark. The next response includes them.
         size: bytes of record batches.
         urgent: True if the response must not wait for min_bytes.
         refused: True if a partition has an error.
@@ -114,7 +114,8 @@ class FetchOperation(ParkedFetch):
     def _is_enough(self, gathered: _Gathered) -> bool:
         """Return True if the logs have min_bytes, although the response has less.
 
-        The limits cut a response at a whole batch. A limit near min_bytes would always wait.
+        The limits cut a response at a whole batch. With a limit near min_bytes, the fetch would
+        otherwise always wait.
         """
         throttles = self._throttles()
         size = sum(
@@ -132,10 +133,10 @@ class FetchOperation(ParkedFetch):
         return size >= self._request.min_bytes
 
     def expire(self) -> None:
-        """Answer with the records that there are.
+        """Answer with the records that are available.
 
-        The first response of a session does not wait. It is too early to refuse a follower a
-        partition that this broker may lead as soon as it applies the next metadata.
+        The first fetch of a follower's session does not wait. So its response omits errors that
+        may end as soon as this broker applies the next metadata.
         """
         first_of_session = self._full and self._session is not None
         self._respond(self._gather(last_look=not first_of_session))
@@ -222,7 +223,8 @@ class FetchOperation(ParkedFetch):
     def _may_wait(self, target: FetchTarget, response: FetchPartitionResponse) -> bool:
         """Return True if a follower's error may end when this broker applies newer metadata.
 
-        The leader of the metadata quorum is known at once, so its errors do not wait.
+        The quorum's leader does not come from applied metadata, so errors of the metadata log
+        do not wait.
         """
         return (
             self._from_replica
@@ -268,7 +270,7 @@ class FetchOperation(ParkedFetch):
         """Record the follower's offset if this broker did not lead yet when the request arrived.
 
         If that advances the high watermark, send the new value: the session assumes that the
-        follower knows the last value sent.
+        follower has the last value sent.
         """
         partition = target.partition
         if partition is None or partition.leader is target.noted_by or target.replica_id < 0:
@@ -287,16 +289,16 @@ class FetchOperation(ParkedFetch):
         if self._from_replica and self._replicas.throttles.leader.active:
             self._record_throttled(gathered)
         if gathered.refused:
-            gathered.found.sort(key=lambda told: response_order(told[2].error_code))
+            gathered.found.sort(key=lambda each: response_order(each[2].error_code))
         if session is None:
             answer = _response(gathered.found, 0)
         else:
             session.parked = None
-            told = []
+            included = []
             for key, target, response in gathered.found:
                 if self._settle(session, key, target, response) or self._full:
-                    told.append((key, target, response))
-            answer = _response(told, session.number)
+                    included.append((key, target, response))
+            answer = _response(included, session.number)
         if gathered.refused:
             self._on_refusal(answer)
         self.answer.set(answer)
@@ -333,7 +335,8 @@ class FetchOperation(ParkedFetch):
             return news
         session.dirty.pop(key, None)
         if repeats:
-            # It stays dirty until the next request changes it, behind targets that got nothing.
+            # The target stays dirty until a request changes it, behind targets that got
+            # nothing.
             session.dirty[key] = target
         return news
 

@@ -47,7 +47,7 @@ class FetchTarget:
     """One partition of a fetch. A fetch session keeps the target between its requests.
 
     Attributes:
-        topic: None while this broker does not know the topic id.
+        topic: None while the applied metadata lacks the topic id.
         cached_high_watermark: the value that this session sent last; -1 before the first
             (KIP-227).
         partition: the partition as found last; valid while its leader epoch is the requested
@@ -215,7 +215,7 @@ def note_follower(
 
 
 def is_quiet(target: FetchTarget, *, from_replica: bool) -> bool:
-    """Return True if only the high watermark can be news, since the fetcher is at the log end.
+    """Return True if the fetcher is at the log end, so only the high watermark can be new.
 
     This check is cheaper than a read, and most fetchers are at the end. Fetchers that do not
     report a high watermark send `HIGH_WATERMARK_UNSUPPORTED`, the largest value, and always
@@ -283,7 +283,7 @@ def read_target(
         return response
     log = partition.log
     offset, epoch = target.fetch_offset, target.last_fetched_epoch
-    # A log that ends in our latest epoch, and not behind our end, is a prefix of our log.
+    # A log that ends in our latest epoch, and not beyond our end, is a prefix of our log.
     in_latest = epoch == log.epochs.latest_epoch and offset <= log.log_end_offset
     may_part = partition.internal or not (in_latest or epoch < 0)
     aborted: list[tuple[ProducerId, Offset]] = []
@@ -308,7 +308,8 @@ def read_target(
                 return FetchPartitionResponse(target.index, error.code)
             response.batches, response.size = found
             if committed_only and found.batches:
-                # DIVERGENCE(later-aborted): Kafka also lists some that begin after the records.
+                # DIVERGENCE(later-aborted): Kafka also lists aborts that begin after the
+                # records.
                 end = found.batches[-1].next_offset
                 aborted = log.producers.transactions.aborted_within(offset, end)
     response.high_watermark = log.high_watermark
@@ -319,7 +320,7 @@ def read_target(
 
 
 def _client_end(log: PartitionLog, offset: Offset, committed_only: bool) -> Offset:
-    """Return where a client's records end: Kafka sends those of one segment."""
+    """Return the end offset of a client's read: Kafka sends the records of one segment."""
     committed = log.last_stable_offset if committed_only else log.high_watermark
     return min(committed, log.end_of_segment(offset)) if offset < committed else committed
 
@@ -327,7 +328,7 @@ def _client_end(log: PartitionLog, offset: Offset, committed_only: bool) -> Offs
 def waiting_bytes(
     target: FetchTarget, *, from_replica: bool = False, committed_only: bool = False
 ) -> float:
-    """Return how many bytes of fetch.min.bytes a partition fulfils.
+    """Return how many bytes a partition contributes to fetch.min.bytes.
 
     The limit of the partition counts in full, although the response ends with a whole batch. A
     partition with a newer segment fulfils any minimum, because Kafka never waits with records of
@@ -349,7 +350,7 @@ def waiting_bytes(
 def _report_divergence(
     partition: Partition, target: FetchTarget, response: FetchPartitionResponse
 ) -> bool:
-    """Name the offset where the fetcher's log diverges; False if there is none."""
+    """Set the diverging epoch in the response; return False if there is no offset to name."""
     leader, log, offset = partition.leader, partition.log, target.fetch_offset
     if isinstance(leader, MetadataLeader):
         leader.report_divergence(offset, target.last_fetched_epoch, response)

@@ -183,7 +183,7 @@ class SnapshotKeeper:
         """Write a snapshot and clean up, if a limit of size or time is reached.
 
         Args:
-            size: bytes of the records that `image` has more than the last image.
+            size: bytes of the records that were applied since the last image.
             timestamp_ms: wall-clock time of the last of these records.
         """
         self._bytes += size

@@ -77,11 +77,11 @@ class MetadataLeader(PartitionLeader):
         self, fetch_offset: Offset, last_fetched_epoch: int, response: FetchPartitionResponse
     ) -> None:
         """Add to a response where the fetcher's log diverges, or the snapshot that it needs."""
-        told = self._machine.parting(fetch_offset, last_fetched_epoch)
-        if isinstance(told, SnapshotId):
-            response.snapshot_id = told
+        divergence = self._machine.parting(fetch_offset, last_fetched_epoch)
+        if isinstance(divergence, SnapshotId):
+            response.snapshot_id = divergence
         else:
-            response.diverging_epoch = told
+            response.diverging_epoch = divergence
 
     def maybe_advance_high_watermark(self, now_ms: int) -> bool:
         """Return False: the machine advances the high watermark, when voters have the records."""

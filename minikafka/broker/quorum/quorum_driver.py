@@ -117,12 +117,12 @@ class QuorumDriver:
         self._fetcher.seek()
 
     def campaign(self) -> None:
-        """Start an election now, if this broker is a voter that knows no leader."""
+        """Start an election now, if this broker is a voter without a leader."""
         clock = self._services.clock
         self.carry(self.machine.campaign(clock.steady_ms(), clock.wall_ms()))
 
     async def resign(self) -> None:
-        """Give up leadership, if this broker leads, and wait until the other voters know."""
+        """Resign if this broker leads; wait until the other voters respond or time is up."""
         self.carry(self.machine.resign(self._services.clock.steady_ms()))
         services = self._services
         deadline_ms = (
@@ -153,7 +153,7 @@ class QuorumDriver:
         return answer
 
     def on_leader(self, leader_id: BrokerId, epoch: int) -> None:
-        """Handle the name of an epoch's leader."""
+        """Handle a message that names the leader of an epoch."""
         now_ms = self._services.clock.steady_ms()
         self.carry(self.machine.on_leader(leader_id, epoch, now_ms))
 
@@ -169,13 +169,13 @@ class QuorumDriver:
     async def decide(self, decide: Callable[[Controller, int], Decision[T]]) -> T:
         """Let the controller decide, and return the result when the records are applied here.
 
-        A result without records follows from what the controller decided before, and waits until
-        that is committed.
+        A result without records depends on the controller's earlier decisions, and waits until
+        they are committed.
 
         Raises:
             KafkaError: NOT_CONTROLLER if this broker is not the active controller, or loses
                 that role before the records are applied; the next controller may still commit
-                them. Also what the decision refuses.
+                them. Also the errors of the decision.
         """
         machine, services = self.machine, self._services
         end, decision = self._carry_out(decide)
@@ -221,7 +221,7 @@ class QuorumDriver:
             until_committed: False to return when this node has written the change.
 
         Raises:
-            KafkaError: NOT_LEADER_OR_FOLLOWER; what `change` or the machine refuses;
+            KafkaError: NOT_LEADER_OR_FOLLOWER; the errors of `change` and of the machine;
                 REQUEST_TIMED_OUT if the change is not committed in time. It may be committed
                 later.
         """

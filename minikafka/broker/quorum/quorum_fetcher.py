@@ -1,10 +1,10 @@
 """Fetches the metadata log from the quorum's leader, and looks for the leader.
 
-The fetcher sends one Fetch at a time and uses no fetch session. The next Fetch of a voter tells
-the leader that the records before its fetch offset are durable. The leader also responds when only
-the high watermark is news (KIP-1166); otherwise a broker would apply metadata one record late. If
-the leader names a snapshot, the fetcher fetches the snapshot in pieces and continues behind it
-(KIP-630). Counterpart: the fetches of KafkaRaftClient. KIP-595.
+The fetcher sends one Fetch at a time and uses no fetch session. The next Fetch of a voter
+confirms to the leader that the records before its fetch offset are durable. The leader also
+responds when only the high watermark has changed (KIP-1166); otherwise a broker would apply
+metadata one record late. If the leader names a snapshot, the fetcher fetches the snapshot in
+pieces and continues after it (KIP-630). Counterpart: the fetches of KafkaRaftClient. KIP-595.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class QuorumFetcher:
     """Keeps this broker's copy of the metadata log up to date.
 
     Args:
-        machine: this broker's node of the quorum. It receives what the fetches bring.
+        machine: this broker's node of the quorum. It receives the fetched data.
         broker_epoch: returns the epoch of this broker's registration.
         carry: carries out the effects that the machine returns.
     """
@@ -80,7 +80,7 @@ class QuorumFetcher:
         self._probed = -1
 
     def seek(self) -> None:
-        """Fetch from the leader; an observer that knows no leader asks one voter after another."""
+        """Fetch from the leader; an observer without a leader asks one voter after another."""
         machine = self._machine
         if machine.role is Role.FOLLOWER:
             self._follow(machine.leader_id, machine.epoch)

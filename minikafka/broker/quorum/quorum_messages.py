@@ -80,8 +80,8 @@ def vote_answer(response: Any) -> VoteAnswer:
     A response with FENCED_LEADER_EPOCH has content, too: a node that was removed from the
     voters learns of new leaders in no other way.
     """
-    told = _accepted(response)
-    return VoteAnswer(told.leader_epoch, told.leader_id, bool(told.vote_granted))
+    partition = _accepted(response)
+    return VoteAnswer(partition.leader_epoch, partition.leader_id, bool(partition.vote_granted))
 
 
 def begin_epoch_request(cluster_id: str, voter: Voter, leader: BrokerId, epoch: int) -> Any:
@@ -155,8 +155,8 @@ def snapshot_piece(response: Any) -> Any:
 
 def leader_in_response(response: Any) -> tuple[BrokerId, int]:
     """Return the leader and epoch in a response to BeginQuorumEpoch or EndQuorumEpoch."""
-    told = _accepted(response)
-    return told.leader_id, told.leader_epoch
+    partition = _accepted(response)
+    return partition.leader_id, partition.leader_epoch
 
 
 def only_partition(message: Any) -> Any:
@@ -207,14 +207,14 @@ def quorum_response(
     epoch: int, leader: BrokerId = NO_LEADER, error: ErrorCode = ErrorCode.NONE, **more: object
 ) -> Shape:
     """Return the shape of a response of the quorum: the leader, its epoch, and `more`."""
-    told = {
+    partition = {
         "partition_index": _PARTITION,
         "error_code": error,
         "leader_id": leader,
         "leader_epoch": epoch,
         **more,
     }
-    return {"error_code": ErrorCode.NONE, "topics": _topics(told)}
+    return {"error_code": ErrorCode.NONE, "topics": _topics(partition)}
 
 
 def _topics(partition: Shape) -> list[Shape]:

@@ -1,4 +1,4 @@
-"""Sends the messages of the quorum machine to other voters, and returns the responses to it.
+"""Sends the quorum machine's messages to other voters, and passes the responses back.
 
 The quorum has its own channel to each voter, since a Fetch that waits must not delay a vote.
 Counterpart: org.apache.kafka.raft.KafkaNetworkChannel.

@@ -7,7 +7,7 @@ Rules of this file
     isr-request-stays-pending: A request that may have been granted stays pending until its
         record arrives; the high watermark waits for every replica that could be elected.
     isr-request-dropped-if-refused: The leader drops a request only if the controller has
-        refused it for good.
+        refused it definitively.
     isr-request-retried: If no response arrives, the leader sends the same request again.
 """
 
@@ -191,6 +191,6 @@ def _code(done: Deferred[Any]) -> ErrorCode:
         return error.code
     code = ErrorCode(int(response.error_code.value))
     for topic in response.topics:
-        for told in topic.partitions:
-            code = ErrorCode(int(told.error_code.value)) if told.error_code else code
+        for result in topic.partitions:
+            code = ErrorCode(int(result.error_code.value)) if result.error_code else code
     return code

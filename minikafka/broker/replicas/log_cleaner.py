@@ -161,7 +161,7 @@ class LogCleaner:
                     looked_at = 0
                     await (self._work.pause(pause_s) if pause_s else asyncio.sleep(0))
                     if not self._holds(log):
-                        return True  # its files are deleted, and must not come back
+                        return True  # the log's files are deleted and must not be written again
         except KafkaError as error:
             # The records are corrupt or the disk has failed, so another attempt would fail, too.
             logger.warning("%s is not compacted any more: %s", log.partition, error)

@@ -28,7 +28,7 @@ class LogFlusher:
         self._clock = services.clock
         self._replicas = replicas
         self._new_since_ms: int | None = self._clock.monotonic_ms() - first_ms
-        # For each log: up to where it was flushed, and when.
+        # For each log: the offset and the time of its last flush.
         self._flushed: dict[PartitionLog, tuple[Offset, int]] = {}
 
     def flush_due(self) -> None:

@@ -10,15 +10,15 @@ from minikafka.wire.fetch import FetchPartitionResponse
 __all__ = ["received_batches"]
 
 
-def received_batches(told: FetchPartitionResponse) -> Sequence[Batch]:
+def received_batches(fetched: FetchPartitionResponse) -> Sequence[Batch]:
     """Return the batches of a response. Batches that came as bytes are split and checked.
 
     Raises:
         KafkaError: CORRUPT_MESSAGE.
     """
-    if told.batches or told.records is None or not len(told.records):
-        return told.batches  # type: ignore[return-value]  # in-process they are instances of Batch
-    batches = split_batches(told.records)
+    if fetched.batches or fetched.records is None or not len(fetched.records):
+        return fetched.batches  # type: ignore[return-value]  # in-process they are instances of Batch
+    batches = split_batches(fetched.records)
     for batch in batches:
         check_crc(batch)
     return batches

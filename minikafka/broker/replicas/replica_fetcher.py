@@ -303,8 +303,8 @@ class ReplicaFetcher:
             name = topic.name
             if name is None and topic.topic_id is not None:
                 name = self._names.get(topic.topic_id)
-            for told in topic.partitions:
-                followed = None if name is None else self._followed.get((name, told.index))
+            for fetched in topic.partitions:
+                followed = None if name is None else self._followed.get((name, fetched.index))
                 if followed is None or (
                     topic.topic_id is not followed.partition.topic_id
                     and _is_other(followed.partition, topic.topic_id)
@@ -312,29 +312,29 @@ class ReplicaFetcher:
                     continue
                 if number < followed.valid_from:
                     self._ask_for_all(followed)
-                elif self._on_partition(followed, told):
+                elif self._on_partition(followed, fetched):
                     changed = True
         return changed
 
-    def _on_partition(self, followed: Followed, told: FetchPartitionResponse) -> bool:
+    def _on_partition(self, followed: Followed, fetched: FetchPartitionResponse) -> bool:
         """Apply one partition of a response; return whether it brought anything new."""
         partition = followed.partition
         follower = partition.follower
         if follower is None or follower.leader_id != self.leader_id:
             return False
-        if told.error_code or told.diverging_epoch is not None:
-            self._on_trouble(followed, follower, told)
+        if fetched.error_code or fetched.diverging_epoch is not None:
+            self._on_trouble(followed, follower, fetched)
             return False
         log = follower.log
         start, end, watermark = log.log_start_offset, log.log_end_offset, log.high_watermark
         try:
-            batches = received_batches(told)
+            batches = received_batches(fetched)
         except KafkaError as error:
             logger.warning("broker %d: %s: %s", self._node_id, log.partition, error)
             self._back_off(partition)
             return False
-        follower.on_records(batches, told.high_watermark, told.log_start_offset)
-        if self._quota.active and self._is_held(partition, batches, told.high_watermark):
+        follower.on_records(batches, fetched.high_watermark, fetched.log_start_offset)
+        if self._quota.active and self._is_held(partition, batches, fetched.high_watermark):
             self._back_off(partition)
         elif log.log_end_offset != end or log.log_start_offset != start:
             self._changed[partition.topic_partition] = None
@@ -343,7 +343,7 @@ class ReplicaFetcher:
             self._back_off(partition)
         moved = log.high_watermark != watermark
         if moved and partition.high_watermark_moved.watchers:
-            # Consumers of this follower wait for it, too (KIP-392).
+            # Consumers of this follower wait for the high watermark, too (KIP-392).
             partition.high_watermark_moved.wake()
         return moved or log.log_end_offset != end
 
@@ -361,20 +361,20 @@ class ReplicaFetcher:
         return partition.log.log_end_offset < high_watermark and quota.is_exceeded(now_ms)
 
     def _on_trouble(
-        self, followed: Followed, follower: PartitionFollower, told: FetchPartitionResponse
+        self, followed: Followed, follower: PartitionFollower, fetched: FetchPartitionResponse
     ) -> None:
-        if not told.error_code and told.diverging_epoch is not None:
+        if not fetched.error_code and fetched.diverging_epoch is not None:
             committed = follower.log.high_watermark
-            follower.on_divergence(*told.diverging_epoch)
+            follower.on_divergence(*fetched.diverging_epoch)
             followed.partition.records_lost += committed - follower.log.high_watermark
             self._ask_anew(followed)
             return
-        if told.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and follower.on_out_of_range(
-            told.log_start_offset
+        if fetched.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and follower.on_out_of_range(
+            fetched.log_start_offset
         ):
             self._ask_anew(followed)
             return
-        logger.debug("broker %d: %s: error %d", self._node_id, follower.log, told.error_code)
+        logger.debug("broker %d: %s: error %d", self._node_id, follower.log, fetched.error_code)
         self._back_off(followed.partition)
 
     def _back_off(self, partition: Partition) -> None:

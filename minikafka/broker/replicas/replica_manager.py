@@ -4,7 +4,7 @@ Counterpart: kafka.server.ReplicaManager; for stray logs, LogManager (KAFKA-1461
 
 Rules of this file
     metadata-names-leader: A broker stops leading as soon as the metadata names another leader.
-    followers-unknown-at-start: A new leader does not know how far its followers are.
+    followers-unknown-at-start: A new leader treats the offsets of its followers as unknown.
     files-belong-to-topic-id: A log is served only under the topic id that it was written for.
 """
 
@@ -47,7 +47,7 @@ __all__ = ["ReplicaManager", "delete_strays"]
 logger = logging.getLogger(__name__)
 
 _CHECKED_AT_ONCE = 200
-"""How many partitions one step of `check_isr` has: a millisecond."""
+"""The number of partitions in one step of `check_isr`, which takes about a millisecond."""
 
 
 class ReplicaManager:
@@ -143,7 +143,7 @@ class ReplicaManager:
         """Return a partition that this broker leads, with `leader` set.
 
         Args:
-            current_leader_epoch: the leader epoch that the requester knows; -1 skips the check.
+            current_leader_epoch: the leader epoch in the request; -1 skips the check.
             internal: True finds the metadata log, too; only for brokers.
             or_following: True returns also a partition that this broker follows (KIP-392).
 
@@ -186,7 +186,7 @@ class ReplicaManager:
         return leader
 
     def leader_epoch(self, partition: Partition) -> int:
-        """Return the leader epoch that this broker knows for a hosted partition, or -1."""
+        """Return this broker's leader epoch for a hosted partition, or -1."""
         role = partition.leader or partition.follower
         if role is not None:
             return role.leader_epoch
@@ -281,7 +281,7 @@ class ReplicaManager:
             logger.warning("%s. No other replica in sync has the records.", damage)
 
     def log_extents(self) -> dict[str, LogExtent]:
-        """Return what every log has now, for the record of a clean shutdown."""
+        """Return the current state of every log, for the record of a clean shutdown."""
         return {
             partition.log.name: partition.log.extent for partition in self._partitions.values()
         }
@@ -310,7 +310,8 @@ class ReplicaManager:
     def apply_roles(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Delete the partitions of removed topics, and apply changed roles and ISRs.
 
-        For a part of a large change, which `apply` completes: it wakes the waiting requests.
+        This method handles a part of a large change. `apply` completes the change and wakes the
+        waiting requests.
         """
         self._image = image
         if delta.topics_removed:
@@ -332,7 +333,8 @@ class ReplicaManager:
 
     def _delete_strays(self) -> None:
         strays = delete_strays(self._storage, [partition.log.name for partition in self])
-        # The rest belongs to strays, whose files are gone. Such a partition can return.
+        # The remaining stored logs are strays whose files are deleted. Drop them, because their
+        # partitions can return to this broker.
         self._stored_logs = None
         if self._log_observer is not None:
             self._log_observer.strays_deleted(strays)

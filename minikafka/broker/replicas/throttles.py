@@ -1,4 +1,4 @@
-"""Limits the replication traffic of one broker, as its dynamic configs say.
+"""Limits the replication traffic of one broker according to its dynamic configs.
 
 The rates are configs of brokers, and the throttled replicas are configs of topics. Both can
 change at any time. Counterpart: TopicConfigHandler and BrokerConfigHandler, for the leader and

@@ -1,1 +1,1 @@
-"""Delivering records to the members of share groups, and storing what becomes of those records."""
+"""Delivering records to the members of share groups, and storing their delivery states."""

@@ -38,7 +38,7 @@ _AGAIN = (
 
 
 class ShareSummary(NamedTuple):
-    """Where a share-partition is; offset and count are -1 if they were never set."""
+    """The progress of a share-partition; offset and count are -1 if they were never set."""
 
     start_offset: Offset
     leader_epoch: LeaderEpoch
@@ -115,7 +115,7 @@ class Persister:
         await self._ask(ApiKey.WRITE_SHARE_GROUP_STATE, key, fields, is_wanted)
 
     async def summary(self, key: ShareKey) -> ShareSummary:
-        """Return where a share-partition is, without a check of the leader epoch."""
+        """Return the progress of a share-partition, without a check of the leader epoch."""
         fields: Mapping[str, Any] = {}
         found = await self._ask(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, key, fields)
         return ShareSummary(

@@ -1,7 +1,7 @@
 """Serves one ShareFetch request: acquires records for a member, waits for more, and answers once.
 
-Reads start where the share-partitions say, and the member holds the records that it gets.
-Counterpart: kafka.server.share.DelayedShareFetch, ShareFetchUtils. KIP-932.
+Each share-partition determines the offset to read from. The member holds the records that it
+gets. Counterpart: kafka.server.share.DelayedShareFetch, ShareFetchUtils. KIP-932.
 """
 
 from __future__ import annotations
@@ -122,11 +122,11 @@ class ShareFetch(Delayed):
         return True
 
     def expire(self) -> None:
-        """Answer with the records that there are."""
+        """Answer with the records that are available."""
         self._give()
 
     def _size(self, target: ShareFetchTarget) -> float:
-        """Return how much of min_bytes a partition fulfils; see `waiting_bytes`."""
+        """Return how many bytes a partition contributes to min_bytes; see `waiting_bytes`."""
         share = target.acquirable()
         if share is None:
             return 0

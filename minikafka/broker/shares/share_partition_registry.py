@@ -99,7 +99,7 @@ class SharePartitionRegistry:
         """End the sessions of a closed connection.
 
         A group without sessions loses its share-partitions here, after the release of the records
-        is stored. So a record that ends its reader counts one more delivery.
+        is stored. So if a record crashes its consumer, that delivery still counts.
         """
         for session_key in self.sessions.disconnected(connection_id):
             self.end_session(session_key)

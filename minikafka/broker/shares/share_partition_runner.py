@@ -1,4 +1,4 @@
-"""Runs one share-partition on the leader of its partition: loads, stores and times it.
+"""Runs one share-partition on the partition's leader: loads and stores state, expires locks.
 
 The pure `SharePartition` decides. The runner sends each decision to the share coordinator, one
 write at a time, and completes it with the response. So the leader delivers no records before it
@@ -189,7 +189,7 @@ class SharePartitionRunner:
         return log.high_watermark if found is None else found.offset
 
     def retire(self) -> None:
-        """Stop delivery, but store what was decided before: the group has no sessions here."""
+        """Stop delivery but store earlier decisions; the group has no sessions here."""
         if self.dropped or not self._writing:
             self.drop()
             return
@@ -217,7 +217,7 @@ class SharePartitionRunner:
         return self._writing or (self._former is not None and self._former.is_writing)
 
     def _end(self) -> None:
-        """Let the next runner start: this one sends nothing more."""
+        """Let the next runner start, because this runner sends nothing more."""
         self._on_dropped(self)
         self.changed.wake()
 

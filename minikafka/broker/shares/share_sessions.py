@@ -32,8 +32,8 @@ class ShareSession:
 
     Attributes:
         epoch: the session epoch of the next request.
-        places: the partitions; those that had records last are at the end. True if the next
-            response must name the partition.
+        places: the partitions; those that had records last are at the end. The value is True if
+            the next response must name the partition.
     """
 
     def __init__(self, key: SessionKey, places: Iterable[Place]) -> None:
@@ -53,7 +53,7 @@ class ShareSession:
         owed = self.places.get(place, False)
         if place in self.places:
             if has_records:
-                # Move it behind the partitions that had no records.
+                # Move the partition behind the partitions that had no records.
                 del self.places[place]
             self.places[place] = has_error
         return owed or has_records or has_error
