@@ -1,4 +1,4 @@
-"""Changes configs for the two requests that do so: AlterConfigs and IncrementalAlterConfigs.
+"""Changes configs for AlterConfigs and IncrementalAlterConfigs.
 
 The broker that receives the request rejects invalid resources: resources or configs that are named
 twice, null values, and changes of another broker. It forwards the others to the active controller,
@@ -79,7 +79,7 @@ async def change_configs(
 
 
 def result_of(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
-    """Return the result of one resource; both APIs have the same."""
+    """Return the result of one resource, which has the same fields in both APIs."""
     return {
         "error_code": outcome.error,
         "error_message": outcome.message,
@@ -91,7 +91,7 @@ def result_of(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
 def _loggers_changed(
     resource: ConfigResource, context: RequestContext, validate_only: bool
 ) -> ConfigRefusal:
-    """Change levels of loggers; the controller has no part in that."""
+    """Change levels of loggers; the controller is not involved."""
     node_id = context.broker.node_id
     try:
         change_levels(node_id, resource.name, resource.ops, validate_only=validate_only)

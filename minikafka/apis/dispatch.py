@@ -1,7 +1,8 @@
-"""From a frame to its handler and back: the only place that turns errors into answers.
+"""Passes frames to their handlers; the only module that turns errors into responses.
 
-Knows framing, versions and the registry; nothing of any single API but ApiVersions, whose
-unknown versions are answered. Counterpart: KafkaRequestHandler and KafkaApis.handle.
+The dispatcher handles framing and versions, and finds handlers in the registry. It has code for
+only one API: it answers ApiVersions requests in unknown versions. Counterpart:
+KafkaRequestHandler and KafkaApis.handle.
 """
 
 from __future__ import annotations
@@ -42,7 +43,7 @@ __all__ = ["MANAGEMENT_CLIENT", "Dispatcher", "as_object"]
 logger = logging.getLogger(__name__)
 
 MANAGEMENT_CLIENT = "minikafka-management"
-"""Client id of the cluster's own methods: no fault rule applies to them, and no journal."""
+"""Client id of the cluster's own methods, whose requests skip fault rules and the journal."""
 
 _HAND_WRITTEN = frozenset((ApiKey.PRODUCE, ApiKey.FETCH))
 _INTERNAL = frozenset(key for key in ApiKey if key.internal)
@@ -54,7 +55,7 @@ class Dispatcher:
 
     Args:
         traffic: records the requests of clients, and has their fault rules.
-        links: delays and cuts the data of clients; None if something else does.
+        links: delays and cuts the data of clients; None if another part does that.
     """
 
     def __init__(
@@ -196,7 +197,7 @@ class Dispatcher:
     ) -> Deferred[Any]:
         """Answer one request given as an object, with a response object of `version`.
 
-        A refusal of the whole request is a response too, where the API has room for it;
+        An error of the whole request becomes a response if the API has a field for it;
         otherwise the value fails with the `KafkaError`, or with `CloseConnection`.
         """
         if api_key in _INTERNAL and not from_broker:
@@ -340,7 +341,7 @@ class Dispatcher:
     def _observed(
         self, api_key: int, version: int, request: Any, result: Any, from_broker: bool
     ) -> Any:
-        """Return `result` unchanged, after the observer has heard of the value."""
+        """Return the value of `result` unchanged, after passing it to the observer."""
         observer = self._broker.observer
         assert observer is not None
         if not isinstance(result, Deferred):
@@ -348,7 +349,7 @@ class Dispatcher:
             return result
         later: Deferred[Any] = Deferred()
 
-        def hear(done: Deferred[Any]) -> None:
+        def observe(done: Deferred[Any]) -> None:
             try:
                 value = done.result()
             except BaseException as error:
@@ -357,15 +358,15 @@ class Dispatcher:
             observer.answered(api_key, version, request, value, from_broker)
             later.set(value)
 
-        result.on_done(hear)
+        result.on_done(observe)
         return later
 
     def _run(self, registration: Registration, request: Any, context: RequestContext) -> Any:
-        """Return the handler's value, or a deferred one; errors settle a deferred one."""
+        """Return the handler's value or a `Deferred` of it; an error is a failed `Deferred`."""
         try:
             if registration.controller and not self._broker.is_controller:
                 if context.from_broker:
-                    # Who asks has forwarded it, or asks for itself: it has to look again.
+                    # Do not forward a broker's request: that broker must find the controller.
                     raise KafkaError(ErrorCode.NOT_CONTROLLER)
                 return self._broker.work.spawn(
                     forward(
@@ -410,7 +411,7 @@ class Dispatcher:
     def _result(
         self, registration: Registration, request: Any, version: int, done: Deferred[Any]
     ) -> Any:
-        """Return the value, or the shape that says why not; raise where there is no such."""
+        """Return the handler's value or its error response; raise if the API has none."""
         try:
             return done.result()
         except KafkaError as error:
@@ -419,7 +420,7 @@ class Dispatcher:
             raise CloseConnection(str(error)) from error
         except Exception as error:
             if isinstance(error, MemoryError):
-                # The command line ends the process.
+                # The command line's exception handler ends the process.
                 context = {"message": f"{registration.key.name} failed", "exception": error}
                 asyncio.get_running_loop().call_exception_handler(context)
             else:
@@ -480,7 +481,7 @@ class Dispatcher:
             )
 
     def _unserved(self, header: RequestHeader, slot: Slot) -> None:
-        """Close, but for ApiVersions: version 0 and error 35 tell the client what to use."""
+        """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""
         if header.api_key != ApiKey.API_VERSIONS:
             slot.close()
             return
@@ -492,7 +493,7 @@ class Dispatcher:
 
 
 def as_object(api_key: int, version: int, value: Any) -> Any:
-    """Give in-process callers what a decoded answer would be."""
+    """Convert a handler's value to the response object that a decoding client would get."""
     if api_key not in _HAND_WRITTEN and isinstance(value, Mapping):
         return build_response(api_key, version, value)
     return value

@@ -1,12 +1,12 @@
 """Carries out the fault rules that a client's request meets.
 
 Rules of this file
-    An error without `after` is without the effect: the handler gets the request without the
-    parts that fail, and the errors are added to its response.
+    An error without `after` prevents the effect of the request: the handler gets the request
+    without the parts that fail, and the errors are added to its response.
     Fetch is the exception, because reading has no effect and a fetch session counts its
     requests: the handler reads everything, and the errors replace the records.
     A request that waits, is throttled or loses its response mutes its connection, as every
-    request does in Kafka. So the requests after it take effect after it, or never.
+    request does in Kafka. So later requests take effect after that request, or never.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 __all__ = ["Answer", "FaultInjector", "FaultyRequest", "Muted"]
 
 # Kafka answers these requests with errors per partition or topic. Their responses have no error
-# for the whole, or only one that clients expect in rare cases.
+# for the whole request, or only one that clients expect in rare cases.
 _ALWAYS_IN_PARTS = (ApiKey.PRODUCE, ApiKey.FETCH, ApiKey.METADATA)
 _WHOLE_ERRORS = (
     ErrorCode.FETCH_SESSION_ID_NOT_FOUND,

@@ -214,7 +214,7 @@ def _if_permitted(group: Any, context: RequestContext) -> Shape:
 
 
 def _held(member: ConsumerMember | ShareMember) -> Partitions:
-    """Return the partitions of a member, those at the end that it has to give up."""
+    """Return the partitions of a member; those that it must revoke come last."""
     revoked = member.pending_revocation if isinstance(member, ConsumerMember) else {}
     if not revoked:
         return member.assigned

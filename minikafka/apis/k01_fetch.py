@@ -18,7 +18,7 @@ Versions
     7   sessions (KIP-227)
     9   current leader epoch (KIP-320)
     11  rack: the leader may send consumers to a nearby follower, and followers serve them up to
-        the high watermark that they know; before, only the leader serves consumers (KIP-392)
+        the high watermark that they have; before, only the leader serves consumers (KIP-392)
     12  divergence (KIP-595), and the snapshot to fetch instead of records (KIP-630)
     13  topic ids (KIP-516)
     15  follower state as a tagged field (KIP-903)
@@ -184,7 +184,7 @@ def _forgotten(request: FetchRequest) -> list[TargetKey]:
 def _targets(
     request: FetchRequest, context: RequestContext, session: FetchSession | None
 ) -> dict[TargetKey, FetchTarget]:
-    """Return the requested partitions, with topic ids resolved if this broker knows them."""
+    """Return the requested partitions, with the names of topic ids that the metadata has."""
     replicas = context.broker.replicas
     uses_topic_ids = context.api_version >= TOPIC_ID_VERSION
     targets: dict[TargetKey, FetchTarget] = {}
@@ -248,7 +248,7 @@ def _note_progress(
 ) -> None:
     """Report the follower's progress to the leaders; wake waiting requests after all are updated."""
     replicas = context.broker.replicas
-    # The same as `steady_ms` when the request arrived, without another look at the clock.
+    # Equal to `steady_ms` at the arrival of the request, without reading the clock again.
     now_ms = context.received_ms - replicas.clock.lead_ms
     moved: list[Partition] = []
     for target in asked.values():
@@ -285,7 +285,7 @@ def _conditions(
 
 
 def _hint(context: RequestContext, response: FetchResponse) -> None:
-    """Add the current leader to partitions whose error says that another broker leads (KIP-951)."""
+    """Add the current leader to partitions with an error about leadership (KIP-951)."""
     if context.api_version < CURRENT_LEADER_VERSION:
         return
     for topic in response.topics:

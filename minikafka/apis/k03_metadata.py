@@ -72,7 +72,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 @api(ApiKey.METADATA, on_error=_error_shape)
 def metadata(request: Any, context: RequestContext) -> Any:
-    """Return the brokers and topics that this broker knows.
+    """Return the brokers and topics in this broker's applied metadata.
 
     All clients get the same bytes of a large response until the metadata changes, because it
     takes a broker milliseconds to build them. With an authorizer, each user has a response of its

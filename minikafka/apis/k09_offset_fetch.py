@@ -47,7 +47,7 @@ __all__ = ["offset_fetch"]
 
 _NO_EPOCH = -1
 _IDS_FROM = 10
-# Errors that Kafka sends as NOT_COORDINATOR, because older clients know only that one.
+# Errors that Kafka sends as NOT_COORDINATOR, because older clients handle only that code.
 _LOOK_ELSEWHERE = (ErrorCode.COORDINATOR_NOT_AVAILABLE,)
 
 

@@ -4,8 +4,9 @@ Behaviour
     Chooses the mechanism with which the client authenticates. The response has all enabled
     mechanisms. If the mechanism is not enabled, the response comes after
     connection.failed.authentication.delay.ms, and the connection closes.
-    On a listener without SASL, and after the authentication, the error is ILLEGAL_SASL_STATE. But
-    if the session has an end, the client begins to authenticate again (KIP-368).
+    On a listener without SASL, and after the authentication, the error is ILLEGAL_SASL_STATE.
+    But if the session has a limited lifetime, the client begins to authenticate again
+    (KIP-368).
 
 Versions
     0   raw tokens follow (KIP-43)

@@ -14,8 +14,8 @@ Versions
     1   throttle time
     3   client software name and version, features (KIP-511, KIP-584)
     4   supported features whose lowest version is 0 are included (KAFKA-17011)
-    5   the client can name the cluster and the broker that it means to reach; it gets
-        REBOOTSTRAP_REQUIRED from another one (KIP-1242)
+    5   the client can name the cluster and the broker that it means to reach; any other broker
+        returns REBOOTSTRAP_REQUIRED (KIP-1242)
 
 Not done
     DIVERGENCE(features): some levels have no effect.
@@ -67,7 +67,7 @@ def api_versions(request: Any, context: RequestContext) -> Any:
 
 
 def _check_reached(request: Any, context: RequestContext) -> None:
-    """Raise KafkaError if the client means another broker, or names only half of it."""
+    """Raise KafkaError if the request names another broker, or only one of the two ids."""
     cluster_id, node_id = (
         optional(request, "cluster_id", None),
         optional(request, "node_id", -1),

@@ -59,7 +59,7 @@ def _not_creatable(request: Any, context: RequestContext) -> Collection[str]:
     """Return the topics that the client may not create."""
     if context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
         return ()
-    # The controller refuses the others for another reason.
+    # Skip duplicates and the metadata topic: the controller refuses them for other reasons.
     counts = Counter(topic.name for topic in request.topics)
     once = [name for name, count in counts.items() if count == 1]
     once = [name for name in once if name != CLUSTER_METADATA_TOPIC]

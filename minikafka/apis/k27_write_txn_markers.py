@@ -103,12 +103,12 @@ def _name(marker: Any) -> tuple[int, int]:
 def _written(
     marker: Any, partition: TopicPartition, context: RequestContext
 ) -> Deferred[ErrorCode] | ErrorCode:
-    said = EndTransactionMarker(marker.transaction_result, marker.coordinator_epoch)
+    end_marker = EndTransactionMarker(marker.transaction_result, marker.coordinator_epoch)
     try:
         producer = marker.producer_id, marker.producer_epoch
         if optional(marker, "transaction_version", 0) >= V2:
             _check_late(context.broker, partition, producer)
-        return _write_marker(context.broker, partition, producer, said)
+        return _write_marker(context.broker, partition, producer, end_marker)
     except KafkaError as error:
         return error.code
 
@@ -118,7 +118,8 @@ def _check_late(
 ) -> None:
     """Raise KafkaError if the marker belongs to an earlier transaction than the open one.
 
-    The last epoch of a producer id cannot be followed by another, so its marker has the same.
+    No epoch follows the last epoch of a producer id, so its marker has the same epoch as the
+    transaction.
     """
     producer_id, epoch = producer
     log = broker.replicas.leading(*topic_partition).log
@@ -147,7 +148,7 @@ def _write_marker(
     """
     topic, index = topic_partition
     partition = broker.replicas.leading(topic, index)
-    # Of offsets in the transaction their coordinator has to know whether they count.
+    # The group coordinator needs the marker to commit or drop the transaction's offsets.
     groups = broker.groups.at(index) if topic == broker.groups.topic else None
     leader = partition.leader
     assert leader is not None

@@ -36,7 +36,7 @@ from minikafka.wire.versions import ApiKey
 
 __all__ = ["txn_offset_commit"]
 
-# The versions of Produce whose transactions are verified in the same way as those of each version.
+# For each version of this API, the version of Produce that verifies in the same way.
 _PRODUCE_VERSIONS = {4: 11, 5: 12, 6: 12}
 _PRODUCE_BEFORE = 10
 _ADDS_FROM = 5

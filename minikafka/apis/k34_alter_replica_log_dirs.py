@@ -72,8 +72,8 @@ def _code(context: RequestContext, place: tuple[str, int], path: str) -> ErrorCo
 def _shape(codes: dict[tuple[str, int], ErrorCode]) -> Shape:
     topics: dict[str, list[Shape]] = {}
     for (topic, index), code in codes.items():
-        told = {"partition_index": index, "error_code": code}
-        topics.setdefault(topic, []).append(told)
+        result = {"partition_index": index, "error_code": code}
+        topics.setdefault(topic, []).append(result)
     return {
         "results": [
             {"topic_name": topic, "partitions": partitions}

@@ -2,14 +2,14 @@
 
 Behaviour
     Returns this broker's only log directory with its replicas, their sizes, and how far each is
-    behind the high watermark that it knows. `topics` null requests all replicas; replicas on
+    behind its high watermark. `topics` null requests all replicas; replicas on
     other brokers and the metadata log are omitted.
 
 Versions
     1   KIP-113
     2   flexible
     3   top-level error
-    4   size of the volume (KIP-827); always unknown, because logs are in memory
+    4   size of the volume (KIP-827); always unknown, for logs in memory and in files
     5   cordoned directories (KIP-1066); never cordoned
 
 Not done
@@ -34,7 +34,8 @@ _UNKNOWN_BYTES = -1
 
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    # Before version 3 only a directory has an error code. Without permission there is none.
+    # Before version 3 only a directory has an error code. A client without permission gets no
+    # directory.
     refused = {"error_code": error.code, "log_dir": "", "topics": [], **_volume(version)}
     is_shown = version < 3 and error.code is not ErrorCode.CLUSTER_AUTHORIZATION_FAILED
     shape: dict[str, object] = {"results": [refused] if is_shown else []}

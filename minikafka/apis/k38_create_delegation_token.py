@@ -85,7 +85,7 @@ async def create_delegation_token(request: Any, context: RequestContext) -> Any:
 
 
 def _checked(request: Any, context: RequestContext) -> NewToken:
-    """Return the wanted token, or raise KafkaError: each broker checks that, as in Kafka."""
+    """Validate the request and return the token to create; as in Kafka, each broker checks."""
     check_token_request(context)
     requester = context.principal
     owner = _owner(request, requester)
@@ -105,7 +105,7 @@ async def _create(wanted: NewToken, broker: Broker) -> tuple[str, DelegationToke
     def decide(controller: Controller, _: int) -> Decision[DelegationToken]:
         nonlocal token_id
         image = controller.image
-        # Each token has an offset of its own.
+        # Each token is created at another metadata offset, and so gets another id.
         chance = broker.services.seeds.generator(f"delegation-token:{image.offset}")
         token_id = short_id(random_id(chance))
         return create_token(image, wanted, token_id, broker.clock.wall_ms())

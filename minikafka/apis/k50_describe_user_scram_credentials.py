@@ -26,9 +26,9 @@ __all__ = ["describe"]
 
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    told = error_and_message(request, error, version)
+    fields = error_and_message(request, error, version)
     # As in Kafka there is a result for each user, without the name.
-    return {**told, "results": [{**told, "user": ""} for _ in request.users or ()]}
+    return {**fields, "results": [{**fields, "user": ""} for _ in request.users or ()]}
 
 
 @api(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, on_error=_error_shape)

@@ -3,7 +3,7 @@
 Behaviour
     Grants at most one vote per epoch, and only to a candidate whose log is complete; the vote
     is durable before the response. A pre-vote changes no state, and is rejected while this node
-    has a leader. The response has the leader and epoch that this node knows. If the last epoch
+    has a leader. The response has this node's current leader and epoch. If the last epoch
     in the candidate's log is not below the epoch of the candidacy, the request is invalid:
     INVALID_REQUEST.
 
@@ -13,7 +13,8 @@ Versions
     2   pre-votes (KIP-996)
 
 Not done
-    DIVERGENCE(quorum-addresses): endpoints of the leader, because voters know each other's.
+    DIVERGENCE(quorum-addresses): endpoints of the leader, because voters already have each
+    other's endpoints.
 """
 
 from __future__ import annotations

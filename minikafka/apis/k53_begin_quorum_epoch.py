@@ -2,7 +2,7 @@
 
 Behaviour
     The voter follows the leader if its epoch is current or newer. An older epoch is
-    FENCED_LEADER_EPOCH; the response has the leader and epoch that this node knows. A request
+    FENCED_LEADER_EPOCH; the response has this node's current leader and epoch. A request
     for another directory id than this node's is INVALID_VOTER_KEY.
 
 Versions

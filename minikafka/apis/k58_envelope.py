@@ -2,7 +2,8 @@
 
 Behaviour
     The active controller handles the enclosed request with the permissions of the client that sent
-    it to another broker. The response encloses the one for the client, with its errors.
+    it to another broker. The response encloses the response for the client, including its
+    errors.
 
 Versions
     0   KIP-590

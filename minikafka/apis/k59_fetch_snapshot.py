@@ -52,7 +52,7 @@ def fetch_snapshot(request: Any, context: RequestContext) -> Shape:
 def _partition(broker: Broker, request: Any, topic: str, asked: Any) -> Shape:
     machine = broker.quorum.machine
     snapshot = SnapshotId(asked.snapshot_id.end_offset, asked.snapshot_id.epoch)
-    told: dict[str, object] = {
+    result: dict[str, object] = {
         "index": asked.partition,
         "error_code": ErrorCode.NONE,
         "snapshot_id": {"end_offset": snapshot.end_offset, "epoch": snapshot.epoch},
@@ -66,15 +66,15 @@ def _partition(broker: Broker, request: Any, topic: str, asked: Any) -> Shape:
             raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
         _check_leader(machine, asked.current_leader_epoch)
         piece = machine.snapshots.read(snapshot, asked.position, request.max_bytes)
-        told["size"] = machine.snapshots.size(snapshot)
-        told["unaligned_records"] = piece
+        result["size"] = machine.snapshots.size(snapshot)
+        result["unaligned_records"] = piece
         replica = (request.replica_id, optional(asked, "replica_directory_id", None) or ZERO_ID)
         clock = broker.clock
         machine.on_snapshot_fetch(replica, clock.steady_ms(), clock.wall_ms())
     except KafkaError as error:
         # DIVERGENCE(snapshot-refusals): Kafka fails to encode this response.
-        told["error_code"] = error.code
-    return told
+        result["error_code"] = error.code
+    return result
 
 
 def _check_leader(machine: QuorumMachine, epoch: int) -> None:

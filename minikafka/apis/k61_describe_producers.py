@@ -46,7 +46,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 @api(ApiKey.DESCRIBE_PRODUCERS, on_error=_error_shape)
 def describe_producers(request: Any, context: RequestContext) -> Shape:
-    """Return the producers of each partition, as this replica knows them."""
+    """Return the producers of each partition, from this replica's producer state."""
     return {
         "topics": [
             {

@@ -1,12 +1,12 @@
 """ConsumerGroupDescribe (api key 69).
 
 Behaviour
-    Each group has its own error; one that is not there, or is a classic one, is GROUP_ID_NOT_FOUND.
-    Of each member what it has and what it is to have; topics that are gone are left out.
+    Each group has its own error; an unknown or classic group is GROUP_ID_NOT_FOUND.
+    Each member has its current and its target assignment, without deleted topics.
 
 Versions
     0   groups of the consumer protocol (KIP-848)
-    1   which protocol a member speaks (KIP-1099)
+    1   the protocol of each member (KIP-1099)
 
 Not done
     Nothing known.

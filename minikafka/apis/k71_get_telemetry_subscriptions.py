@@ -34,7 +34,7 @@ _CODECS = (Codec.ZSTD, Codec.LZ4, Codec.GZIP, Codec.SNAPPY)
 
 @api(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, on_error=error_only)
 def get_telemetry_subscriptions(request: Any, context: RequestContext) -> Shape:
-    """Return what the client is to push."""
+    """Return the client's metrics subscription."""
     broker = context.broker
     telemetry = broker.telemetry
     telemetry.apply(broker.image.client_metrics)

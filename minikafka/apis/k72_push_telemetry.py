@@ -1,7 +1,7 @@
 """PushTelemetry (api key 72).
 
 Behaviour
-    Takes over the metrics of a client; `cluster.client_metrics()` returns them. The client needs
+    Stores the metrics of a client; `cluster.client_metrics()` returns them. The client needs
     the id of its subscription, and sends at most once per interval.
 
 Versions

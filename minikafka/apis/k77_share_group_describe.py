@@ -1,12 +1,12 @@
 """ShareGroupDescribe (api key 77).
 
 Behaviour
-    Each group has its own error; one that is not there, or is of another kind, is
-    GROUP_ID_NOT_FOUND. Topics that are gone are left out of what members read.
-    UNSUPPORTED_VERSION unless the feature `share.version` enables share groups.
+    Each group has its own error; a group that does not exist or has another type is
+    GROUP_ID_NOT_FOUND. The assignments of members omit deleted topics. UNSUPPORTED_VERSION
+    unless the feature `share.version` enables share groups.
 
 Versions
-    1   share groups (KIP-932); version 0 was that of Kafka 4.0
+    1   share groups (KIP-932); only Kafka 4.0 had version 0
 
 Not done
     Nothing known.

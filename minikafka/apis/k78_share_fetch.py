@@ -7,8 +7,8 @@ Behaviour
     the same request are handled first.
     Epoch 0 begins a share session, which stores the partitions that the member reads. Epoch -1
     ends it and releases the records that the member still holds.
-    A share-partition that is read for the first time starts at the high watermark, or where the
-    group's `share.auto.offset.reset` says.
+    A share-partition that is read for the first time starts at the high watermark, or at the
+    offset that the group's `share.auto.offset.reset` selects.
     With `share.isolation.level=read_committed`, records of open transactions wait, and those of
     aborted ones are archived.
     A request that renews locks fetches nothing.
@@ -198,12 +198,12 @@ def _shape(
     owed = dict(errors)
     for each in found:
         place = each.target.place
-        told = True
+        is_included = True
         if session is not None and epoch != INITIAL_EPOCH:
-            told = session.includes(
+            is_included = session.includes(
                 place, has_records=bool(each.acquired), has_error=each.error is not None
             )
-        if told:
+        if is_included:
             shape = _partition(each, owed.pop(place, None), context)
             topics.setdefault(place[0], []).append(shape)
     for place, error in owed.items():

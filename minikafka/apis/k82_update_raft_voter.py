@@ -41,14 +41,14 @@ async def update_raft_voter(request: Any, context: RequestContext) -> Shape:
     broker = context.broker
     machine = broker.quorum.machine
     leader = broker.image.brokers.get(machine.leader_id)
-    # DIVERGENCE(quorum-addresses): its listener for clients.
-    told = {
+    # DIVERGENCE(quorum-addresses): the response has the leader's listener for clients.
+    current_leader = {
         "leader_id": machine.leader_id,
         "leader_epoch": machine.epoch,
         "host": "" if leader is None else leader.host,
         "port": 0 if leader is None else leader.port,
     }
-    return {"error_code": error, "current_leader": told}
+    return {"error_code": error, "current_leader": current_leader}
 
 
 async def _update(request: Any, context: RequestContext) -> None:

@@ -39,7 +39,7 @@ __all__ = ["describe_share_group_offsets"]
 
 
 _NO_STATE = ShareSummary(NO_OFFSET, 0, -1)
-# What Kafka's response has if the leader of the partition does not answer.
+# The values that Kafka returns if the leader of the partition does not answer.
 _NO_ANSWER = ShareSummary(0, 0, -1)
 
 
@@ -88,7 +88,7 @@ async def _group(group: Any, context: RequestContext) -> Shape:
 
 
 def _hidden(name: str, numbers: Iterable[int]) -> Shape:
-    """Return a topic that the client may not describe."""
+    """Return the error result for a topic that the client may not describe."""
     error = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     partitions = [_partition(number, _NO_STATE, -1, error) for number in numbers]
     return {"topic_name": name, "topic_id": ZERO_ID, "partitions": partitions}

@@ -14,7 +14,7 @@ __all__ = ["current_leader", "endpoints"]
 def current_leader(
     image: MetadataImage, topic_partition: TopicPartition
 ) -> tuple[BrokerId, LeaderEpoch] | None:
-    """Return the leader and its epoch as this broker knows them, or None."""
+    """Return the leader and its epoch from this broker's metadata, or None."""
     state = image.partition(topic_partition)
     return None if state is None else (state.leader, state.leader_epoch)
 

@@ -92,7 +92,7 @@ def config_refusal(
 
 
 def cluster_operations(context: RequestContext, *, asked: bool) -> int:
-    """Return what the client may do with the cluster; 0 if it may not describe the cluster."""
+    """Return the client's authorized operations on the cluster; 0 without DESCRIBE."""
     if not asked:
         return NOT_ASKED
     if not context.may(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME):
@@ -103,5 +103,5 @@ def cluster_operations(context: RequestContext, *, asked: bool) -> int:
 def shown_operations(
     context: RequestContext, resource_type: ResourceType, name: str, *, asked: bool = True
 ) -> int:
-    """Return what the client may do with a topic or group, if it has asked for that."""
+    """Return the client's authorized operations on a topic or group, if it requested them."""
     return context.authorized_operations(resource_type, name) if asked else NOT_ASKED

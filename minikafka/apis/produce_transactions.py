@@ -84,7 +84,7 @@ def _verifies(context: RequestContext) -> bool:
 def _transactional(
     request: ProduceRequest, context: RequestContext
 ) -> Iterator[tuple[Partition, Batch]]:
-    """Yield the batches that are marked as transactional; only their form is validated yet."""
+    """Yield the batches that are marked as transactional; only their format is validated."""
     broker = context.broker
     for topic in request.topics:
         name = topic.name
@@ -138,8 +138,8 @@ def _refuse_unasked(
 ) -> None:
     """Refuse the batches that needed no verification when they arrived, and need it now.
 
-    This broker has become the leader since, or the transaction has ended. The producer sends the
-    batch again, and then the coordinator is asked.
+    This broker has become the leader meanwhile, or the transaction has ended. The producer
+    sends the batch again, and then the coordinator is asked.
     """
     known = {each.partition.topic_partition for each in asked}
     for partition, batch in _transactional(request, context):

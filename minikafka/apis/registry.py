@@ -1,4 +1,4 @@
-"""Which handler answers which API.
+"""The registry of handlers, by API.
 
 Each `kNN_*.py` registers its handler on import, and is imported when the first request of its API
 comes: a cluster starts much faster without the APIs that no client uses. Frames and connections are
@@ -25,7 +25,7 @@ __all__ = [
     "api",
 ]
 
-# A handler returns a shape, a Deferred of one, or is a coroutine function.
+# A handler returns a shape or a Deferred of a shape, or is a coroutine function.
 Handler: TypeAlias = Callable[..., Any]
 # The answer for a request refused as a whole: (request, error, version) -> shape.
 ErrorShape: TypeAlias = Callable[[Any, KafkaError, int], Any]
@@ -33,7 +33,7 @@ H = TypeVar("H", bound=Handler)
 
 
 class CloseConnection(Exception):
-    """A request whose only answer is a closed connection."""
+    """Raised to close the connection instead of answering a request."""
 
 
 class Registration(Struct, frozen=True):
@@ -56,7 +56,8 @@ _DECLARED: dict[int, Registration] = {}
 class _Handlers(dict[int, Registration]):
     """The handlers by API key; the first look-up of a key imports the module.
 
-    A handler is in here once its module is complete, because clusters of other threads look, too.
+    A handler is added only after its module is fully imported, because clusters in other
+    threads read this table, too.
     """
 
     def __missing__(self, key: int) -> Registration:

@@ -1,4 +1,4 @@
-"""The end of a connection whose client could not authenticate."""
+"""Closes the connection of a client that could not authenticate."""
 
 from __future__ import annotations
 

@@ -70,7 +70,7 @@ def begin_acknowledging(
 ) -> list[tuple[Place, Deferred[None]]]:
     """Start to acknowledge records; each partition succeeds or fails on its own.
 
-    Members can renew locks only if the request says so (`is_renew_ack`, KIP-1222). As in Kafka,
+    Members can renew locks only if the request sets `is_renew_ack` (KIP-1222). As in Kafka,
     partitions without acknowledgements succeed if another partition has some, and are left out
     otherwise.
     """
@@ -137,7 +137,7 @@ def _asked(
 
 
 def _check_batches(batches: Iterable[Any], types_max: int) -> None:
-    """Reject batches that are out of order, or have invalid types. They may share an offset."""
+    """Reject batches that are out of order or have invalid types; two may share an offset."""
     end = -1
     for each in batches:
         first, last, types = each.first_offset, each.last_offset, each.acknowledge_types
@@ -167,7 +167,7 @@ def partition_refusal(place: Place, context: RequestContext) -> KafkaError | Non
 
 
 def leader_shape(place: Place, error: KafkaError | None, context: RequestContext) -> Shape:
-    """Return the current leader if the error says that another broker leads."""
+    """Return the current leader if the error means that another broker leads."""
     leader_id, leader_epoch = _leader(place, error, context)
     return {"leader_id": leader_id, "leader_epoch": leader_epoch}
 

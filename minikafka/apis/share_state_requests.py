@@ -48,8 +48,8 @@ def refusing(blank: Shape) -> ErrorShape:
 
 
 def _refused(partition: int, error: KafkaError, blank: Shape) -> Shape:
-    told = {"partition": partition, "error_code": error.code, "error_message": error.message}
-    return {**told, **blank}
+    fields = {"partition": partition, "error_code": error.code, "error_message": error.message}
+    return {**fields, **blank}
 
 
 async def answer_each(
@@ -78,8 +78,8 @@ async def answer_each(
         except KafkaError as error:
             partitions.append(_refused(each.partition, error, blank))
             continue
-        told = {"partition": each.partition, "error_code": ErrorCode.NONE}
-        partitions.append({**told, "error_message": None, **shape(found)})
+        fields = {"partition": each.partition, "error_code": ErrorCode.NONE}
+        partitions.append({**fields, "error_message": None, **shape(found)})
     return {
         "results": [
             {"topic_id": topic_id, "partitions": found} for topic_id, found in results.items()

@@ -1,4 +1,4 @@
-"""Finds out which client sent a telemetry request."""
+"""Identifies the client that sent a telemetry request."""
 
 from __future__ import annotations
 

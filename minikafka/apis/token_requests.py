@@ -1,4 +1,4 @@
-"""What the APIs of delegation tokens have in common: who may call them, and principals in shapes."""
+"""Helpers for the APIs of delegation tokens: access checks, and principals in responses."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ async def forward_token_request(key: ApiKey, request: object, context: RequestCo
 
 
 def error_time(error: KafkaError) -> int:
-    """Return the timestamp in a response with an error: in Kafka, the controller leaves out -1."""
+    """Return an error's timestamp: as in Kafka, -1 from a broker, 0 from the controller."""
     return _NO_TIME if error.code in _OF_BROKER else 0
 
 
