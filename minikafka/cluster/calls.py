@@ -73,7 +73,7 @@ async def call_controller(view: ClusterView, key: ApiKey, version: int, request:
 
 
 def _forwarding_broker(view: ClusterView) -> int | None:
-    """Return the broker to send a request for the controller to; None until an election is over."""
+    """Return a broker that can forward to the controller; None until an election is over."""
     voters = view.voter_set()
     if voters is None:
         raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, "no broker is running")

@@ -52,7 +52,7 @@ __all__ = [
 RecordLike: TypeAlias = bytes | tuple[bytes | None, bytes | None] | Record
 """A record for `Client.produce`: a value, a (key, value) pair, or a `Record`."""
 
-# Versions that name topics by name; later ones take topic ids (KIP-516, KIP-951).
+# Versions that identify topics by name; later ones use topic ids (KIP-516, KIP-951).
 _PRODUCE_VERSION = 11
 _FETCH_VERSION = 12
 _LIST_OFFSETS_VERSION = 7
@@ -276,7 +276,7 @@ class Client:
             key: the API, for example "Metadata" or `ApiKey.METADATA` from `minikafka.wire.versions`.
             version: of the API; docs/apis.md lists the versions.
             request: the fields as a dict with Kafka's names in snake case, for example
-                {"topics": None}; or what `minikafka.wire.shapes.build_request` returns. Fields
+                {"topics": None}; or the result of `minikafka.wire.shapes.build_request`. Fields
                 that are missing have Kafka's defaults.
 
         Raises:
@@ -393,7 +393,7 @@ class Client:
         return leader
 
     def _batch_records(self, records: Iterable[RecordLike]) -> list[DecodedRecord]:
-        # As the clock of any client, this one does not follow `cluster.clock.advance`.
+        # Like the clock of any client, this clock does not follow `cluster.clock.advance`.
         now_timestamp_ms = self._clock.wall_ms() - self._clock.lead_ms
         if isinstance(records, bytes | str | Record | Mapping) or not isinstance(
             records, Iterable

@@ -33,7 +33,7 @@ async def open_streams(
         options: further arguments of `asyncio.open_connection`.
 
     Raises:
-        ConnectionLost: nothing answers.
+        ConnectionLost: the connection cannot be opened.
     """
     name = f"{host}:{port}"
     try:
@@ -42,7 +42,7 @@ async def open_streams(
     except TimeoutError:
         raise ConnectionLost(f"cannot connect to {name}: timed out") from None
     except OSError as error:
-        # asyncio's own text repeats the address. A failed look-up has a negative number.
+        # asyncio's own message repeats the address. A failed name look-up has a negative errno.
         code = error.errno or 0
         reason = os.strerror(code) if code > 0 else error.strerror or str(error)
         raise ConnectionLost(f"cannot connect to {name}: {reason}") from error
@@ -148,7 +148,7 @@ class ClientConnection:
             await self._writer.drain()
 
     async def _exchange(self, key: ApiKey, version: int, request: object) -> Any:
-        """Send a request and return the response. The caller has the turn."""
+        """Send a request and return the response. The caller must hold the lock `_turn`."""
         self._send(key, version, request)
         return await self._answer(key, version)
 

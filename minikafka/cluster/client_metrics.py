@@ -130,12 +130,12 @@ async def _subscribe(
 
 
 def _is_ready(view: ClusterView, name: str) -> Callable[[], bool]:
-    """Return a function: have the connected brokers applied the subscription?"""
+    """Return a predicate: True when the connected brokers have applied the subscription."""
     return lambda: all(name in image.client_metrics for image in view.connected_images())
 
 
 def _pushed(view: ClusterView, client_id: str | None) -> list[PushedMetrics]:
-    """Return what clients have pushed to the running brokers, oldest first."""
+    """Return the metrics that clients have pushed to the running brokers, oldest first."""
     found = [
         each
         for broker in sorted(view.nodes)

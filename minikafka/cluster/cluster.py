@@ -1,7 +1,7 @@
 """AsyncCluster: several brokers in the running event loop, started and stopped together.
 
-It creates the nodes and what they share: the network, the clock, the seeds and the storages.
-It does not know how requests are answered. Kafka counterpart:
+The cluster creates the nodes and their shared parts: the network, the clock, the seeds and the
+storages. It does not handle requests. Kafka counterpart:
 org.apache.kafka.common.test.KafkaClusterTestKit.
 """
 
@@ -88,9 +88,9 @@ class AsyncCluster(
         brokers: number of brokers. Their ids are 1, 2, 3 and so on; broker 1 is the first
             controller.
         config: broker configs by Kafka's names, for all brokers, for example
-            {"min.insync.replicas": 2}. Names that Kafka does not know have no effect and cause a
-            `ConfigWarning`. `listeners` and `advertised.listeners` have the ports of broker 1; each
-            further broker uses the next ports.
+            {"min.insync.replicas": 2}. Names that Kafka does not define have no effect and
+            cause a `ConfigWarning`. `listeners` and `advertised.listeners` have the ports of
+            broker 1; each further broker uses the next ports.
         host: address on which the brokers listen; "" or "::" for all interfaces, IPv4 and IPv6.
             The default is the one in `listeners`, or 127.0.0.1.
         port: broker i listens on port + i - 1; 0 picks free ports. The default is the one in
@@ -99,7 +99,7 @@ class AsyncCluster(
         seed: makes ids and random choices repeatable. Without it, every cluster has new ids.
         transport: how brokers reach each other: "memory" passes objects, "tcp" uses sockets.
         advertised_host: address that clients get for the brokers. The default is the one in
-            `advertised.listeners`, or `host`, or localhost if `host` stands for all interfaces.
+            `advertised.listeners`, or `host`, or localhost if `host` means all interfaces.
         hosting: where the brokers run; the simulator passes its own.
         voters: number of brokers that vote in the metadata quorum, starting with broker 1. The
             default is 3, or 1 for fewer than 3 brokers. The other brokers are observers.
@@ -109,7 +109,7 @@ class AsyncCluster(
             `orders-0`. The cluster starts with their topics, records and groups. The topics have
             no retention limits.
         security: "ssl", "sasl_plaintext" or "sasl_ssl": the protocol of the listener for clients.
-            The cluster makes certificates; `client_settings` has what clients need.
+            The cluster makes certificates; `client_settings` has the settings for clients.
         users: passwords by name, for SASL. The default is {"app": "secret"}.
         schema_registry: start a schema registry, too; see `schema_registry_url`. A number is its
             port; True picks a free one.
@@ -153,7 +153,7 @@ class AsyncCluster(
         self._seeds = Seeds(fresh_seed() if seed is None else seed)
         self._release = NEWEST_RELEASE if version is None else release_name(version)
         config = shared_config(config or {})
-        # A simulated clock does not stand still, and waiting costs nothing there.
+        # Keep Kafka's failover timeouts in a simulation, in which waiting costs nothing.
         defaults = sooner(config) if hosting is None else GROUPS_SOONER
         defaults = {**defaults, **self._find_imported(import_from)}
         self._given = {**defaults, **get_release(self._release).config, **config}
@@ -294,8 +294,8 @@ class AsyncCluster(
         """Stop all brokers and release their ports. Further calls have no effect."""
         await self._end_faults()
         await self._close_registry()
-        # Every node is stopped even if another one raises. They do not hand over leaderships:
-        # the last broker could not.
+        # Every node is stopped even if another one raises. The nodes skip the controlled
+        # shutdown, because the last broker could not hand over its leaderships.
         async with AsyncExitStack() as stack:
             stack.callback(self._reserved_ports.release)
             for broker in sorted(self._nodes):
@@ -321,7 +321,7 @@ class AsyncCluster(
         try:
             await node.within(node.start())
         except BaseException:
-            # Its listener may be open already.
+            # The node's listener may be open already.
             await _stop(node)
             raise
         self._nodes[broker] = node

@@ -82,7 +82,7 @@ async def delete_topic(view: ClusterView, name: str) -> None:
 
 
 def topic_is_ready(view: ClusterView, name: str, topic_id: UUID) -> Callable[[], bool]:
-    """Return a function: have the connected brokers applied the topic, and do its leaders lead?"""
+    """Return a predicate: True when connected brokers have the topic and its leaders lead."""
 
     def ready() -> bool:
         for image in view.connected_images():
@@ -95,12 +95,12 @@ def topic_is_ready(view: ClusterView, name: str, topic_id: UUID) -> Callable[[],
 
 
 def topic_is_gone(view: ClusterView, name: str) -> Callable[[], bool]:
-    """Return a function: have the connected brokers applied the deletion?"""
+    """Return a predicate: True when the connected brokers have applied the deletion."""
     return lambda: all(name not in image.topics for image in view.connected_images())
 
 
 def _with_hint(message: str, config: Iterable[str]) -> str:
-    """Add the config that was probably meant to Kafka's message about an unknown one."""
+    """Add the closest config name to Kafka's message about an unknown config."""
     from minikafka.base.config_names import nearest_topic_config  # only for an error
 
     for name in config:

@@ -62,7 +62,8 @@ class DataDirectory:
         self.path = path
         self._lock = _locked(path)
         try:
-            # A storage's file, so that it is replaced atomically as its other files are.
+            # Use a storage, so that this file is replaced atomically like the broker's other
+            # files.
             meta = FileStorage(path, ignored=(_LOCK,))
             found = read_checkpoint(meta, _META)
             if found is None:
@@ -116,23 +117,23 @@ class DataDirectory:
             )
             raise DataDirectoryRefused(message)
         lines = (line.partition("=") for line in text.splitlines() if "=" in line)
-        told = {key.strip(): value.strip() for key, _, value in lines}
-        if told.get("version") != _VERSION or not all(told.get(key) for key in _KEYS):
+        stored = {key.strip(): value.strip() for key, _, value in lines}
+        if stored.get("version") != _VERSION or not all(stored.get(key) for key in _KEYS):
             raise DataDirectoryRefused(
                 f"{self.path / _META} cannot be read: it must have version={_VERSION} and "
                 f"{', '.join(_KEYS)}"
             )
-        if told["node.id"] != str(node_id):
+        if stored["node.id"] != str(node_id):
             raise DataDirectoryRefused(
-                f"{self.path} belongs to node {told['node.id']}, not to node {node_id}"
+                f"{self.path} belongs to node {stored['node.id']}, not to node {node_id}"
             )
-        if cluster_id not in (None, told["cluster.id"]):
+        if cluster_id not in (None, stored["cluster.id"]):
             message = (
-                f"{self.path} belongs to cluster {told['cluster.id']}, not to {cluster_id}"
+                f"{self.path} belongs to cluster {stored['cluster.id']}, not to {cluster_id}"
             )
             raise DataDirectoryRefused(message)
         try:
-            return told["cluster.id"], parse_short_id(told["directory.id"])
+            return stored["cluster.id"], parse_short_id(stored["directory.id"])
         except ValueError as error:
             message = f"{self.path / _META} has an invalid directory.id: {error}"
             raise DataDirectoryRefused(message) from error

@@ -270,7 +270,7 @@ class CheckedLinks:
 
 
 def _listed(name: str, endpoints: Endpoints) -> list[Endpoint]:
-    # A text is one client id, not a series of letters.
+    # A string is one client id, not a sequence of characters.
     if isinstance(endpoints, str | int):
         return [endpoints]
     if not isinstance(endpoints, Iterable):

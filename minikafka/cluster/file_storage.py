@@ -33,7 +33,7 @@ class _File:
 
     def __init__(self, size: int, *, entry_durable: bool) -> None:
         self.size = size
-        self.entry_durable = entry_durable  # False: a power loss may take the file itself
+        self.entry_durable = entry_durable  # False: a power loss may remove the file
 
 
 class FileStorage:
@@ -61,7 +61,7 @@ class FileStorage:
         for path in sorted(root.rglob("*")):
             name = path.relative_to(root).as_posix()
             if name not in ignored and path.is_file():
-                # Its writer may have died before making it durable.
+                # The file's writer may have died before making it durable.
                 self._add(name, _File(path.stat().st_size, entry_durable=False))
 
     def close(self) -> None:

@@ -72,7 +72,7 @@ class Links(Protocol):
 
     @property
     def clients(self) -> Collection[str]:
-        """The names of the clients that there are."""
+        """The names of all known clients."""
         ...
 
     def partition(
@@ -109,7 +109,7 @@ class Hosting(Protocol):
 
     @property
     def time(self) -> TimeSource:
-        """The time of waits; in a real event loop, it stands still while the loop cannot run."""
+        """The time source for waits; it stops while a real event loop is blocked."""
         ...
 
     def advance(self, ms: int) -> None:
@@ -151,7 +151,7 @@ class Directories:
 class Disks(Struct, frozen=True):
     """Copies of the brokers' storages, with the state of open logs and the ids of the disks.
 
-    `lead_ms` tells how far the clock was advanced. The timestamps on the disks follow that clock.
+    `lead_ms` is how far the clock was advanced. The timestamps on the disks follow that clock.
     """
 
     storages: Mapping[int, SavedStorage]

@@ -141,7 +141,7 @@ async def _alter(
 def _is_applied(
     view: ClusterView, entity: QuotaEntity, wanted: Mapping[str, float]
 ) -> Callable[[], bool]:
-    """Return a function: have the connected brokers applied the quotas?"""
+    """Return a predicate: True when the connected brokers have applied the quotas."""
     return lambda: all(
         image.client_quotas.get(entity, {}) == wanted for image in view.connected_images()
     )

@@ -41,13 +41,13 @@ async def begin_move(
     }
     key, version = ApiKey.ALTER_PARTITION_REASSIGNMENTS, _REASSIGNMENTS_VERSION
     answer = await call_controller(view, key, version, build_request(key, version, shape))
-    for told in (answer, *(each for of in answer.responses for each in of.partitions)):
-        if told.error_code != ErrorCode.NONE:
-            raise KafkaError(told.error_code, told.error_message)
+    for result in (answer, *(each for of in answer.responses for each in of.partitions)):
+        if result.error_code != ErrorCode.NONE:
+            raise KafkaError(result.error_code, result.error_message)
 
 
 def is_at_rest(view: ClusterView, topic: str, partition: int) -> Callable[[], bool]:
-    """Return a function: is the move complete, and has the partition's leader applied it?"""
+    """Return a predicate: True when the move is complete and the leader has applied it."""
 
     def rests() -> bool:
         newest = view.partition_image(topic, partition)

@@ -121,7 +121,7 @@ class Node:
             self._broker_server = self._make_server(None)
         self._broker: Broker | None = None
         self._dispatcher: Dispatcher | None = None
-        # Another one if clients have quotas.
+        # Differs from `_dispatcher` if clients have quotas.
         self._client_dispatcher: Dispatcher | None = None
         # None without limits for connections.
         self._gate: ConnectionGate | None = None
@@ -172,7 +172,7 @@ class Node:
             self._gate.arrived(listener, connection)
 
     def _lost(self, connection_number: int) -> None:
-        """Release what a disconnected client had: share records, and its place among others."""
+        """Release the share records and the connection slot of a disconnected client."""
         if self._broker is not None:
             self._broker.on_disconnect(connection_number)
         if self._gate is not None:
@@ -288,7 +288,7 @@ class Node:
             host = own_host if place.broker_host is None else place.broker_host
             await self._broker_server.start(host, place.broker_port)
             reached_at = self._broker_server.port
-        told = place.advertised_to_brokers
+        address = place.advertised_to_brokers
         self._broker = Broker(
             self.node_id,
             self.config,
@@ -302,7 +302,9 @@ class Node:
             storage=place.storage,
             advertised=self._advertised,
             observer=place.observer,
-            advertised_to_brokers=None if told is None else (told[0], told[1] or reached_at),
+            advertised_to_brokers=None
+            if address is None
+            else (address[0], address[1] or reached_at),
             log_directory=place.log_directory,
             log_memory_max_bytes=place.log_memory_max_bytes,
             capacity_bytes=place.capacity_bytes,
@@ -372,7 +374,7 @@ class Node:
 
     @property
     def certificate_has_ended(self) -> bool:
-        """True while clients refuse new connections, because the broker's certificate has ended."""
+        """True while clients refuse new connections because the certificate has expired."""
         return any(each.certificate_has_ended for each in self._secure_listeners)
 
     @certificate_has_ended.setter
@@ -432,8 +434,8 @@ class Node:
         """Shut down cleanly and release all tasks, sockets and ports.
 
         Args:
-            leave: let the controller move the leaderships first. Of no use if the whole cluster
-                stops.
+            leave: let the controller move the leaderships first. This is useless if the whole
+                cluster stops.
         """
         if self._broker is not None and leave:
             await self._broker.leave()

@@ -157,7 +157,7 @@ class ClusterView:
         return found
 
     def committed_everywhere(self, topic: str) -> Callable[[], bool]:
-        """Return a function: do all in-sync replicas have at least today's high watermarks?"""
+        """Return a predicate: True when the ISRs have reached the current high watermarks."""
         watermarks = {
             partition: max(
                 (each.high_watermark for each in self._states(topic, partition)), default=0
@@ -287,7 +287,7 @@ class ClusterView:
         return None if log is None else record_count(log)
 
     def has_record_from(self, topic: str, partition: int, offset: int) -> bool:
-        """Return True if a consumer at `offset` would get a record; transaction markers are none."""
+        """Return True if a consumer at `offset` would get a record; markers do not count."""
         from minikafka.cluster.replica_reading import has_record_from
 
         log = self.leader_log(topic, partition)

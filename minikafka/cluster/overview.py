@@ -31,7 +31,7 @@ __all__ = [
 BrokerCondition: TypeAlias = Literal["up", "paused", "down"]
 
 _PARTITIONS_AT_ONCE = 50
-"""How many partitions one step of an overview reads: a millisecond."""
+"""The number of partitions in one step of an overview, which takes about a millisecond."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,7 +114,7 @@ def overview_steps(
     *,
     with_topics: bool = True,
 ) -> Steps[Overview]:
-    """Return the state of the cluster in steps; each has the partitions of its own moment."""
+    """Return the cluster's state in steps; each step reads its partitions when it runs."""
     image = view.image() if view.nodes else None
     names = sorted(image.topics) if image is not None and with_topics else ()
     topics = {}
@@ -134,8 +134,8 @@ def overview_steps(
 def partition_states(view: ClusterView) -> Iterator[tuple[PartitionState, Mapping[int, int]]]:
     """Yield each partition as in an overview, with the size of each replica's log.
 
-    The state is that of the moment in which a partition is taken, so that a caller can let the
-    cluster run in between: thousands of partitions take a second.
+    Each partition is read when it is yielded, so that a caller can let the cluster run in
+    between: thousands of partitions take a second.
     """
     if view.nodes:
         image = view.image()

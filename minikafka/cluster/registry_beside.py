@@ -1,6 +1,6 @@
 """A schema registry beside the cluster, for the argument `schema_registry`.
 
-Its modules are loaded when a cluster wants one.
+The registry's modules are imported when a cluster needs a registry.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ __all__ = ["RegistryBeside", "SyncRegistryBeside"]
 
 
 class _Server(Protocol):
-    """`SchemaRegistryServer`, which is in a folder above this one."""
+    """The interface of `SchemaRegistryServer`, which is in a higher layer."""
 
     @property
     def url(self) -> str: ...
@@ -33,10 +33,10 @@ class RegistryBeside:
     _registry: _Server | None = None
 
     def _plan_registry(self, wanted: bool | int, host: str | None) -> None:
-        """Take the argument `schema_registry`.
+        """Validate and store the argument `schema_registry`.
 
         Raises:
-            ValueError: it is no port.
+            ValueError: the argument is not a port.
         """
         if isinstance(wanted, bool):
             self._registry_port = 0 if wanted else None

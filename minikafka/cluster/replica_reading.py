@@ -1,6 +1,6 @@
 """Reads the state and the committed batches of a replica from its log.
 
-`ClusterView` imports this module when somebody looks: a start of a cluster does not need it.
+`ClusterView` imports this module on first use, because the start of a cluster does not need it.
 """
 
 from __future__ import annotations
@@ -74,7 +74,7 @@ def record_count(log: PartitionLog) -> int:
 
 
 def has_record_from(log: PartitionLog, partition: TopicPartition, offset: int) -> bool:
-    """Return True if a consumer at `offset` would get a record; transaction markers are none."""
+    """Return True if a consumer at `offset` would get a record; markers do not count."""
     return any(
         consumer_records(partition, batch, offset)
         for batch in reversed(readable_batches(log, "read_committed"))

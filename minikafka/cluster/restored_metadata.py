@@ -1,9 +1,10 @@
 """The metadata with which the brokers of a restored cluster start.
 
-It is that of the cluster snapshot, but no number that clients remember goes back. Each offset of
-the metadata log gives out at most one leader epoch for a partition, one broker epoch and one block
-of producer ids. The metadata starts at an offset that the log has not reached yet, so numbers that
-are derived from this offset are greater than all earlier ones.
+It equals the metadata of the cluster snapshot, but no epoch or id that clients remember
+decreases. Each offset of the metadata log gives out at most one leader epoch for a partition,
+one broker epoch and one block of producer ids. The metadata starts at an offset that the log
+has not reached yet, so numbers that are derived from this offset are greater than all earlier
+ones.
 
 Kafka's clients ignore metadata with an older leader epoch (KIP-320), and a producer id must never
 belong to two producers.

@@ -1,4 +1,4 @@
-"""Snapshots of a whole cluster in memory, and the way back to them.
+"""Takes snapshots of a whole cluster in memory, and restores them.
 
 A snapshot copies all disks and the applied metadata in one turn of the event loop. `restore` ends
 all brokers as killed processes, puts the disks back, and starts the brokers again on the same

@@ -169,7 +169,7 @@ class StandaloneBroker:
         own = options.voters.get(options.node_id)
         broker_host, broker_port = options.broker_listen or own or (listeners[0].host, 0)
         everywhere = broker_host in EVERY_INTERFACE
-        told = own or (socket.gethostname() if everywhere else broker_host, 0)
+        address = own or (socket.gethostname() if everywhere else broker_host, 0)
         return Place(
             listeners=listeners,
             network=Network(loop, "tcp", dict(options.voters)),
@@ -177,7 +177,7 @@ class StandaloneBroker:
             clock=LoopClock(loop.time, wall_ms),
             broker_host=broker_host,
             broker_port=broker_port,
-            advertised_to_brokers=told,
+            advertised_to_brokers=address,
             log_directory=ZERO_ID if self._directory is None else self._directory.id,
             log_memory_max_bytes=None
             if self._directory is None

@@ -408,7 +408,7 @@ class Cluster(
         self._thread.run(self._cluster.add_voter(broker))
 
     def remove_voter(self, broker: int) -> None:
-        """Take a broker's vote; see `AsyncCluster.remove_voter`."""
+        """Remove a broker's vote; see `AsyncCluster.remove_voter`."""
         self._thread.run(self._cluster.remove_voter(broker))
 
     def reassign(

@@ -36,7 +36,10 @@ __all__ = ["abort_open_transactions", "load_log", "newest_copies"]
 logger = logging.getLogger(__name__)
 
 _EVERYWHERE: Offset = 2**62
-"""Compaction may have left gaps anywhere: followers copy them into their newest segment."""
+"""A bound above all offsets, because compaction may have left gaps anywhere.
+
+Followers copy such gaps into their newest segment.
+"""
 
 _TRANSACTIONS = "__transaction_state"
 
@@ -55,7 +58,7 @@ def newest_copies(
 
 
 def _age(found: PartitionDirectory) -> tuple[LeaderEpoch, Offset]:
-    """Return what an election compares: the epoch and the offset of the last batch."""
+    """Return the epoch and the offset of the last batch, which an election compares."""
     for segment in reversed(segment_files(found.path)):
         last = last_batch(segment.path)
         if last is not None:
@@ -129,7 +132,7 @@ def _note_torn(file: object, part: LostPart) -> None:
 
 
 def abort_open_transactions(logs: Iterable[PartitionLog]) -> None:
-    """Abort the transactions that no coordinator knows, because their producers cannot end them.
+    """Abort open transactions that have no coordinator state; producers cannot end them.
 
     The markers have the time of the producer's last batch, so they are equal on all replicas.
     """

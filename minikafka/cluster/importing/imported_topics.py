@@ -1,7 +1,8 @@
 """The topics that are imported: their ids, numbers of partitions and configs.
 
-The metadata log beside the partitions describes them. Without it, the partitions determine what there
-is. Imported records are old, so the topics get configs with which retention does not delete them.
+The metadata log beside the partitions describes them. Without it, the partition directories
+determine the topics. Imported records are old, so the topics get configs with which retention
+does not delete them.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Fills the empty disk of a single broker with the topics of Apache Kafka's log directories.
 
 The voters of a cluster run in processes of their own. Each of them imports the same directories, and
-finds the same topics, replicas and metadata, because nothing depends on time or chance.
+finds the same topics, replicas and metadata, because nothing depends on time or randomness.
 """
 
 from __future__ import annotations

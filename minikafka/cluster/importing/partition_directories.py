@@ -23,7 +23,7 @@ __all__ = ["PartitionDirectory", "find_partitions"]
 _NAME = re.compile(r"([a-zA-Z0-9._-]+)-([0-9]+)")
 _LABEL = "partition.metadata"
 _LOG_STARTS = "log-start-offset-checkpoint"
-"""In Kafka's log directories, and in minikafka's directories of partitions."""
+"""The file is in Kafka's log directories, and in minikafka's directories of partitions."""
 
 
 class PartitionDirectory(NamedTuple):
@@ -38,7 +38,7 @@ class PartitionDirectory(NamedTuple):
 def find_partitions(sources: Iterable[Path]) -> list[PartitionDirectory]:
     """Return the partitions in log directories, or in directories of partitions.
 
-    The metadata of the cluster is not among them. The same partition can be there several times,
+    The metadata of the cluster is not among them. The same partition can occur several times,
     if brokers had copies of it.
 
     Raises:

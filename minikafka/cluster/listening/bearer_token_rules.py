@@ -1,4 +1,4 @@
-"""How a listener checks OAuth tokens, from Kafka's configs."""
+"""Builds a listener's check of OAuth tokens from Kafka's configs."""
 
 from __future__ import annotations
 

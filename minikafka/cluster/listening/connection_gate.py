@@ -1,4 +1,4 @@
-"""Lets new connections of clients wait, or closes them, as the limits for connections say.
+"""Delays or closes new connections of clients according to the connection limits.
 
 A connection that waits is open, and the broker handles no request of it.
 """
@@ -65,7 +65,7 @@ class ConnectionGate:
             self._at(next_ms)
 
     def _at(self, deadline_ms: int, closing: Connection | None = None) -> None:
-        """Close a connection at a time, or look at the waiting ones again."""
+        """At the deadline, close `closing`; without it, check the waiting connections again."""
 
         def fire() -> None:
             if closing is not None:

@@ -43,7 +43,7 @@ _MECHANISMS = ("PLAIN", *SCRAM_MECHANISMS, "OAUTHBEARER")
 
 
 def _java_order(text: str) -> int:
-    """Return where a small HashSet of Java has a text: responses list mechanisms in that order."""
+    """Return the bucket of a text in a small Java HashSet; responses sort mechanisms by it."""
     value = java_hash(text) & 0xFFFFFFFF
     return (value ^ value >> 16) % 16
 

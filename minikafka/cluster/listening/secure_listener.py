@@ -56,7 +56,8 @@ class SecureListener:
 
     Attributes:
         handler: receives all frames of the listener.
-        certificate_has_ended: True closes new connections, as clients do then.
+        certificate_has_ended: True closes new connections, as clients do if the certificate has
+            expired.
     """
 
     def __init__(

@@ -51,7 +51,7 @@ class AsyncExistingCluster:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`."""
         now = asyncio.get_running_loop().time
         attempts = Attempts(holds(predicate), timeout, now, self._cluster.summary)
-        while not attempts.succeeded():  # noqa: ASYNC110 - no event tells of changes elsewhere
+        while not attempts.succeeded():  # noqa: ASYNC110 - a remote cluster reports no changes
             await asyncio.sleep(min(attempts.left_s, _POLL_S))
 
 

@@ -31,7 +31,7 @@ _PROTOCOLS = {
     "SASL_PLAINTEXT": "if it expects TLS, too, set security.protocol=SASL_SSL",
     "SASL_SSL": "its log may have the reason",
 }
-"""What to check if a broker closes the connection, by protocol."""
+"""The hint for the user if a broker closes the connection, by protocol."""
 _MECHANISMS = ("PLAIN", *SCRAM_MECHANISMS)
 _PACKAGE = "org.apache.kafka.common.security."
 _PLAIN_MODULE = _PACKAGE + "plain.PlainLoginModule"
@@ -45,7 +45,7 @@ class ClientSecurity:
         settings: by the names of the Java client. Those that do not concern security have no effect.
 
     Attributes:
-        hint: what to check if a broker closes the connection.
+        hint: advice for the user if a broker closes the connection.
 
     Raises:
         ConfigError: a setting is missing or invalid, or a store cannot be read.

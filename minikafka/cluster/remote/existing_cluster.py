@@ -123,7 +123,7 @@ class ExistingCluster:
         self.close()
 
     def __getattr__(self, name: str) -> Any:
-        """Refuse what only a cluster of this process can do, such as `crash`."""
+        """Refuse a method that needs a cluster in this process, such as `crash`."""
         if not name.startswith("_") and hasattr(Cluster, name):
             self._refuse(name)
         raise AttributeError(f"{type(self).__name__} has no attribute {name!r}")
@@ -170,14 +170,14 @@ class ExistingCluster:
                 leaders = self._leaders_at(broker, name)
                 if (len(leaders) != partitions and partitions > 0) or -1 in leaders:
                     return f"broker {broker} does not know all leaders of topic {name!r}"
-            # Each leader has begun to lead if it answers.
+            # A leader answers this request only after it has begun to lead.
             self._reader.spans(name)
             return None
 
         self._wait(ready, TOPIC_TIMEOUT_S)
 
     def delete_topic(self, name: str) -> None:
-        """Delete a topic that came during the test.
+        """Delete a topic that was created during the test.
 
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION, TOPIC_DELETION_DISABLED.
@@ -195,7 +195,7 @@ class ExistingCluster:
         self._created.discard(name)
 
     def _leaders_at(self, broker: int, topic: str) -> list[int]:
-        """Return the leaders that a broker knows; empty if it does not know the topic."""
+        """Return the leaders in a broker's metadata; empty if the metadata lacks the topic."""
         shape: Shape = {
             "topics": [{"name": topic, "topic_id": None}],
             "allow_auto_topic_creation": False,
@@ -234,12 +234,12 @@ class ExistingCluster:
     # --- groups and waits --------------------------------------------------------------------
 
     def group(self, name: str) -> Group:
-        """Return a group: state, members, who reads what, committed offsets and lag."""
+        """Return a group: its state, members, assignment, committed offsets and lag."""
         self._named.add(name)
         return self._reader.group(name)
 
     def summary(self) -> str:
-        """Return the topics and groups that came during the test, as text."""
+        """Return the topics and groups that were created during the test, as text."""
         topics = self._reader.topic_names() - self._topics_before
 
         def count(topic: str, partition: int) -> int | None:

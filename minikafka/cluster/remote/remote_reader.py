@@ -30,7 +30,7 @@ class CallOnLoop(Protocol):
 
 
 class RemoteReader:
-    """What `group_view.py` and `conditions.py` read, from requests over TCP."""
+    """The data source of `group_view.py` and `conditions.py`, with requests over TCP."""
 
     def __init__(self, cluster: RemoteCluster, client: RemoteClient, run: CallOnLoop) -> None:
         self._cluster = cluster

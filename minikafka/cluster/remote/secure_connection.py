@@ -138,7 +138,7 @@ class SecureConnection(ClientConnection):
             await self._log_in(self._login)
 
     async def _log_in(self, login: ClientLogin) -> None:
-        """Authenticate. The caller has the turn, because no request may come in between."""
+        """Authenticate. The caller holds the lock, because no request may come in between."""
         answer = await self._send_shape(ApiKey.SASL_HANDSHAKE, {"mechanism": login.mechanism})
         if answer.error_code == ErrorCode.UNSUPPORTED_SASL_MECHANISM:
             offered = ", ".join(answer.mechanisms)

@@ -62,7 +62,7 @@ def _token(user: str) -> str:
 
 
 def _python(access: ClientAccess) -> dict[str, Any]:
-    """Return what aiokafka and kafka-python have in common."""
+    """Return the settings that aiokafka and kafka-python have in common."""
     found: dict[str, Any] = {"bootstrap_servers": access.servers}
     if access.protocol != "PLAINTEXT":
         found["security_protocol"] = access.protocol

@@ -34,7 +34,7 @@ _LOCAL_NAMES = ("localhost", "127.0.0.1", "::1")
 
 
 class ClusterSecurity:
-    """What a cluster adds to its configs so that its listeners with TLS and SASL work.
+    """The configs that a cluster adds so that its listeners with TLS and SASL work.
 
     Args:
         listeners: those of broker 1.

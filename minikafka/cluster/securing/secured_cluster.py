@@ -59,7 +59,7 @@ class SecuredCluster:
             given: the configs of the user, which take precedence.
         """
         if self._hosting is not None:
-            # The simulator's.
+            # Only the simulator passes a hosting.
             listeners = _without_tls(listeners)
         if users is None and all(each.protocol == "PLAINTEXT" for each in listeners.first):
             return listeners

@@ -1,1 +1,1 @@
-"""How a test advances the time of a cluster, and the shorter timeouts of a test."""
+"""Advancing the clock of a cluster, and the shorter timeouts for tests."""

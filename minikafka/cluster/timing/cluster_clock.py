@@ -1,8 +1,8 @@
 """`cluster.clock`: lets the time of the brokers pass at once.
 
-The clock goes from deadline to deadline. After each step, the brokers finish what has become due,
-so that its consequences get deadlines of their own: a session ends, the group rebalances, and the
-rebalance has a timeout.
+The clock goes from deadline to deadline. After each step, the brokers finish the work that has
+become due, so that its consequences get deadlines of their own: a session ends, the group
+rebalances, and the rebalance has a timeout.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ TURNS = 20
 
 POLL_S = 0.001
 SETTLE_S = 2.0
-"""How long one `advance` waits in all for brokers that cannot finish, because others are down."""
+"""The total time that one `advance` waits for brokers that are blocked by stopped brokers."""
 
 DAYS_MAX = 36_500
 
@@ -70,7 +70,7 @@ class ClusterClock:
     async def advance(
         self, seconds: float = 0, *, minutes: float = 0, hours: float = 0, days: float = 0
     ) -> None:
-        """Let time pass for the brokers, and return when they have done what became due.
+        """Let time pass for the brokers; return when they have done the work that became due.
 
         Sessions and timeouts of groups, transactions and requests end, and retention, compaction
         and the expiry of offsets, producers and transactional ids are checked. A member of a group
@@ -84,7 +84,8 @@ class ClusterClock:
         total_ms = duration_ms(seconds, minutes, hours, days)
         async with self._lock:
             self._patience_s = SETTLE_S
-            # The end of a client's connection arrives before its session can matter.
+            # Let the brokers notice closed connections first, so that those sessions can
+            # expire.
             await self._settle()
             for node in self._nodes.values():
                 node.broker.cleaner.before_advance()
@@ -111,7 +112,7 @@ class ClusterClock:
         return deadline_ms - self._hosting.clock.monotonic_ms()
 
     async def _settle(self) -> None:
-        """Wait until the brokers have finished their work, as far as patience goes."""
+        """Wait until the brokers have finished their work, or `SETTLE_S` is used up."""
         if isinstance(self._hosting, LocalHosting):
             for _ in range(TURNS):
                 await asyncio.sleep(0)

@@ -1,4 +1,4 @@
-"""What an advance of the clock needs from a broker: its deadlines, its checks, and if it is done.
+"""Helpers for an advance of the clock: a broker's deadlines, periodic checks and open work.
 
 Kafka counterpart: none; its tests use a MockTime and wait for the effects.
 """
@@ -35,7 +35,7 @@ def next_deadline_ms(brokers: Collection[Broker]) -> int | None:
 
 
 async def check_now(broker: Broker) -> None:
-    """Do what a broker checks in intervals of minutes: retention, compaction, all expiries."""
+    """Run a broker's infrequent periodic checks now: retention, compaction, all expiries."""
     broker.cleaner.run_retention()
     broker.cleaner.expire_producers()
     for each in _coordinators(broker):

@@ -12,9 +12,11 @@ from minikafka.base.config_keys import ConfigInput
 
 __all__ = ["GROUPS_SOONER", "sooner"]
 
-# DIVERGENCE(groups-sooner): Kafka's values are 3 s, 5 s, 5 s, 1 s; 3 s, 1 s, 5 s, 5 s; 50 partitions.
-# kafka-python joins before it has the metadata of its topics. It requests them 100 ms after its first
-# metadata request (retry_backoff_ms), and would get an empty first assignment after a shorter delay.
+# DIVERGENCE(groups-sooner): Kafka's values, in this order, are 3 s, 5 s, 5 s, 1 s;
+# 3 s, 1 s, 5 s, 5 s; 1 s; 50 partitions.
+# kafka-python joins before it has the metadata of its topics. It requests that metadata 100 ms
+# after its first metadata request (retry_backoff_ms), and would get an empty first assignment
+# after a shorter delay.
 GROUPS_SOONER: Mapping[str, ConfigInput] = MappingProxyType(
     {
         "group.initial.rebalance.delay.ms": 120,
@@ -42,11 +44,11 @@ _FAILOVER_SOONER: tuple[Mapping[str, ConfigInput], ...] = (
         "controller.quorum.request.timeout.ms": 400,
     },
 )
-"""Configs that fit each other: if the user gives one of a group, Kafka's defaults hold for the rest."""
+"""Groups of related configs. If the user sets one, the others keep Kafka's defaults."""
 
 
 def sooner(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
-    """Return the defaults for a cluster whose clock stands still while its brokers cannot run.
+    """Return the defaults for a cluster whose clock stops while its brokers cannot run.
 
     Args:
         given: the configs of the user, which have precedence.

@@ -10,7 +10,7 @@ from minikafka.cluster.observe import ClusterView
 
 __all__ = ["explaining_lost_majority"]
 
-# A broker returns them if it finds no controller, or if the controller cannot commit.
+# A broker returns these errors if it finds no controller, or the controller cannot commit.
 _WITHOUT_CONTROLLER = (ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT)
 
 
@@ -18,7 +18,8 @@ _WITHOUT_CONTROLLER = (ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT)
 def explaining_lost_majority(view: ClusterView) -> Iterator[None]:
     """Replace the message of a `KafkaError` if the metadata quorum has no majority.
 
-    The broker that got the request only knows that it reached no controller. The error code stays.
+    The broker that got the request can only report that it reached no controller. The error
+    code stays.
     """
     try:
         yield
@@ -30,7 +31,7 @@ def explaining_lost_majority(view: ClusterView) -> Iterator[None]:
 
 
 def _lost_majority(view: ClusterView) -> str | None:
-    """Return which voters are not running and what to do; None if most of them are running."""
+    """Return a message with the stopped voters and the fix; None if most voters are running."""
     voters = view.voter_set()
     if voters is None:
         return None

@@ -32,7 +32,7 @@ async def find_voters(servers: Sequence[_Address], timeout_s: float) -> dict[int
     """Return the address of each voter by id; ask until one of the servers responds.
 
     Raises:
-        TimeoutError: none of the servers knows the quorum; the message has the last reason.
+        TimeoutError: none of the servers described the quorum; the message has the last reason.
     """
     reason = "no answer"
     try:

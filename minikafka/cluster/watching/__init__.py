@@ -1,1 +1,1 @@
-"""What users of a cluster see and wait for: groups, conditions, summaries."""
+"""Views of a cluster and waits for its users: groups, conditions, summaries."""

@@ -1,4 +1,4 @@
-"""What the ready-made waits look for, and the words for what is still missing.
+"""The conditions of the predefined waits, with the messages for unmet conditions.
 
 Each function returns a `Look` for `waiting.py`. It works for a cluster of this process and for any
 Kafka cluster over TCP.
@@ -29,7 +29,7 @@ _SHOWN_MAX = 5
 
 
 class Observed(Protocol):
-    """What the conditions need to read of a cluster. Each method may raise `KafkaError`."""
+    """The view of a cluster that the conditions read. Each method may raise `KafkaError`."""
 
     def group(self, name: str) -> Group:
         """Return a group."""
@@ -49,10 +49,10 @@ class Observed(Protocol):
 
 
 def holds(predicate: Callable[[], object]) -> Look:
-    """Return a look at a condition of the caller.
+    """Return a `Look` that checks a predicate of the caller.
 
     Raises:
-        TypeError: when looking, if the condition is a coroutine function.
+        TypeError: from the `Look`, if the predicate is a coroutine function.
     """
 
     def look() -> str | None:
@@ -60,7 +60,7 @@ def holds(predicate: Callable[[], object]) -> Look:
         if inspect.isawaitable(value):
             if inspect.iscoroutine(value):
                 value.close()
-            # A coroutine is true, so the wait would always end at once.
+            # A coroutine object is truthy, so the wait would always end at once.
             raise TypeError("the condition must be a plain function, not `async def`")
         return None if value else "the condition is still false"
 
@@ -68,7 +68,7 @@ def holds(predicate: Callable[[], object]) -> Look:
 
 
 def group_has_members(cluster: Observed, name: str, members: int) -> Look:
-    """Return a look that ends when the group has this many members and a stable assignment."""
+    """Return a `Look` for a group with this many members and a stable assignment."""
 
     def look() -> str | None:
         group = cluster.group(name)
@@ -86,7 +86,7 @@ def group_has_members(cluster: Observed, name: str, members: int) -> Look:
 
 
 def group_has_consumed(cluster: Observed, name: str) -> Look:
-    """Return a look that ends when the group has committed every record of its topics."""
+    """Return a `Look` for a group that has committed every record of its topics."""
 
     def look() -> str | None:
         group = cluster.group(name)
@@ -111,7 +111,7 @@ def group_has_consumed(cluster: Observed, name: str) -> Look:
 
 
 def topic_has_records(cluster: Observed, topic: str, count: int) -> Look:
-    """Return a look that ends when a topic has at least `count` records."""
+    """Return a `Look` for a topic with at least `count` records."""
 
     def look() -> str | None:
         found = cluster.record_count(topic)
@@ -123,7 +123,7 @@ def topic_has_records(cluster: Observed, topic: str, count: int) -> Look:
 
 
 def all_in_sync(cluster: Observed, topic: str | None) -> Look:
-    """Return a look that ends when every partition has a leader and all replicas in sync."""
+    """Return a `Look` for partitions that all have a leader and all replicas in sync."""
 
     def look() -> str | None:
         behind = []

@@ -1,6 +1,6 @@
-"""Describes a group: its state, its members, who reads what, committed offsets and lag.
+"""Describes a group: its state, members, assignment, committed offsets and lag.
 
-The questions are Kafka's own requests, so the same code describes a group of this process and one
+This module sends Kafka's own requests, so the same code describes a group of this process and one
 of any Kafka cluster. Counterpart: org.apache.kafka.clients.admin.ConsumerGroupDescription.
 """
 
@@ -37,8 +37,8 @@ class GroupMember:
 
     Args:
         instance_id: `group.instance.id` of a static member, or None.
-        partitions: what the member reads. In a streams group, these are the partitions of its active
-            tasks.
+        partitions: the member's assignment. In a streams group, these are the partitions of its
+            active tasks.
     """
 
     member_id: str
@@ -119,7 +119,7 @@ class Group:
 
 
 class GroupSource(Protocol):
-    """Where `read_group` asks: the brokers of this process, or a Kafka cluster over TCP."""
+    """The source for `read_group`: the brokers of this process, or a Kafka cluster over TCP."""
 
     def ask(self, broker_id: int, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
         """Return a broker's response, in at most version `highest`."""
@@ -216,7 +216,7 @@ def _member(member: Any, partitions: Iterable[TopicPartition]) -> GroupMember:
 
 
 def _of_tasks(source: GroupSource, topology: Any, tasks: Iterable[Any]) -> list[TopicPartition]:
-    """Return the partitions that tasks read: theirs of each source topic that is long enough."""
+    """Return the partitions that tasks read, in each source topic that has such a partition."""
     topics = {
         each.subtopology_id: (
             *each.source_topics,

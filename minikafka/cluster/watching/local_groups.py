@@ -25,7 +25,7 @@ _CLIENT_ID = "minikafka-client"
 class LocalGroups:
     """The groups of a running cluster at one moment: a `GroupSource`.
 
-    Create one for each look: it keeps the offsets that it has read.
+    Create a new object for each read, because it caches the offsets that it has read.
     """
 
     def __init__(self, view: ClusterView) -> None:

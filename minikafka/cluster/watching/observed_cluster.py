@@ -1,4 +1,4 @@
-"""What waits and failure messages read of a cluster in this process."""
+"""The view of a cluster in this process that waits and failure messages read."""
 
 from __future__ import annotations
 

@@ -27,7 +27,7 @@ class SyncWaits:
     _thread: LoopThread
 
     def group(self, name: str) -> Group:
-        """Return a group: state, members, who reads what, committed offsets and lag."""
+        """Return a group: its state, members, assignment, committed offsets and lag."""
         return self._thread.call(self._cluster.group, name)
 
     def groups(self, coordinator: int | None = None, *, members: bool = True) -> list[Group]:
@@ -49,7 +49,7 @@ class SyncWaits:
             while not attempts.succeeded():
                 self._thread.run(self._cluster.next_change(attempts.left_s))
         except TimeoutError as error:
-            # The frames in here would bury the test's own line.
+            # Drop the inner frames, which would hide the test's own line.
             raise waited_in_loop(error).with_traceback(None) from None
         finally:
             if self._thread.running:
@@ -75,5 +75,5 @@ class SyncWaits:
         try:
             return self._thread.run(wait)
         except TimeoutError as error:
-            # The frames in here would bury the test's own line.
+            # Drop the inner frames, which would hide the test's own line.
             raise waited_in_loop(error).with_traceback(None) from None

@@ -27,7 +27,7 @@ _IN_LOOP = (
 )
 
 Look: TypeAlias = Callable[[], str | None]
-"""Looks once at the cluster: None if the wait is over, else what is still missing."""
+"""Checks a condition once: returns None if it holds, else a text about what is missing."""
 
 
 class Changes:
@@ -72,7 +72,7 @@ class Changes:
         status: Callable[[], str],
         now: Callable[[], float] | None = None,
     ) -> None:
-        """Return when nothing is missing any more.
+        """Return when `look` reports that the condition holds.
 
         Args:
             look: called often in the loop's thread; must not block.
@@ -88,7 +88,7 @@ class Changes:
 
 
 class Attempts:
-    """One wait: looks again and again until nothing is missing or the time is up.
+    """One wait, which checks a condition repeatedly until it holds or the time is up.
 
     Args:
         look: an error that a Kafka client would retry counts as "not yet".
@@ -106,7 +106,7 @@ class Attempts:
         self._deadline = now() + timeout_s
 
     def succeeded(self) -> bool:
-        """Look once more; return True if the wait is over.
+        """Check the condition once more; return True if the wait is over.
 
         Raises:
             TimeoutError: something is still missing, and the time is up.
@@ -133,7 +133,7 @@ class Attempts:
 
 
 class Countdown:
-    """The time of a wait that blocks another thread than the loop's.
+    """The timeout of a wait that blocks a thread other than the event loop's.
 
     Its timer makes the clock of the cluster tick while the other thread is busy, even if no
     broker is running.
@@ -147,7 +147,7 @@ class Countdown:
         self._passed = seconds
 
     def passed(self) -> float:
-        """Return the seconds of the countdown when they have passed, and 0 before; for any thread."""
+        """Return 0 until the countdown ends, then its seconds. Any thread may call this."""
         return self._passed
 
     def cancel(self) -> None:
@@ -166,7 +166,7 @@ def _is_temporary(error: KafkaError | ConnectionLost) -> bool:
 
 
 def waited_in_loop(error: TimeoutError) -> TimeoutError:
-    """Return the error of a blocking wait; in an event loop, it names that as a cause."""
+    """Return the error of a blocking wait, with a hint if the wait blocked an event loop."""
     try:
         asyncio.get_running_loop()
     except RuntimeError:

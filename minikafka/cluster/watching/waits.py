@@ -1,4 +1,4 @@
-"""The groups of `AsyncCluster`, and its waits: for any condition, and ready-made ones."""
+"""The groups of `AsyncCluster`, and its waits for custom and predefined conditions."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ __all__ = ["WaitingCluster"]
 class WaitingCluster:
     """The methods of `AsyncCluster` that show groups, and those that wait.
 
-    Each wait raises `TimeoutError` with what is missing and the state of topics and groups. While the
-    cluster answers with an error that a Kafka client would retry, it continues.
+    Each wait raises `TimeoutError` with the unmet condition and the state of topics and groups.
+    A wait continues after an error that a Kafka client would retry.
     """
 
     # Set by AsyncCluster.
