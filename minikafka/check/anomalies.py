@@ -41,11 +41,12 @@ class Anomaly(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """What the settings of a run allow.
+    """The anomalies that the settings of a run allow.
 
     Args:
         duplicates_allowed: producers retry without idempotence.
-        reorder_allowed: they do so with several requests in flight.
+        reorder_allowed: producers retry without idempotence and with several requests in
+            flight.
         idempotent: names of processes that may cause neither, unless a loss is allowed.
         loss_allowed: a record that all in-sync replicas acknowledged may be lost, by an unclean
             election or by a power loss that only KIP-966 prevents.
@@ -214,10 +215,10 @@ def _unknown_values(known: _Known) -> Iterator[Anomaly]:
 
 def _lost_writes(known: _Known, rules: Rules) -> Iterator[Anomaly]:
     """A record that was acknowledged or read, and is missing in the end."""
-    told: set[tuple[str, bytes]] = set()
+    reported: set[tuple[str, bytes]] = set()
     for send in known.history.sends:
         if rules.is_promised(send) and known.was_read(send) and known.where(send) is None:
-            told.add((send.place[0], send.value))
+            reported.add((send.place[0], send.value))
             text = f"{send.value!r} of {send.process} was acknowledged"
             if send.offset is None:
                 yield Anomaly(
@@ -236,8 +237,8 @@ def _lost_writes(known: _Known, rules: Rules) -> Iterator[Anomaly]:
             if value in there:
                 continue
             key = (poll.place[0], value)
-            if key in known.sends and key not in told:
-                told.add(key)
+            if key in known.sends and key not in reported:
+                reported.add(key)
                 text = f"{value!r} was read by {poll.process} at offset {offset}"
                 text = f"{text}; {known.around(poll.place, offset)}"
                 yield Anomaly("lost-write", text, poll.place, offset)
@@ -245,7 +246,7 @@ def _lost_writes(known: _Known, rules: Rules) -> Iterator[Anomaly]:
 
 def _duplicates(known: _Known, rules: Rules) -> Iterator[Anomaly]:
     """A value at two offsets of a topic."""
-    told: set[tuple[str, bytes]] = set()
+    reported: set[tuple[str, bytes]] = set()
     seen: dict[str, dict[bytes, tuple[Place, int]]] = {}
     for who, place, records in known.sightings(rules):
         if rules.loss_allowed and who != _FINAL_READER:
@@ -255,11 +256,11 @@ def _duplicates(known: _Known, rules: Rules) -> Iterator[Anomaly]:
             first = at.get(value)
             if first is None:
                 at[value] = (place, offset)
-            elif first != (place, offset) and (place[0], value) not in told:
+            elif first != (place, offset) and (place[0], value) not in reported:
                 send = known.sends.get((place[0], value))
                 if rules.may_repeat("" if send is None else send.process):
                     continue
-                told.add((place[0], value))
+                reported.add((place[0], value))
                 text = (
                     f"{value!r} is at offset {first[1]} of {_named(first[0])} and at {offset}"
                 )

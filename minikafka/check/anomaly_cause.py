@@ -1,4 +1,4 @@
-"""The causes for which an application loses, repeats or misreads records, and what prevents them."""
+"""The causes of lost, repeated or misread records in an application, and their cures."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _RESTART = "commit only after the result is acknowledged; after an error, send a
 
 
 class AnomalyCause(Enum):
-    """Why an anomaly happened: a sentence, and what prevents it."""
+    """The cause of an anomaly: a sentence, and the measures that prevent it."""
 
     COMMIT_FIRST = (
         "the offset was committed before the record was processed.",

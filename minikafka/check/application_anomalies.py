@@ -154,11 +154,11 @@ class _Known:
         return AnomalyCause.WRONG_OFFSET
 
     def _start_before(self, step: RunStep) -> float:
-        """Return when the process started that made a step."""
+        """Return the start time of the process that made a step."""
         return max((at_s for at_s in self._started if at_s <= step.at_s), default=0.0)
 
     def _why_lost(self, record: str, commit: RunStep) -> AnomalyCause:
-        """Return why the offset behind an unprocessed record was committed."""
+        """Return why the offset after an unprocessed record was committed."""
         position = self._run.inputs[record]
         since_s = self._start_before(commit)
         if not any(
@@ -211,7 +211,7 @@ class _Known:
         )
 
     def _end_after(self, step: RunStep) -> str:
-        """Return how the process ended that made a step: `killed`, `stopped` or nothing."""
+        """Return how the process that made a step ended: `killed`, `stopped` or nothing."""
         return next((end.kind for end in self._ended if end.at_s >= step.at_s), "")
 
     def _went_on(self, refusal: RunStep, commit: RunStep) -> bool:
@@ -245,7 +245,7 @@ class _Known:
     def _why_again(
         self, position: Position, since_s: float, until_s: float
     ) -> AnomalyCause | None:
-        """Return why the consumer received the record at a position twice, if it shows."""
+        """Return why the consumer received the record at a position twice; None if unknown."""
 
         def between(steps: Sequence[RunStep]) -> list[RunStep]:
             return [step for step in steps if since_s <= step.at_s <= until_s]
@@ -268,7 +268,7 @@ class _Known:
         return AnomalyCause.REBALANCED if resumed else None
 
     def reordered(self) -> Iterator[ApplicationAnomaly]:
-        """Yield each record whose result was sent before another one and stored behind it.
+        """Yield each record whose result was sent before another one and stored after it.
 
         An application that works on records in parallel sends results in any order.
         """

@@ -1,4 +1,4 @@
-"""What happened to an application's records in one run, as plain data.
+"""The history of an application's records in one run, as plain data.
 
 The application reads input records and writes results to output topics. Each input record has a
 name, such as `order-37`, which its results contain.
@@ -61,8 +61,8 @@ class RunStep(NamedTuple):
         records: names of the input records that the step is about.
         position: of the record or its result, or the committed offset.
         text: the broker, the error or the fault. For `received`, the broker that sent the record,
-            if nothing shows when the application got it. For `resumed` and `sought`, it says if a
-            rebalance was the reason.
+            if nothing shows when the application got it. For `resumed` and `sought`, the text
+            shows whether a rebalance was the reason.
         number: of the result.
         automatic: True for a commit that the application did not request.
         ending: True for a commit that the application requested after SIGTERM.

@@ -1,4 +1,4 @@
-"""What many runs of a program have shown, as text and as JSON."""
+"""The findings of many runs of a program, as text and as JSON."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _WORDS = {
     "reordered": "reordered",
     "stuck": "never processed",
 }
-"""The anomalies, worst first, and what the summary calls them."""
+"""The anomalies, worst first, with their names in the summary."""
 
 
 @dataclass(frozen=True)
@@ -115,7 +115,7 @@ def finding_text(finding: Finding, command: Sequence[str], program: Sequence[str
 
     Args:
         command: repeats the run if `--seed` and the seed are added to it.
-        program: what follows the seed.
+        program: the part of the command line after the seed.
     """
     title = _WORDS[finding.anomaly].capitalize()
     again = shlex.join([*command, "--seed", str(finding.seed), *program])

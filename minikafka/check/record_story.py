@@ -1,4 +1,4 @@
-"""Tells the life of one record in at most 15 lines."""
+"""Describes the history of one record in at most 15 lines."""
 
 from __future__ import annotations
 
@@ -59,8 +59,8 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
     results = run.outputs.get(record, ())
     places = ", ".join(map(str, results[:4])) + (", …" if len(results) > 4 else "")
     ending = _ENDINGS[anomaly.name]
-    told = ending.format(record=record, name=name, count=len(results), places=places)
-    return [*lines, _INDENT + told]
+    last_line = ending.format(record=record, name=name, count=len(results), places=places)
+    return [*lines, _INDENT + last_line]
 
 
 def _sentence(step: RunStep, anomaly: ApplicationAnomaly, name: str) -> str:
@@ -125,7 +125,7 @@ class _Selection:
         return stored + rest
 
     def _first(self) -> int:
-        """Return the index of the delivery that came to nothing, or of the record's first step."""
+        """Return the index of the delivery without a result, or of the record's first step."""
         first = min(self._own)
         if self._anomaly.commit is not None:
             for index in sorted(self._own):
@@ -139,8 +139,8 @@ class _Selection:
     def _last(self) -> int:
         """Return the index of the record's last step.
 
-        For a record without a result, it is that in which the next process of the application reads
-        the partition.
+        For a record without a result, that is the step in which the next process of the
+        application reads the partition.
         """
         last = max(self._own)
         if self._anomaly.name not in ("lost", "stuck"):
