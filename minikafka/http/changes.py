@@ -13,7 +13,7 @@ from minikafka.cluster.partition_state import PartitionState
 __all__ = ["Event", "change_steps", "changes", "high_watermark_of", "moved"]
 
 _PARTITIONS_AT_ONCE = 200
-"""How many partitions one step compares: a millisecond."""
+"""The number of partitions that one step compares, which takes about a millisecond."""
 
 _NO_PARTITION = PartitionState("", -1, None, -1, -1, (), frozenset(), (), {})
 
@@ -40,7 +40,7 @@ def changes(before: Overview, after: Overview) -> list[Event]:
 
 
 def change_steps(before: Overview, after: Overview) -> Steps[list[Event]]:
-    """Do what `changes` does, in steps."""
+    """Compute the result of `changes` in steps."""
     found = list(_brokers(before, after))
     if before.controller != after.controller:
         found.append(

@@ -1,8 +1,10 @@
-"""The feed of events: one task polls the cluster while there are listeners, and another one looks
-rarely while there are none, for the history. Clients are served between the steps of a look.
+"""The feed of events, which polls the cluster for changes.
 
-It polls at most ten times a second, and less often if a poll takes long. That is enough for
-people, and for tests that wait for a change. The feed disconnects a listener that reads too
+One task polls while there are listeners. Another task polls rarely while there are none, for
+the history. Clients are served between the steps of a poll.
+
+The feed polls at most ten times a second, and less often if a poll takes long. That is enough
+for people, and for tests that wait for a change. The feed disconnects a listener that reads too
 slowly, because its queue would grow without limit.
 """
 
@@ -29,7 +31,7 @@ PAUSE_RATIO = 4
 
 IDLE_SECONDS = 0.5
 IDLE_RATIO = 50
-"""The same without listeners, when only the history needs the changes."""
+"""The minimum pause and the ratio without listeners, when only the history needs changes."""
 
 PAST_EVENTS_MAX = 5_000
 
@@ -111,17 +113,17 @@ class Feed:
         return len(self._listeners) >= self._listeners_max
 
     def watch(self) -> None:
-        """Begin to keep changes for listeners that come later; the present topics are the first."""
+        """Begin to record changes for later listeners, starting with the present topics."""
         if self._watching is None:
             self._watching = asyncio.get_running_loop().create_task(self._watch())
 
     async def refresh(self) -> None:
-        """Read the state of the cluster, unless it is read all the time."""
+        """Read the state of the cluster, unless the polling task is running."""
         if not self._polls:
             await self._look()
 
     def listen(self, *, offsets: bool = False, past: bool = False) -> Listener:
-        """Return a new listener; its first event is `hello`, with the state of the last look.
+        """Return a new listener; its first event is `hello`, with the state of the last poll.
 
         Args:
             past: first send the earlier events.
@@ -185,7 +187,7 @@ class Feed:
         return self._task is not None and not self._task.done()
 
     async def _look(self) -> Overview:
-        """Send what has changed; return the state before."""
+        """Send the changes since the last poll; return the previous state."""
         async with self._looking:
             before, now = self._latest, await _in_turns(self._cluster._overview_steps())
             for event in await _in_turns(change_steps(before, now)):

@@ -1,4 +1,4 @@
-"""The limits of the HTTP API, and the question whether other machines can reach it."""
+"""The limits of the HTTP API, and the check whether other machines can reach it."""
 
 from __future__ import annotations
 

@@ -56,7 +56,7 @@ METRICS: Mapping[str, tuple[str, str]] = {
 """Type and help text of every metric, by name."""
 
 _LINES_AT_ONCE = 2_000
-"""How many lines become text at once: a millisecond."""
+"""The number of lines that one step formats, which takes about a millisecond."""
 
 
 class Metrics:
@@ -114,7 +114,7 @@ class Metrics:
     def parts(self) -> Iterator[bytes]:
         """Yield the text of all metrics in parts, once, so that the cluster can run in between.
 
-        Each part forgets its lines: to free all of them at once would take 20 milliseconds.
+        Each part frees its lines, because freeing all lines at once would take 20 milliseconds.
         """
         for name, (kind, about) in METRICS.items():
             yield f"# HELP {name} {about}\n# TYPE {name} {kind}\n".encode()

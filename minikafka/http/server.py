@@ -256,7 +256,7 @@ class _Full(asyncio.Protocol):
 
 
 def _inner(cluster: object) -> tuple[AsyncCluster, LoopThread]:
-    """Return what a synchronous `Cluster` consists of."""
+    """Return the `AsyncCluster` and the loop thread of a synchronous `Cluster`."""
     from minikafka.cluster.sync import Cluster, parts_of
 
     if not isinstance(cluster, Cluster):

@@ -27,7 +27,7 @@ __all__ = [
 
 
 _PARTITIONS_AT_ONCE = 20
-"""How many partitions a metrics response reads before clients are served again: a millisecond."""
+"""The number of partitions that a metrics response reads in one step of about a millisecond."""
 
 
 async def get_cluster(call: Call) -> dict[str, Any]:
