@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 __all__ = ["main"]
 
-# The machine or a limit of the process is the cause, so a traceback would help nobody.
+# The machine or a limit of the process causes these errors, so a traceback would not help.
 _EXHAUSTED = {
     errno.EDQUOT, errno.EFBIG, errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOSPC,
 }  # fmt: skip
@@ -33,7 +33,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """
     try:
         code = _run(list(sys.argv[1:] if arguments is None else arguments))
-        # Otherwise Python would do it at the end, and report a full disk in its own way.
+        # Otherwise Python would flush at exit, and report a full disk in its own format.
         sys.stdout.flush()
         return code
     except CommandFailed as error:
@@ -80,7 +80,7 @@ def _run(arguments: list[str]) -> int:
 
 
 def _plain_command(arguments: list[str]) -> Callable[[], int] | None:
-    """Return the command if it can run without typer, which takes longer than a broker to start."""
+    """Return the command if it can run without typer, which loads slower than a broker."""
     name, options = arguments[:1], arguments[1:]
     if name == ["up"]:
         from minikafka.cli.up_options import read_plain_options

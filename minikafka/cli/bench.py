@@ -1,4 +1,4 @@
-"""`minikafka bench failover`: what a real client sees while leaders and controllers fail."""
+"""`minikafka bench failover`: measures a real client while leaders and controllers fail."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ class FailoverArguments:
 
 
 def failover(typed: FailoverArguments) -> int:
-    """Run every combination; return 1 if a client saw what Kafka rules out, otherwise 0.
+    """Run every combination; return 1 if a result violates Kafka's guarantees, otherwise 0.
 
     Raises:
         UsageFailed: an option is invalid.

@@ -1,4 +1,4 @@
-"""The benchmarks of `minikafka bench` that compare settings, but for `failover`."""
+"""The benchmarks of `minikafka bench` that compare settings, except `failover`."""
 
 from __future__ import annotations
 
@@ -166,7 +166,7 @@ def _compare(
     figure: str,
     output: Output,
 ) -> int:
-    """Run a benchmark, print its rows and write its files; return 1 if Kafka rules a row out."""
+    """Run a benchmark, print its rows, write its files; return 1 if a guarantee is violated."""
     for file in (output.json_file, output.chart_file):
         checked_file(command, file)
     try:

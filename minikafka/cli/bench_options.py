@@ -97,8 +97,8 @@ def bench_failover(
     """Break leaders and controllers while a real client writes; one row per combination.
 
     Shows how long leader and controller were missing, how long writes stalled, and which
-    acknowledged records were lost, duplicated or reordered. Exits with 1 if a row shows what
-    Kafka rules out for its settings, or if writes did not resume.
+    acknowledged records were lost, duplicated or reordered. Exits with 1 if a row violates
+    Kafka's guarantees for its settings, or if writes did not resume.
     """
     from minikafka.cli import bench as command
 
@@ -211,7 +211,7 @@ def bench_coordinator(
     json_file: JsonFile = None,
     chart: ChartFile = None,
 ) -> int:
-    """Kill the coordinator of a consumer group: how long does its consumer stand still?"""
+    """Kill the coordinator of a consumer group: how long does its consumer pause?"""
     from minikafka.cli import bench_comparisons as command
 
     output = command.Output(client, seed, json_file, chart)
@@ -231,7 +231,7 @@ def bench_rebalance(
     json_file: JsonFile = None,
     chart: ChartFile = None,
 ) -> int:
-    """Let a member join a consumer group: which partitions stand still? Uses confluent-kafka."""
+    """Let a member join a consumer group: which partitions pause? Uses confluent-kafka."""
     from minikafka.cli import bench_comparisons as command
 
     output = command.Output("confluent-kafka", seed, json_file, chart)

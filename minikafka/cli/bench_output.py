@@ -23,8 +23,8 @@ TERMINAL_FIGURES = 6
 def show_rows(title: str, rows: Sequence[BenchRow], notes: Sequence[str] = ()) -> None:
     """Print a table, a sentence for each row, and notes.
 
-    On a terminal, settings that are the same in all rows stand once, above the table. A pipe gets
-    every column, separated by tabs.
+    On a terminal, settings that are the same in all rows appear once, above the table. A pipe
+    gets every column, separated by tabs.
     """
     if on_terminal():
         same = common_settings(rows)

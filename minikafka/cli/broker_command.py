@@ -149,7 +149,7 @@ def _voters(
 
 
 def _bootstrap_servers(options: StandaloneOptions) -> list[Address]:
-    """Return the servers that know the voters, or an empty list if the voters are given."""
+    """Return the servers to ask for the voters, or an empty list if the voters are given."""
     text = options.config.get("controller.quorum.bootstrap.servers", "")
     if options.voters:
         return []
@@ -220,7 +220,7 @@ async def _start(running: StandaloneBroker) -> None:
 
 
 def _listen_failure(error: OSError) -> str:
-    """Return what to do; asyncio's text has the address as a tuple."""
+    """Return the problem and the fix; asyncio's own message has the address as a tuple."""
     reason = error.strerror or str(error)
     address = re.search(r"\('([^']+)', (\d+)", reason)
     if error.errno != errno.EADDRINUSE or address is None:

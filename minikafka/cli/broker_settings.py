@@ -47,7 +47,7 @@ def security_lines(settings: Mapping[str, str]) -> str:
 
 
 def _escaped(character: str) -> str:
-    """Return a character as Java reads it: `\\` is doubled, and others than ASCII have a code."""
+    """Return a character as Java reads it: `\\` is doubled, and non-ASCII is escaped."""
     if character.isascii():
         return character * 2 if character == "\\" else character
     units = character.encode("utf-16-be").hex()

@@ -89,7 +89,7 @@ class CheckOptions:
 
         Args:
             application: repeats the command if the options are added to it.
-            program: what follows the options.
+            program: the part of the command line after the options.
         """
         if self.at_least_once:
             found = [each for each in found if each.anomaly != "duplicated"]

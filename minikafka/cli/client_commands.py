@@ -80,7 +80,8 @@ class Target(Struct, frozen=True):
         settings: Mapping[str, str] = {}
         security = None
         if self.command_config is not None:
-            # These modules take longer to load than many a command.
+            # Imported here because these modules take longer to load than many commands take to
+            # run.
             from minikafka.cli.broker_settings import read_properties
             from minikafka.cluster.remote.client_security import ClientSecurity
             from minikafka.security.extra import MissingExtra

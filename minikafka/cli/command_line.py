@@ -268,7 +268,7 @@ HTTP_SECONDS = 60.0
 
 @functools.cache
 def _command() -> Any:
-    """Return `app` as it can be called. To make it takes longer than many a command."""
+    """Return `app` as a callable command. Building it takes longer than many commands run."""
     command = typer.main.get_command(app)
     leave_out_types_of_flags(command)
     return command

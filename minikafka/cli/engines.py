@@ -1,4 +1,4 @@
-"""Where the runs of a command take place: on this machine, or on those of a Dask cluster."""
+"""Runs the seeds of a command on this machine or on a Dask cluster."""
 
 from __future__ import annotations
 

@@ -33,7 +33,7 @@ __all__ = ["matrix"]
 COMMAND = "minikafka matrix"
 CLIENTS = "aiokafka"
 SEEDS_MAX = 25
-"""Runs until an outcome must have appeared. Each appears in at least 30 % of the runs."""
+"""The limit of runs for an expected outcome. Each appears in at least 30 % of the runs."""
 
 
 def matrix(

@@ -28,7 +28,7 @@ __all__ = [
     "show_text",
 ]
 
-# All but the tab; and surrogates, which cannot be encoded.
+# All control characters except the tab, and surrogates, which cannot be encoded.
 _CONTROL = "[\x00-\x08\x0a-\x1f\x7f-\x9f\ud800-\udfff]"
 
 
@@ -102,7 +102,7 @@ def show_table(
 
 @contextmanager
 def interruptible() -> Iterator[None]:
-    """End the block at Ctrl-C, and go on with what it has found so far."""
+    """End the block at Ctrl-C, and continue with its results so far."""
     try:
         yield
     except KeyboardInterrupt:

@@ -1,7 +1,7 @@
 """Fast parsers for the usual options of `minikafka up` and `minikafka broker`.
 
-Typer takes longer to read options than a broker to start. So these parsers read a valid command
-line; help, abbreviations and mistakes go to typer, which reports them.
+Typer needs more time to read options than a broker needs to start. So these parsers read a
+valid command line; help, abbreviations and mistakes go to typer, which reports them.
 """
 
 from __future__ import annotations

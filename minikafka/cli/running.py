@@ -16,7 +16,7 @@ import sys
 from collections.abc import Coroutine
 from typing import Any
 
-# Not on first use: the first message may say that the process can open no more files.
+# Imported now, because the first message may report that no more files can be opened.
 from minikafka.cli.output import printable_lines
 from minikafka.net.socket_server import report_lack_of_descriptors
 

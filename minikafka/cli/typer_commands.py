@@ -1,4 +1,4 @@
-"""What this command line adds to typer."""
+"""The extensions of typer for this command line."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def leave_out_types_of_flags(command: Any) -> None:
 
 
 def typed_command(command: Any, arguments: Sequence[str]) -> str:
-    """Return the command in a command line. Some errors of typer do not have it."""
+    """Return the name of the command in a command line, which some errors of typer lack."""
     words = ["minikafka"]
     for word in arguments:
         command = getattr(command, "commands", {}).get(word.lower())
@@ -56,7 +56,7 @@ class CheckCommand(TyperCommand):
 
 
 def missing_program(words: Sequence[str]) -> str:
-    """Return the problem of `minikafka check` with these words, which are no application."""
+    """Return the error message for `minikafka check` if these words are not an application."""
     program = " ".join(words).strip()
     if program:
         return f"put -- before a program: minikafka check -- {program}"

@@ -231,7 +231,7 @@ async def _open_registry(cluster: AsyncCluster, options: UpOptions) -> str:
 
 
 async def _preload() -> None:
-    """Load handlers and schemas of the first requests; others run in between, as each takes some ms."""
+    """Load the handlers and schemas of the first requests; let other tasks run in between."""
     for key in (ApiKey.PRODUCE, *_FIRST_ASKED):
         REGISTERED[key]
         await asyncio.sleep(0)
