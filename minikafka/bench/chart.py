@@ -47,7 +47,7 @@ def chart_of(runs: Sequence[Run], title: str) -> str:
         f'<text class="title" x="{LEFT}" y="24">{escape(title)}</text>',
         f'<text class="quiet" x="{LEFT}" y="42">{legend}</text>',
     ]
-    # A client sends what has piled up in a burst; at full height it would flatten the rest.
+    # A client sends its backlog in a burst; at full height the burst would flatten the rest.
     usual = [count for run in runs for count in _bins(run, end_s) if count]
     most = 2 * max([1, *sorted(usual)[: len(usual) // 2 + 1]])
     for number, run in enumerate(runs):

@@ -1,8 +1,9 @@
 """An application that reads one partition in a group and commits by a strategy.
 
 `commit_frequency.py` and `coordinator.py` run it as a process, so that they can kill it. It is a
-static member (KIP-345), so its next start continues at once. The offset behind the last processed
-record is in a memory-mapped file, which survives SIGKILL. It prints one JSON line at its end.
+static member (KIP-345), so its next start continues at once. The offset after the last
+processed record is in a memory-mapped file, which survives SIGKILL. It prints one JSON line at
+its end.
 
     python -m minikafka.bench.commit_app CLIENT BOOTSTRAP TOPIC GROUP STRATEGY FILE [--rate 1000]
 """
@@ -23,16 +24,16 @@ from typing import Any
 __all__ = ["CLIENTS", "NEXT", "Strategy", "main", "strategy_text"]
 
 NEXT = Struct("<q")
-"""The content of the file: the offset behind the last processed record; -1 before the first."""
+"""The content of the file: the offset after the last processed record; -1 before the first."""
 CLIENTS = ("aiokafka", "confluent-kafka")
-# Commits without a response. The next commit covers those that are left out.
+# The limit of commits without a response. A later commit covers the skipped ones.
 UNANSWERED_MAX = 1_000
 IDLE_S = 30.0
 
 
 @dataclass(frozen=True)
 class Strategy:
-    """When an application commits.
+    """The rule for when an application commits.
 
     Attributes:
         every: commit after so many records, and wait for the response; 0 for never.

@@ -1,4 +1,4 @@
-"""What frequent commits cost, and how many records rare commits repeat after a crash."""
+"""Measures the cost of frequent commits, and the repeats of rare commits after a crash."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ __all__ = ["commit_frequency_rows"]
 
 BATCH = 1_000
 SETTLED = 200
-"""Records that are read before a kill, beside those between two commits."""
+"""The number of records read before a kill, in addition to those between two commits."""
 
 
 def commit_frequency_rows(

@@ -59,7 +59,7 @@ class CommitRuns:
         return report
 
     def next_offset(self, group: str) -> int:
-        """Return the offset behind the last record that the group's application has processed."""
+        """Return the offset after the last record that the group's application has processed."""
         return int(NEXT.unpack((self._folder / group).read_bytes())[0])
 
     def wait_for(self, app: subprocess.Popen[str], group: str, offset: int) -> None:

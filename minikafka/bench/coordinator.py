@@ -1,4 +1,4 @@
-"""What a consumer group notices if its coordinator fails: processing stops at the next commit."""
+"""Measures a consumer group whose coordinator fails: processing stops at the next commit."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ RECOVERY_S = 30.0
 RECORDS = 100_000
 BATCH = 1_000
 STILL_S = 0.2
-"""The shortest pause that is worth a mention."""
+"""The shortest pause that the benchmark reports."""
 
 
 def coordinator_rows(

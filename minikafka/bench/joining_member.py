@@ -1,4 +1,4 @@
-"""How long partitions stand still if a member joins a group, with each rebalance protocol."""
+"""Measures how long partitions pause if a member joins a group, for each rebalance protocol."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ PROTOCOLS: dict[str, tuple[str, dict[str, str]]] = {
         {"group.protocol": "consumer"},
     ),
 }
-"""What each protocol does, and the settings of confluent-kafka for it."""
+"""The description of each protocol, and its settings for confluent-kafka."""
 
 TOPIC = "orders"
 PARTITIONS = 6

@@ -1,4 +1,4 @@
-"""What a producer notices if every broker is restarted, one after the other."""
+"""Measures a producer while the brokers are restarted one after the other."""
 
 from __future__ import annotations
 

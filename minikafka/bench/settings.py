@@ -60,7 +60,7 @@ CLUSTER_CONFIG = {
 CLIENT_REQUEST_TIMEOUT_MS = 3_000
 
 CLIENT_METADATA_MAX_AGE_MS = 1_000
-"""An isolated leader returns timeouts, which do not make a client state for the new leader."""
+"""An isolated leader returns timeouts, which do not make a client look up the new leader."""
 
 
 def acks_text(acks: int) -> str:

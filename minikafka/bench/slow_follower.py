@@ -1,4 +1,4 @@
-"""What a slow follower costs a producer: as long as it is in sync, acks=all waits for it."""
+"""Measures a producer with a slow follower; acks=all waits for it while it is in the ISR."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from minikafka.bench.settings import CLUSTER_CONFIG, acks_text
 __all__ = ["slow_follower_rows"]
 
 SETTLE_S = 0.3
-"""Records that were sent before a change are acknowledged meanwhile."""
+"""The pause after a change, in which records that were sent before it are acknowledged."""
 LAG_MAX_S = CLUSTER_CONFIG["replica.lag.time.max.ms"] / 1000
 
 
