@@ -1,1 +1,1 @@
-"""Runs a program in any language under faults, and judges it by what the brokers saw."""
+"""Runs a program in any language under faults, and checks it by its requests to the brokers."""

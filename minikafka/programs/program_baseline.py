@@ -1,4 +1,4 @@
-"""What a run without faults shows of a program."""
+"""The behaviour of a program in a run without faults."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from minikafka.programs.program_steps import OUTPUT, ProgramSteps
 __all__ = ["Baseline", "CheckedProgram", "baseline_of"]
 
 SILENCE_S = 0.5
-"""A commit that comes so long after all other steps comes from a timer."""
+"""A commit that comes this long after the last result is attributed to a timer."""
 TOGETHER_S = 0.1
-"""One request commits the offsets of several partitions."""
+"""Commits within this time count as one, because one request commits several partitions."""
 GAPS_MIN = 3
 GAP_GROWTH_MAX = 1.3
-"""At least so many intervals are equal if the longest is at most so much longer than the shortest."""
+"""Commits are regular if at least `GAPS_MIN` intervals all differ by less than this ratio."""
 
 
 @dataclass(frozen=True)
@@ -41,7 +41,7 @@ class CheckedProgram:
 
 @dataclass(frozen=True)
 class Baseline:
-    """What a run without faults shows.
+    """The measurements of a run without faults.
 
     Args:
         outputs: the topics with results; empty if the results are lines of standard output.
@@ -68,7 +68,7 @@ class Baseline:
 def baseline_of(
     program: CheckedProgram, run: ApplicationRun, recorded: ProgramSteps
 ) -> Baseline:
-    """Return what a run without faults shows.
+    """Return the baseline of a program from a run without faults.
 
     Args:
         recorded: the steps of the run.
@@ -115,7 +115,8 @@ def _why_nothing(program: CheckedProgram, run: ApplicationRun) -> str:
 def _timed_commit_s(steps: Sequence[RunStep]) -> float | None:
     """Return the time of the first commit, if a timer commits.
 
-    Commits are few then. They come at equal intervals, or the last one comes after a silence.
+    A timer commits rarely. Its commits come at equal intervals, or the last commit comes after
+    a pause.
     """
     commits = [step.at_s for step in steps if step.kind == "committed"]
     results = [step.at_s for step in steps if step.kind == "sent"]

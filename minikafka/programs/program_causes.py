@@ -1,7 +1,7 @@
 """Names the causes of anomalies as far as the brokers can see them.
 
-They see neither what the program works on nor if a client commits by itself. So several causes of
-`application_anomalies` are one cause here.
+The brokers see neither which record the program works on nor whether a client commits
+automatically. So several causes of `application_anomalies` are one cause here.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _KEYS = "let readers of the result ignore repeated keys"
 
 
 class ProgramCause(Enum):
-    """Why an anomaly happened: a sentence, and what prevents it."""
+    """The cause of an anomaly: a sentence, and the measures that prevent it."""
 
     COMMITTED_FIRST = (
         "the offset was committed before a result was written.",
@@ -119,7 +119,7 @@ _CAUSES = {
 def program_cause(
     run: ApplicationRun, anomaly: ApplicationAnomaly, baseline: Baseline
 ) -> ProgramCause | AnomalyCause:
-    """Return what the brokers saw of the cause.
+    """Return the cause of an anomaly, as far as the brokers can see it.
 
     Args:
         baseline: what the program does without faults.
@@ -144,7 +144,7 @@ def program_cause(
 
 
 def _is_sent(run: ApplicationRun, record: str, until_s: float) -> bool:
-    """Return True if the program had sent a result of the record by then."""
+    """Return True if the program had sent a result of the record by `until_s`."""
     return any(
         step.kind == "sent" and record in step.records and step.at_s <= until_s
         for step in run.steps
@@ -152,7 +152,7 @@ def _is_sent(run: ApplicationRun, record: str, until_s: float) -> bool:
 
 
 def _is_taken(run: ApplicationRun, record: str) -> bool:
-    """Return True if the result of another record is where this record's was acknowledged."""
+    """Return True if a stored result has the offset acknowledged for this record's result."""
     positions = [
         step.position
         for step in run.steps
@@ -162,5 +162,5 @@ def _is_taken(run: ApplicationRun, record: str) -> bool:
 
 
 def cures(cause: ProgramCause | AnomalyCause, baseline: Baseline) -> list[str]:
-    """Return what prevents the cause. A transaction cannot have lines of standard output."""
+    """Return the cures of a cause; a transaction is no cure for results on standard output."""
     return [each for each in cause.cures if baseline.outputs or each != _TRANSACTION]

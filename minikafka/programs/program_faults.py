@@ -1,4 +1,4 @@
-"""The fault of a run: what hits the program, and at which step of its work."""
+"""The fault of a run: its kind, and the step of the program after which it happens."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ __all__ = ["FaultPlan", "FaultTrigger", "ProgramFault", "planned_fault"]
 
 
 class ProgramFault(Enum):
-    """What happens to the program.
+    """The kinds of faults for a program.
 
     `STOP` is SIGTERM, while the partition of the results gets another leader. `LOSE_RESPONSE` and
     `REFUSE` hit the next produce request. `ABORT_INPUT` is one more input record, in a transaction
@@ -52,7 +52,7 @@ _PLANS: Sequence[tuple[ProgramFault, StepKind]] = (
     (ProgramFault.KILL, "received"),
     (ProgramFault.ABORT_INPUT, "received"),
 )
-"""Each seed takes the next of them, so that few runs meet all."""
+"""Consecutive seeds take consecutive entries, so that a few runs cover all of them."""
 
 _OF_RESULTS = (ProgramFault.LOSE_RESPONSE, ProgramFault.REFUSE)
 
@@ -74,16 +74,16 @@ def planned_fault(seed: int, steps: Mapping[str, int], topics: Sequence[str]) ->
     topic = draws.choice(topics) if topics else ""
     count = draws.randint(1, steps[step])
     if fault in _OF_RESULTS:
-        count -= 1  # they hit the next result
+        count -= 1  # these faults hit the next result
     elif fault is ProgramFault.ABORT_INPUT:
-        count = count // 2 + 1  # the program also reads what comes after it
+        count = count // 2 + 1  # the program must also read later records
     return FaultPlan(fault, step, count, topic)
 
 
 class FaultTrigger:
     """Calls a function once, at the moment of a fault.
 
-    The call comes before the program can do anything more than the step itself.
+    The call comes directly after the step, before the program can continue.
     """
 
     def __init__(

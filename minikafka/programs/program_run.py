@@ -34,11 +34,11 @@ READY_S = 30.0
 FEED_S = 0.5
 """The time in which the input records are written."""
 QUIET_S = 8.0
-"""Seconds without a step after which a program does nothing more. Clients commit every 5 s."""
+"""Seconds without a step after which a program counts as finished. Clients commit every 5 s."""
 SETTLE_S = 0.3
 """Seconds that a program gets for a result whose record is committed already."""
 SETTLE_S_MAX = 3.0
-"""The same in the run without faults, which shows the number of results."""
+"""`SETTLE_S` for the run without faults, which determines the number of results."""
 HICCUP_S = 1.5
 """How long results cannot be written while the program gets SIGTERM."""
 LOOK_S = 0.02
@@ -57,7 +57,7 @@ class ProgramRun:
         baseline: None for a run without faults.
 
     Attributes:
-        steps: what the brokers see.
+        steps: the steps of the program that the brokers see.
     """
 
     def __init__(
@@ -136,7 +136,7 @@ class ProgramRun:
     # --- input and faults ----------------------------------------------------------------------
 
     async def _until_located(self) -> None:
-        """Wait until the program's consumers know where they begin.
+        """Wait until the program's consumers have their start offsets.
 
         A consumer with `auto.offset.reset=latest` would miss earlier records.
         """
@@ -170,7 +170,7 @@ class ProgramRun:
     async def _feed(self) -> None:
         """Write the input records.
 
-        If a timer commits, the program is at work when the timer is due.
+        If a timer commits, delay the input so that the program is busy when the timer is due.
         """
         known, plan, steps = self._known, self._plan, self.steps
         if known.commit_s is not None and plan is not None and plan.step == "committed":
@@ -235,7 +235,7 @@ class ProgramRun:
     # --- the end -------------------------------------------------------------------------------
 
     async def _work(self) -> None:
-        """Feed the program, keep it running, and return when it has done all that it will do."""
+        """Write the input, keep the program running, and return when its progress ends."""
         feeding = asyncio.create_task(self._feed())
         try:
             while not (feeding.done() and await self._is_over()):
@@ -282,7 +282,7 @@ class ProgramRun:
         )
 
     def _quiet_s(self) -> float:
-        """Return the seconds without a step after which the program does nothing more."""
+        """Return the seconds without a step after which the program counts as finished."""
         if not self.steps.resumed and not self.steps.received:
             return READY_S
         if self._baseline is None:

@@ -63,7 +63,7 @@ class ProgramSteps:
         on_step: called with each new step, after the request that caused it.
         inputs: where each input record is.
         aborted: the input records of aborted transactions.
-        located: the input partitions for which the program knows its first offset.
+        located: the input partitions for which the program has its first offset.
         committed: the group's latest offset of each input partition.
         resumed: the offset from which the running process reads each input partition.
         received: where the input records are that the running process has received.
@@ -134,7 +134,8 @@ class ProgramSteps:
     ) -> None:
         """Add a step that happens now.
 
-        What the brokers handle after the end of a process was caused before it.
+        If the brokers handle a request after its process has ended, the step is inserted before
+        that end.
         """
         self.last_s = self.now()
         step = RunStep(self.last_s, kind, records, position, text, number)
@@ -201,7 +202,7 @@ class ProgramSteps:
         response: Any,
         faults: Sequence[ActiveFault],
     ) -> None:
-        """Add what a request of the program and its response show."""
+        """Add the steps that a request of the program and its response show."""
         self._broker = f"broker {broker}"
         if self.connected_s is None:
             self.connected_s = self.now()

@@ -21,14 +21,14 @@ GRACE_S = 10.0
 SESSION_MINUTES = 31.0
 """Longer than the longest session of a group's member."""
 IDLE_ENDS_MAX = 3
-"""After so many ends without a step between them, the program does nothing more."""
+"""The supervisor gives up after this many exits without a step between them."""
 
 
 def program_cluster(seed: int = 0) -> AsyncCluster:
     """Return a cluster on which programs run quickly.
 
-    It has three brokers: a client that loses its connection to an only broker forgets all that it
-    knows of the cluster, and does not always recover.
+    It has three brokers: a client that loses its connection to an only broker discards all its
+    metadata, and does not always recover.
     """
     config = {
         "offsets.topic.num.partitions": 1,
@@ -116,7 +116,7 @@ class ProgramSupervisor:
         self._steps_at_end = len(self._steps.steps)
         self.has_given_up = self._idle_ends >= IDLE_ENDS_MAX
         if not self.has_given_up:
-            # The program's requests have arrived, and the sessions of its consumers are over.
+            # Let the program's last requests arrive and its consumers' sessions expire.
             await self._cluster.clock.advance(minutes=SESSION_MINUTES)
             self._steps.started()
             await self.start()

@@ -12,7 +12,7 @@ __all__ = ["RecordProgress", "RunProgress"]
 
 
 class RecordProgress(Enum):
-    """What can still become of an input record.
+    """The state of an input record.
 
     `OPEN`: the program can process it. `ABANDONED`: its offset is committed, so only the running
     process can still write its result. `LOST`: that process has ended. `DONE`: it has its result.
