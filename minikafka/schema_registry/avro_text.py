@@ -1,7 +1,8 @@
 """Writes Avro types as JSON, in the notation of Avro's Java library.
 
 Equal schemas get equal texts, so that a client can register a schema again with other spaces or
-another order of attributes. A named type is defined where it comes first; then its name suffices.
+another order of attributes. A named type is defined at its first occurrence; later occurrences
+have only its name.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ class _Writer:
         self._in_order = in_order
 
     def type_node(self, kind: AvroType, namespace: str) -> Any:
-        """Return the JSON node of a type that stands in a namespace."""
+        """Return the JSON node of a type inside a namespace."""
         if not kind.name:
             return self._unnamed(kind, namespace)
         if kind.name in self._defined:
@@ -95,6 +96,6 @@ class _Writer:
 
 
 def _relative(name: str, namespace: str) -> str:
-    """Return an alias as it stands in a type of the namespace."""
+    """Return an alias without its namespace, if that is `namespace`."""
     is_near = namespace and name.rpartition(".")[0] == namespace
     return name[len(namespace) + 1 :] if is_near else name

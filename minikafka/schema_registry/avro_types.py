@@ -30,7 +30,7 @@ _RESERVED = {
     "field": {"name", "type", "doc", "default", "order", "aliases"},
 }
 
-# What a default value of each type is in Python; a text for all others.
+# The Python types of a default value, by Avro type; other Avro types have a string.
 _PYTHON_TYPES: Mapping[str, tuple[type, ...]] = {
     "null": (type(None),),
     "boolean": (bool,),
@@ -91,7 +91,7 @@ class AvroType(msgspec.Struct, eq=False):
 
     @property
     def label(self) -> str:
-        """What distinguishes the branches of a union."""
+        """The name or the kind, which distinguishes the branches of a union."""
         return self.name or self.kind
 
 

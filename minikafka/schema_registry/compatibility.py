@@ -1,4 +1,4 @@
-"""Whether a new schema fits the earlier ones of its subject, by the subject's compatibility level."""
+"""Checks a new schema against the earlier ones of its subject, by the compatibility level."""
 
 from __future__ import annotations
 

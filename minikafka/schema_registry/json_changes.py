@@ -92,7 +92,7 @@ class _Comparison:
             yield from compare(old, new)
 
     def _compare_opposites(self, old: JsonType, new: JsonType) -> Iterator[JsonChange]:
-        """Compare what must not match, so in the other direction."""
+        """Compare the schemas of two `not` keywords, in the opposite direction."""
         if _Comparison(self._new, self._old).changes(new.parts[0], old.parts[0]):
             yield JsonChange("NOT_TYPE_EXTENDED", "/not")
 
@@ -217,7 +217,7 @@ class _Comparison:
     def _compare_rest(
         self, keyword: str, kind: str, old: JsonType, new: JsonType
     ) -> Iterator[JsonChange]:
-        """Compare what applies to properties or items that have no schema of their own."""
+        """Compare the schemas for properties or items that have no schema of their own."""
         before = SubSchema(old.keywords.get(keyword, True), old.document)
         after = SubSchema(new.keywords.get(keyword, True), new.document)
         if after.node is True or before.node is False:
@@ -414,7 +414,7 @@ def _number(value: Any) -> int | float | None:
 
 
 def _most_pairs(fitting: Sequence[Sequence[int]]) -> int:
-    """Return how many entries can have one of their numbers each, without sharing any."""
+    """Return the size of a maximum matching between entries and their fitting numbers."""
     owner: dict[int, int] = {}
 
     def place(entry: int, tried: set[int]) -> bool:

@@ -65,7 +65,7 @@ class SubSchema(NamedTuple):
 
     @property
     def key(self) -> int:
-        """The same for the same place in a document."""
+        """A key that identifies this place in the document."""
         return id(self.node)
 
 
@@ -88,7 +88,7 @@ class JsonType(NamedTuple):
 
     @property
     def key(self) -> tuple[int, str]:
-        """The same for the same type of the same schema."""
+        """A key that identifies this type of this schema."""
         return id(self.keywords), self.kind
 
 

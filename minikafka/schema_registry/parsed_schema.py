@@ -1,4 +1,4 @@
-"""What the registry needs of a schema, whatever its type is."""
+"""The interface of a parsed schema of any type."""
 
 from __future__ import annotations
 

@@ -137,7 +137,7 @@ def _one_ofs(fields: Iterable[ProtobufField]) -> set[str]:
 
 
 def _other_label(former: ProtobufField, field: ProtobufField) -> bool:
-    """Return whether both fields have a label, and another one."""
+    """Return True if both fields have a label and the labels differ."""
     if former.key_type or not former.label or not field.label:
         return False
     return former.label != field.label

@@ -1,6 +1,6 @@
 """Writes Protobuf files in the layout of Confluent Schema Registry.
 
-Equal schemas get equal texts, wherever their options, fields and enums stand in the file. Messages
+Equal schemas get equal texts, whatever the order of their options, fields and enums. Messages
 keep their order, because serialized records name them by their position.
 """
 

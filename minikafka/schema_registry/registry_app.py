@@ -183,7 +183,7 @@ class _Api:
         found = commands.find_equal(subject, schema, deleted=deleted)
         latest = self._topic.state.version(subject, -1)
         if found is None and latest is not None and schema.metadata is None:
-            # As at registration, what the request leaves out comes from the latest version.
+            # As at registration, parts that the request omits come from the latest version.
             filled = msgspec.structs.replace(
                 schema, metadata=latest.metadata, rule_set=schema.rule_set or latest.rule_set
             )

@@ -137,7 +137,7 @@ class RegistryCommands:
         kept: Sequence[StoredSchema],
         config: Mapping[str, Any],
     ) -> StoredSchema:
-        """Return the schema of a request; what it leaves out comes from the latest version."""
+        """Return the schema of a request, with missing parts from the latest version."""
         latest = kept[-1] if kept else None
         if not (request.schema or "").strip():
             if latest is None:
@@ -242,7 +242,7 @@ class RegistryCommands:
             raise not_permitted(f"Subject {subject} in context {context} is in read-only mode")
 
     def _check_unused(self, key: SchemaKey, subject: str | None, *, deleted: bool) -> None:
-        """Raise an error if a schema refers to a version; those of `subject` do not count."""
+        """Raise an error if a schema outside of `subject` refers to a version."""
         users = self._state.users_of(key, deleted=deleted)
         if any(user.subject != subject for user in users):
             raise RegistryError(
@@ -333,7 +333,7 @@ class RegistryCommands:
 
 
 def requested_schema(subject: str, request: SchemaRequest) -> StoredSchema:
-    """Return the schema of a request as it stands there."""
+    """Return the schema of a request unchanged, without id and version."""
     return StoredSchema(
         subject,
         0,

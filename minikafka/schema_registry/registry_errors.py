@@ -1,4 +1,4 @@
-"""The errors that the registry reports, with the codes and texts that its clients know."""
+"""The errors that the registry reports, with the codes and texts that its clients expect."""
 
 from __future__ import annotations
 

@@ -50,7 +50,7 @@ class ContextKey(NamedTuple):
 
 
 class SchemaReference(Struct, frozen=True):
-    """Another schema that this one uses, by the name that stands in its text."""
+    """Another schema that this schema uses, by the name in its text."""
 
     name: str
     subject: str
@@ -82,7 +82,7 @@ class StoredSchema(Struct, frozen=True, rename="camel"):
 
     @property
     def content(self) -> tuple[object, ...]:
-        """What makes two schemas equal, in any subject."""
+        """The fields that decide whether two schemas are equal, in any subject."""
         return (
             self.schema_type,
             self.schema,

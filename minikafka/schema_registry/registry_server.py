@@ -22,7 +22,7 @@ class SchemaRegistryServer:
     """Serves the REST API of a schema registry, in the event loop of the cluster.
 
     `AsyncCluster(schema_registry=True)` starts one. Its schemas are in the topic `_schemas`, so they
-    survive the registry, and a second server beside the first one has the same.
+    survive the registry, and a second server on the same cluster has the same schemas.
 
     Args:
         cluster: a started cluster.

@@ -1,4 +1,4 @@
-"""What the records of `_schemas` amount to. It changes only by `replay`.
+"""The state that results from the records of `_schemas`. It changes only by `replay`.
 
 Counterpart: io.confluent.kafka.schemaregistry.storage.InMemoryCache.
 """
@@ -164,11 +164,11 @@ class RegistryState:
     # --- settings --------------------------------------------------------------------------
 
     def setting(self, kind: str, subject: str | None) -> Mapping[str, Any] | None:
-        """Return what is set for a subject or context itself, or None."""
+        """Return the setting of a subject or context itself, or None."""
         return self._settings.get((kind, subject))
 
     def setting_in_scope(self, kind: str, subject: str | None) -> Mapping[str, Any] | None:
-        """Return what applies to a subject: its own, its context's, or the global one."""
+        """Return a subject's effective setting: its own, its context's, or the global one."""
         name = SubjectName.parse(subject or "")
         for place in (subject, name.prefix or None, f":{GLOBAL_CONTEXT}:"):
             if (found := self._settings.get((kind, place))) is not None:

@@ -91,7 +91,7 @@ class SchemaTopic:
         return str(answer.cluster_id)
 
     async def _read_alone(self) -> None:
-        """Read; a second reader at the same time could apply records again after later ones."""
+        """Read under a lock: a concurrent reader could apply old records after new ones."""
         async with self._reading:
             await self._read()
 
@@ -130,7 +130,7 @@ class SchemaTopic:
                 raise
 
     async def _insist(self, attempt: Callable[[], Awaitable[T]]) -> T:
-        """Repeat an attempt while the cluster answers with passing errors."""
+        """Repeat an attempt while the cluster answers with temporary errors."""
         loop = asyncio.get_running_loop()
         deadline = loop.time() + WAIT_S
         while True:

@@ -55,7 +55,7 @@ class SubjectName(NamedTuple):
 
 
 def is_valid_subject(text: str, *, for_settings: bool = False) -> bool:
-    """Return whether a subject can have this name, or settings for it."""
+    """Return True if the name is valid for a subject, or with `for_settings` for settings."""
     if any(unicodedata.category(letter) == "Cc" for letter in text):
         return False
     context, name = SubjectName.parse(text)
