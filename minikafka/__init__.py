@@ -1,7 +1,7 @@
 """minikafka: a replicated Kafka cluster in one Python process, for any Kafka client.
 
-Public names only, each imported on first use: whoever imports the package for its pytest
-plugin or its version does not pay for a broker.
+This module has only the public names. Each is imported on first use, so an import for the
+pytest plugin or the version does not load the broker.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ _HOMES = {
     "ReplicaState": "minikafka.cluster.partition_state",
     "SyncClient": "minikafka.cluster.sync",
 }
-"""Where each public name lives."""
+"""The module that defines each public name."""
 
 
 def __getattr__(name: str) -> object:

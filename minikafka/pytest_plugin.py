@@ -157,7 +157,7 @@ def _count(text: str) -> int:
 
 
 def _client_settings(text: str) -> dict[str, str]:
-    """Return the settings in a file, after a check."""
+    """Read, validate and return the client settings in a properties file."""
     from minikafka.base.properties import parse_properties
     from minikafka.cluster.remote.client_security import ClientSecurity
 
@@ -320,7 +320,7 @@ def _existing(config: pytest.Config, options: Mapping[str, Any]) -> Any:
 
 @contextmanager
 def _cleaned(cluster: Any, *, restored: bool = False) -> Iterator[None]:
-    """Undo the changes of a test: always on an existing cluster, on others if `restored`."""
+    """Undo the changes of a test: on an existing cluster always, otherwise if `restored`."""
     if hasattr(type(cluster), "cleaned"):
         with cluster.cleaned():
             yield
@@ -451,7 +451,7 @@ def kafka_session(
 ) -> Iterator[Cluster]:
     """One `minikafka.Cluster` for all tests. Each test leaves it as it was before the test.
 
-    Fixtures of the session, a module or a class may use it, too: what they do stays for all
+    Fixtures of the session, a module or a class may use it, too. Their changes stay for all
     their tests. Of the marker `kafka`, only `topics` applies to tests with this cluster.
     """
     options = dict(kafka_session_options)
@@ -482,7 +482,7 @@ def _kafka_session_state(
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Restore the cluster of `kafka_session` after each test that uses it, however it does."""
+    """Restore the cluster of `kafka_session` after each test that uses it, even indirectly."""
     for item in items:
         names: list[str] = getattr(item, "fixturenames", [])
         if "kafka_session" in names:
