@@ -1,6 +1,4 @@
-"""The simulator's own random generators. Their type tells them from generators of client
-code.
-"""
+"""The simulator's random generators. Their type distinguishes them from those of clients."""
 
 from __future__ import annotations
 

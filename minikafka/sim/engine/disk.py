@@ -1,8 +1,8 @@
 """A simulated disk that can be slow, full or broken, and loses unflushed data with the power.
 
-It wraps a store that tracks which data is durable, and decides the outcome of each call. A power
-loss treats each file independently: a random first part of its unflushed data survives, even if
-that ends in the middle of a write.
+The disk wraps a store that tracks which data is durable, and decides the outcome of each call.
+A power loss treats each file independently: a random prefix of its unflushed data survives,
+even if the prefix ends in the middle of a write.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _OPERATIONS = ("append", "read", "fsync", "truncate", "rename", "delete")
 
 
 class Store(Protocol):
-    """Named files that grow at their end, and how much of each is durable."""
+    """A set of append-only files that tracks how many bytes of each file are durable."""
 
     def append(self, name: str, data: Buffer) -> int:
         """Write at the end; return the offset of the data."""
@@ -60,9 +60,7 @@ class Store(Protocol):
         ...
 
     def lose_unflushed(self, kept: Callable[[int], int]) -> None:
-        """Drop the data that is not durable, except the first `kept(lost bytes)` bytes of
-        each file.
-        """
+        """Drop the unflushed data of each file, except its first `kept(lost bytes)` bytes."""
         ...
 
 
@@ -110,17 +108,17 @@ class SimDisk:
         self._failures[operation] = code
 
     def slow_fsync(self, least: float, greatest: float) -> None:
-        """Let each fsync take a random time between these, in seconds."""
+        """Let each fsync take a random time between `least` and `greatest` seconds."""
         self.fsync_s = (least, greatest)
 
     def mend(self) -> None:
-        """Cancel a pending failure, and make the disk fast and large again."""
+        """Cancel pending failures, and remove the fsync delay and the capacity limit."""
         self._failures.clear()
         self.fsync_s = (0.0, 0.0)
         self.capacity_bytes = None
 
     def power_loss(self) -> None:
-        """Lose unflushed data, except for a random first part of each file's."""
+        """Lose the unflushed data of each file, except a random prefix."""
         self._failures.clear()
         self._store.lose_unflushed(lambda lost: self._random.randint(0, lost))
         self._lost()
@@ -137,8 +135,8 @@ class SimDisk:
         """Flip one bit of a file, without any error.
 
         Args:
-            name: of the file.
-            position: of the byte.
+            name: the name of the file.
+            position: the position of the byte in the file.
             bit: 0 to 7.
 
         Raises:
@@ -149,7 +147,7 @@ class SimDisk:
             raise ValueError(f"the file {name!r} has {len(data)} bytes, and none at {position}")
         data[position] ^= 1 << bit
         self._host.network.record("fault", f"disk {self._host.name} rots: {name} {position}")
-        # The bytes may be shared with other replicas, so the file gets its own.
+        # Other replicas may share the buffer, so write a copy to the file.
         self._store.truncate(name, 0)
         self._store.append(name, bytes(data))
         self._store.fsync(name)
@@ -171,7 +169,7 @@ class SimDisk:
         self.losses += 1
         self.on_loss()
 
-    # --- the seam ----------------------------------------------------------------------------
+    # --- file operations ---------------------------------------------------------------------
 
     def append(self, name: str, data: Buffer) -> int:
         """Write at the end of a file.
@@ -187,7 +185,7 @@ class SimDisk:
         return self._store.append(name, data)
 
     def read(self, name: str, position: int, size: int) -> list[memoryview]:
-        """Read as the store does."""
+        """Return a range of a file's bytes."""
         self._maybe_fail("read")
         return self._store.read(name, position, size)
 
@@ -196,7 +194,7 @@ class SimDisk:
         return self._store.size(name)
 
     def fsync(self, name: str) -> None:
-        """Make a file durable, unless `forgets_fsync` is set, and spend the time this takes."""
+        """Block for the fsync time, then make a file durable unless `forgets_fsync` is set."""
         low, high = self.fsync_s
         if high:
             loop = self._host.network.loop
@@ -231,4 +229,4 @@ class SimDisk:
 
 
 def _nothing() -> None:
-    """Do nothing: no one follows the losses."""
+    """Do nothing. This is the default of `on_loss`."""

@@ -14,7 +14,7 @@ __all__ = ["SimFuture", "SimTask"]
 
 
 class _Numbered:
-    _number = 0  # none yet: a loop counts from 1
+    _number = 0  # not assigned yet: a loop counts from 1
 
     def __hash__(self) -> int:
         number = self._number

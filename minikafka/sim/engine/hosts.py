@@ -28,13 +28,13 @@ __all__ = ["HOST", "NS", "CrashMode", "Host", "Incarnation", "PowerLoss", "SimHa
 class SimHandle(events.TimerHandle):
     """A callback of one incarnation, for `call_soon` and for timers.
 
-    It sets asyncio's fields without asyncio's constructor, which reads the debug mode and the
-    stack each time.
+    The constructor sets asyncio's fields directly, because asyncio's constructor reads the
+    debug mode and the stack each time.
     """
 
     __slots__ = ("incarnation",)
 
-    # Of asyncio's debug mode, for all alike.
+    # Fields for asyncio's debug mode. All handles share these values.
     _repr = None
     _source_traceback = None
 
@@ -95,7 +95,7 @@ class Incarnation:
     Attributes:
         stalled_until_ns: no callback of this process runs before this time.
         busy_ns: the longest time that a callback of this process takes; 0 for no time.
-        busy_part: the part of its callbacks that take time.
+        busy_part: the fraction of its callbacks that take time.
         signal_handlers: context, function and arguments by signal number.
     """
 
@@ -138,9 +138,7 @@ class Incarnation:
         return self.next_port
 
     def keep(self, number: int, task: SimTask) -> None:
-        """Hold a reference to a task; references to finished tasks are dropped from time to
-        time.
-        """
+        """Hold a reference to a task; periodically drop the references to finished tasks."""
         self.tasks[number] = task
         if len(self.tasks) > self.forget_at:
             self.tasks = {n: known for n, known in self.tasks.items() if not known.done()}
@@ -155,9 +153,9 @@ def _nanoseconds(seconds: Any) -> int:
     """Return whole nanoseconds.
 
     Raises:
-        TypeError: the seconds are no number. Multiplied as text, they would fill the memory.
+        TypeError: `seconds` is not a number. Multiplying a string would fill the memory.
     """
-    if not hasattr(seconds, "__float__"):  # numbers of numpy have it, too
+    if not hasattr(seconds, "__float__"):  # numpy's numbers also have it
         raise TypeError(f"seconds must be a number, not {seconds!r}")
     return int(seconds * NS)
 
@@ -240,7 +238,7 @@ class Host:
         incarnation.alive = False
         incarnation.runq.clear()
         for task in incarnation.tasks.values():
-            # Its coroutine is neither run nor closed: that would execute its `finally` blocks.
+            # Do not run or close the coroutine: that would execute its `finally` blocks.
             task._log_destroy_pending = False  # type: ignore[attr-defined]  # of asyncio.Task
         self.network.bury(incarnation)
         incarnation.listeners.clear()
@@ -249,8 +247,8 @@ class Host:
             transport.process_died(silent=not self.powered)
         if not self.powered and self.disk is not None:
             self.disk.power_loss()
-        for hear in self.on_crash:
-            hear()
+        for callback in self.on_crash:
+            callback()
 
     def restart(self) -> asyncio.Task[Any] | None:
         """Start the host again, with its disk, and run the program given to `start`.
@@ -292,12 +290,13 @@ class Host:
         self.network.loop.stall(self.incarnation, self.network.loop.now_ns)
 
     def busy(self, seconds: float, part: float = 0.05) -> None:
-        """Let callbacks of the process take up to some virtual seconds.
+        """Let callbacks of the process take up to `seconds` of virtual time.
 
-        Other events then come between two steps of the process. A restart ends this.
+        Other events can then occur between two steps of the process. A restart resets the
+        setting.
 
         Args:
-            part: the part of the callbacks that take time.
+            part: the fraction of the callbacks that take time.
         """
         self.network.record("fault", f"busy {self.name} {seconds} {part}")
         self.incarnation.busy_ns = int(seconds * NS)

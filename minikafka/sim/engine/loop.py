@@ -7,7 +7,7 @@ system.
 
 Rules of this file
     Only `_run_once` moves the clock.
-    Everything that orders anything is a number of this loop, never an address or a hash.
+    Every order depends on numbers from this loop, never on an address or a hash.
 """
 
 from __future__ import annotations
@@ -59,12 +59,10 @@ class Connecting(AbstractEventLoop):
         return self.network.name_of(sockaddr[0]), str(sockaddr[1])
 
     async def sock_connect(self, sock: socket.socket, address: Any) -> None:
-        """Store the target of a socket, for a later `create_connection(sock=...)` as aiohttp
-        does.
-        """
+        """Store a socket's target for a later `create_connection(sock=...)` of aiohttp."""
         self.network.noted[sock] = address
 
-    async def create_connection(  # type: ignore[override]  # asyncio's overloads say the same
+    async def create_connection(  # type: ignore[override]  # matches asyncio's overloads
         self,
         protocol_factory: Callable[[], Any],
         host: str | None = None,
@@ -119,7 +117,7 @@ class Connecting(AbstractEventLoop):
             raise
         return tls._app_transport, protocol  # type: ignore[attr-defined]
 
-    async def create_server(  # type: ignore[override]  # asyncio's overloads say the same
+    async def create_server(  # type: ignore[override]  # matches asyncio's overloads
         self,
         protocol_factory: Callable[[], Any],
         host: Any = None,
@@ -182,13 +180,16 @@ EPOCH_NS = 1_735_689_600 * NS
 """Virtual wall clock at the start of a run: 2025-01-01T00:00:00Z."""
 
 TIMER_SLACK_NS = 1_000
-"""How late each timer fires. A real loop is always a little late, and code like "if clock() - t0
-< linger: call_later(linger - (clock() - t0))" (aiokafka's) spins for ever on one that is not."""
+"""The delay with which each timer fires. A real loop is always slightly late. Without a delay,
+aiokafka's "if clock() - t0 < linger: call_later(linger - (clock() - t0))" would loop forever.
+"""
 
 STEPS_PER_INSTANT_MAX = 200_000
 
 COLLECT_EVERY_STEPS = 100_000
-"""Long enough that most runs end before: what they leave goes with their process."""
+"""Steps between two garbage collections. Most runs end before the first collection, and the end
+of their process frees their garbage.
+"""
 
 DRIVER = "driver"
 
@@ -237,7 +238,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         self._lengths = Draws(seed, "steps").random
         self._numbers = self._sequence = 0
         self.lag_ns = 0
-        # (time, number, handle, None), or (time, number, action of the world, its arguments).
+        # (time, number, handle, None), or (time, number, action of `at_ns`, its arguments).
         self._timers: list[tuple[int, int, Any, tuple[Any, ...] | None]] = []
         self._timers_cancelled = 0
         self._runnable: list[Incarnation] = []
@@ -245,13 +246,14 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         self._collect_at = COLLECT_EVERY_STEPS
         self._time_limit_ns = None if time_limit_s is None else int(time_limit_s * NS)
         self._fatal: SimError | None = None
-        # Something happened that may keep a host from running on: look at everything again.
+        # True after a stall, failure or stop: `_run_once` must check its conditions again.
         self._disturbed = False
         self._clock_resolution = 1e-9
         self.network = SimNetwork(self)
         self.current = self.driver = self.network.host(DRIVER).incarnation
         self.set_exception_handler(type(self)._note_unhandled)
-        # Futures are the most made of all: no frame for that, nor for what each asks.
+        # Futures are the most frequently created objects. These built-in callables avoid a
+        # Python frame for creating a future, and for the `get_debug` call of each future.
         self.create_future = partial(SimFuture, loop=self)
         self.get_debug = bool
 
@@ -284,9 +286,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         self.stall(self.current, self.now_ns + self.lag_ns)
 
     def stall(self, incarnation: Incarnation, until_ns: int) -> None:
-        """Run no callback of an incarnation before `until_ns`; a time in the past ends the
-        stall.
-        """
+        """Run no callback of an incarnation before `until_ns`; a past time ends the stall."""
         incarnation.stalled_until_ns = until_ns
         self._disturbed = True
         if until_ns > self.now_ns:
@@ -315,12 +315,10 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         context: contextvars.Context | None = None,
         **_: object,
     ) -> Any:
-        """Run a coroutine as a task of the incarnation in `context`, by default the running
-        one.
-        """
+        """Run a coroutine as a task of the incarnation in `context`, or of the running one."""
         self._check_closed()
         number = self.next_number()
-        # asyncio's own names count over the whole process.
+        # asyncio's default names use a counter that is global to the process.
         label = f"task-{number}" if name is None else str(name)
         owner = self.here if context is None else context.get(HOST, self.current)
         if context is None:
@@ -365,7 +363,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         *args: Any,
         context: contextvars.Context | None = None,
     ) -> Any:
-        """Run `callback` after `delay` virtual seconds and a small random latency."""
+        """Run `callback` after `delay` virtual seconds plus `TIMER_SLACK_NS`."""
         when = (self.now_ns + self.lag_ns) / NS + delay
         return self.call_at(when, callback, *args, context=context)
 
@@ -376,7 +374,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         *args: Any,
         context: contextvars.Context | None = None,
     ) -> Any:
-        """Run `callback` at `when` on this loop's clock, after a small random latency."""
+        """Run `callback` at `when` on this loop's clock, plus `TIMER_SLACK_NS`."""
         current = self.current
         owner = HOST.get(current) if context is None else context.get(HOST, current)
         handle = SimHandle(callback, args, self, context, owner, when)
@@ -399,7 +397,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         self._timers_cancelled += 1
         if self._timers_cancelled > 1000 and self._timers_cancelled * 2 > len(self._timers):
             self._timers_cancelled = 0
-            # In place: whoever moves the clock may be looking at them.
+            # Change the list in place: `_advance` may be using it.
             self._timers[:] = [
                 entry
                 for entry in self._timers
@@ -408,9 +406,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
             heapify(self._timers)
 
     def enqueue(self, handle: SimHandle) -> None:
-        """Schedule a handle on its host. A handle that is never cancelled can be scheduled
-        repeatedly.
-        """
+        """Schedule a handle on its host. A handle can be reused if it is never cancelled."""
         owner = handle.incarnation
         owner.runq.append(handle)
         if not owner.queued and owner.stalled_until_ns <= self.now_ns:
@@ -420,7 +416,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
     # --- running ---------------------------------------------------------------------------
 
     def _run_once(self) -> None:
-        """Run what is due and move the clock to what comes next, until something ends the run."""
+        """Run ready callbacks and advance the clock, until the run stops or fails."""
         runnable, draw, driver = self._runnable, self._random, self.driver
         while not self._stopping and self._fatal is None:  # type: ignore[attr-defined]
             if not runnable:
@@ -432,7 +428,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
             runq = owner.runq
             if runq and owner.alive and owner.stalled_until_ns <= self.now_ns:
                 self.current, self._disturbed = owner, False
-                # As long as it is the only one there is nothing to draw.
+                # No draw is needed while this incarnation is the only runnable one.
                 goes_on = True
                 while goes_on and runq and owner.alive:
                     handle = runq.popleft()
@@ -442,10 +438,10 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
                             self._take_time(owner)
                         try:
                             handle._context.run(handle._callback, *handle._args)
-                        except BaseException as error:  # noqa: BLE001 - as asyncio's own do
+                        except BaseException as error:  # noqa: BLE001 - as asyncio does
                             self._on_raised(handle, error)
                         if self.steps >= self._collect_at:
-                            self._look_around(handle)
+                            self._periodic_checks(handle)
                     goes_on = len(runnable) == 1 and not self._disturbed
                 self.current, self.lag_ns = driver, 0
                 if runq:
@@ -456,7 +452,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         self._raise_fatal()
 
     def _take_time(self, owner: Incarnation) -> None:
-        """Let the callback that begins now last for a while, if it is a long one."""
+        """Let the next callback take a random time, with the probability `busy_part`."""
         if self._lengths() < owner.busy_part:
             self.spend(int(self._lengths() * owner.busy_ns))
 
@@ -471,20 +467,20 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         message = f"Exception in callback {handle!r}"
         self.call_exception_handler({"message": message, "exception": error})
 
-    def _look_around(self, handle: SimHandle) -> None:
-        """Do what is done once in many steps; raises Livelock where the clock stands still."""
+    def _periodic_checks(self, handle: SimHandle) -> None:
+        """Raise `Livelock` if the clock has stopped advancing; otherwise collect garbage."""
         steps = self.steps
         if steps > self._livelock_at:
             raise Livelock(
                 f"more than {STEPS_PER_INSTANT_MAX} callbacks at {self.time():.6f} s and the "
                 f"clock stands still; the last was {handle!r}"
             )
-        # The collector is off in a run: what it frees may run code (`__del__`).
+        # Automatic collection is off in a run, because freeing an object may run `__del__`.
         self._collect_at = steps + COLLECT_EVERY_STEPS
         gc.collect()
 
     def _advance(self) -> None:
-        """Move the clock to what comes next, and make it due."""
+        """Advance the clock to the next timer, and fire all timers that are due then."""
         timers = self._timers
         at_ns = -1
         while timers and (at_ns < 0 or timers[0][0] <= at_ns):
@@ -510,9 +506,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
             )
 
     def fail(self, error: SimError) -> None:
-        """End the run with `error` before the next callback, even if simulated code catches
-        exceptions.
-        """
+        """End the run with `error` before the next callback. Simulated code cannot catch it."""
         if self._fatal is None:
             self._fatal = error
         self._disturbed = True

@@ -1,6 +1,4 @@
-"""Answers to requests for threads, signals and wake-ups, which have no operating system behind
-them in the simulated loop.
-"""
+"""asyncio's methods for threads, signals and wake-ups, without an operating system."""
 
 from __future__ import annotations
 
@@ -34,7 +32,7 @@ class NoSystem:
             if not future.cancelled():
                 try:
                     future.set_result(func(*args))
-                except Exception as error:  # noqa: BLE001 - handed to who awaits
+                except Exception as error:  # noqa: BLE001 - raised in the awaiting task
                     future.set_exception(error)
 
         self.call_soon(run)

@@ -56,9 +56,9 @@ def _plug_entropy(patches: Patches, entropy: random.Random) -> None:
         patches.guard_caller("os.urandom()")
         return entropy.randbytes(count)
 
-    patches.everywhere({os.urandom: urandom})  # noqa: TID251 - here it is tamed
+    patches.everywhere({os.urandom: urandom})  # noqa: TID251 - the plug replaces it
     patches.set(random, "_urandom", urandom)
-    # uuid1 asks the C library for time and node.
+    # By default, uuid1 reads the time and the node from the C library.
     patches.set(uuid, "_generate_time_safe", None)
     patches.set(uuid, "_UuidCreate", None)
     patches.set(uuid, "_last_timestamp", None)
@@ -73,13 +73,13 @@ def _plug_generators(loop: SimLoop, patches: Patches, entropy: random.Random) ->
         if a is None:
             patches.guard_caller("random.Random() without a seed")
             a = entropy.getrandbits(64)
-        if not hasattr(self, "gauss_next") and not _importing():  # it is being made
+        if not hasattr(self, "gauss_next") and not _importing():  # called by `__init__`
             vars(self)[_OF_A_RUN] = True
         real_seed(self, a, version)
 
     state = random.getstate()
     patches.on_undo(lambda: random.setstate(state))
-    random.seed(f"{loop.seed}:global")  # noqa: TID251 - this is where it is tamed
+    random.seed(f"{loop.seed}:global")  # noqa: TID251 - the plug seeds it
     own = random._inst
     for item in made_at_import():
         if item is not own:
@@ -88,13 +88,14 @@ def _plug_generators(loop: SimLoop, patches: Patches, entropy: random.Random) ->
 
 
 _OF_A_RUN = "of_a_run"
-"""Attribute of generators that a run has made. Later runs leave them alone: where results of many
-runs are kept, as in tests, to seed them all takes longer than a run.
+"""The attribute that marks generators which a run has created. Later runs do not seed them
+again. If a process keeps the results of many runs, as tests do, seeding all their generators
+takes longer than a run.
 """
 
 
 def _importing() -> bool:
-    """Return True if the code that runs is that of a module which is being imported."""
+    """Return True if the calling code runs as part of a module's import."""
     frame: FrameType | None = sys._getframe(2)
     while frame is not None:
         name = frame.f_globals.get("__name__")
@@ -108,13 +109,13 @@ def _importing() -> bool:
 
 _captured: list[tuple[LoadedModules, list[weakref.ref[random.Random]]]] = []
 _frozen_max = [0]
-"""The number of frozen objects up to which all of them have been searched."""
+"""The count of frozen objects that `made_at_import` has already searched."""
 
 
 def leave_out_frozen() -> None:
-    """Do not search the frozen objects again, also not in processes that are forked later.
+    """Exclude the frozen objects from later searches, also in processes forked later.
 
-    Call it if `made_at_import` has been called just before the objects were frozen.
+    Call this function only if `made_at_import` ran just before the objects were frozen.
     """
     _frozen_max[0] = gc.get_freeze_count()
 
@@ -125,16 +126,16 @@ def made_at_import() -> list[random.Random]:
     Searches again only if modules were imported since the last call.
     """
     if not _captured or _captured[0][0].newer():
-        # Looking through all objects takes longer than many a run: once per set of modules.
+        # Searching all objects can take longer than a run, so search once per set of modules.
         found = []
         if _frozen_max[0] and 0 < gc.get_freeze_count() <= _frozen_max[0]:  # counting is slow
             found = _captured[0][1]
         else:
-            gc.unfreeze()  # what is frozen is not shown
+            gc.unfreeze()  # `get_referrers` omits frozen objects
         found += [
             weakref.ref(item)
             for item in gc.get_referrers(random.Random)  # an instance refers to its class
-            # One whose making failed, kept by a traceback, has no state.
+            # A traceback can keep a generator whose constructor failed, and which has no state.
             if type(item) is random.Random
             and hasattr(item, "gauss_next")
             and not hasattr(item, _OF_A_RUN)

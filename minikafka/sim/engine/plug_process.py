@@ -1,6 +1,4 @@
-"""Refuses threads, real sockets and processes in a run, and gives every process the same
-identity.
-"""
+"""The plug that refuses threads, real sockets and processes, and fixes the process id."""
 
 from __future__ import annotations
 
@@ -19,9 +17,7 @@ __all__ = ["plug_process"]
 
 
 def plug_process(loop: SimLoop, patches: Patches) -> None:
-    """Refuse threads, sockets and processes; return the same host name and process id
-    everywhere.
-    """
+    """Refuse threads, sockets and processes; simulate process id, host name and DNS."""
 
     def start(self: threading.Thread) -> None:
         patches.refuse(f"thread {self.name!r} started")

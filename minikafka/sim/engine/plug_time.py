@@ -1,5 +1,4 @@
-"""Lets clocks of client code return virtual time: `time`, `datetime`, and copies of their
-names.
+"""The plug that makes `time` and `datetime` virtual, also if imported under other names.
 
 `datetime.datetime` is a C type whose methods cannot be replaced. A subclass replaces the type;
 its `isinstance` check accepts objects that were created outside of the run.
@@ -24,7 +23,7 @@ if TYPE_CHECKING:
 
 __all__ = ["plug_time"]
 
-# They time real waits of the interpreter's own machinery, or how long a run really takes.
+# These modules keep the real clocks: they time real waits, or the real duration of a run.
 _KEPT = (
     "threading",
     "queue",
@@ -70,18 +69,18 @@ def plug_time(loop: SimLoop, patches: Patches) -> None:
         time.sleep(seconds)  # noqa: TID251 - outside of the run
 
     wall_ns = _lasting(patches, "time_ns", loop.wall_ns)
-    replacements[time.sleep] = sleep  # noqa: TID251 - here it is refused
+    replacements[time.sleep] = sleep  # noqa: TID251 - the plug refuses it
     replacements |= _calendar(loop, wall_ns, patches)
     replacements[datetime.datetime], replacements[datetime.date] = _dates(wall_ns, patches)
     patches.everywhere(replacements, but=_KEPT)
 
 
 def _lasting(patches: Patches, name: str, virtual: Callable[[], Any]) -> Callable[[], Any]:
-    """Return a clock that is `virtual` in the run, and the one of `time` afterwards."""
+    """Return a clock that calls `virtual` during the run, and `time.<name>` afterwards."""
     read = virtual
 
     def real() -> Any:
-        # By name, because a later run replaces the function.
+        # Look the function up by name, because a later run replaces it.
         return getattr(time, name)()
 
     def end() -> None:
@@ -96,7 +95,7 @@ def _lasting(patches: Patches, name: str, virtual: Callable[[], Any]) -> Callabl
 
 
 def _calendar(loop: SimLoop, wall_ns: Callable[[], int], patches: Patches) -> dict[Any, Any]:
-    """Return functions of `time` that take "now" when they are given no time."""
+    """Return replacements for the functions of `time` that default to the current time."""
 
     def with_now(real: Callable[[Any], Any]) -> Callable[..., Any]:
         def converted(seconds: float | None = None) -> Any:
@@ -136,7 +135,7 @@ def _calendar(loop: SimLoop, wall_ns: Callable[[], int], patches: Patches) -> di
 
 
 class _AlsoReal(type):
-    """Lets values of the real type pass as instances of the one that took its place."""
+    """A metaclass that makes values of the real type count as instances of its replacement."""
 
     real: type
 
@@ -148,7 +147,7 @@ class _AlsoReal(type):
 
 
 def _dates(wall_ns: Callable[[], int], patches: Patches) -> tuple[type, type]:
-    """Return stand-ins for `datetime.datetime` and `datetime.date`."""
+    """Return replacements for `datetime.datetime` and `datetime.date`."""
 
     class SimDatetime(datetime.datetime, metaclass=_AlsoReal):
         real = datetime.datetime

@@ -1,10 +1,9 @@
-"""Replaces everything through which a run could depend on anything but its seed.
+"""Plugs: patches that make a run depend only on its seed.
 
 Clocks of client code return virtual time, and random sources return draws from the seed.
 Threads, real sockets, processes and blocking sleeps raise `Leak`. Clocks and random sources
-raise it too if a package in `forbidden` uses them, because such a package takes time and chance
-as arguments.
-The error names the line.
+also raise `Leak` if a package in `forbidden` uses them, because such a package must get time
+and random numbers as arguments. The error names the line.
 """
 
 from __future__ import annotations
@@ -25,9 +24,9 @@ if TYPE_CHECKING:
 __all__ = ["LoadedModules", "Patches", "Plug", "plugged"]
 
 Plug = Callable[["SimLoop", "Patches"], None]
-"""Stops one leak: patches what must be patched for one run."""
+"""A function that patches one source of nondeterminism for one run."""
 
-# Modules through which a leak is reached: the line to name is above them.
+# A `Leak` skips frames of these modules, and names the line that called them.
 _PASSED_THROUGH = (
     "asyncio", "concurrent", "contextlib", "datetime", "logging", "minikafka.sim.engine", "multiprocessing",
     "random", "secrets", "selectors", "socket", "subprocess", "tempfile", "threading", "time", "uuid",
@@ -111,10 +110,10 @@ class Patches:
 
 
 class LoadedModules:
-    """The modules that are loaded when it is made.
+    """A snapshot of the loaded modules.
 
-    It refers to the last one only. A reference to each changes memory in many places, which a
-    forked process would have to copy.
+    The snapshot refers only to the last module. References to all modules would change
+    reference counts on many memory pages, which a forked process would have to copy.
     """
 
     def __init__(self) -> None:
@@ -122,7 +121,7 @@ class LoadedModules:
         self._last = next(reversed(sys.modules.values()))
 
     def newer(self) -> list[Any]:
-        """Return the modules imported since then; all modules if one of them is gone."""
+        """Return the modules imported since the snapshot; all modules if any was removed."""
         found = list(
             takewhile(lambda each: each is not self._last, reversed(sys.modules.values()))
         )
@@ -135,9 +134,9 @@ _found: dict[tuple[int, ...], tuple[LoadedModules, list[_Site]]] = {}
 
 
 def _sites(asked: Collection[int]) -> list[_Site]:
-    """Return where modules have the objects with these ids: (module, name, id).
+    """Return the module attributes that refer to objects with these ids: (module, name, id).
 
-    It looks only through modules that are new since the last time.
+    Searches only the modules that were imported since the last call.
     """
     key = tuple(asked)
     modules, sites = _found.get(key, (None, []))
@@ -160,7 +159,7 @@ def _refer_to(asked: Collection[int], modules: list[Any]) -> list[_Site]:
 
 
 def _outside(frame: FrameType) -> FrameType:
-    """Return the nearest frame that is not the standard library's or ours."""
+    """Return the nearest frame outside of the modules in `_PASSED_THROUGH`."""
     found: FrameType | None = frame
     while found is not None:
         name = found.f_globals.get("__name__", "")
@@ -182,7 +181,7 @@ def plugged(
         for plug in plugs:
             plug(loop, patches)
         patches.apply_everywhere()
-        # What there was before is none of the run's: neither freed in it nor looked through.
+        # Freeze older objects, so that the collector neither frees nor scans them in the run.
         gc.freeze()
         yield
     finally:

@@ -69,7 +69,7 @@ class SimServer(events.AbstractServer):
         self.sockets: tuple[FakeSocket, ...] = ()
         self._serving = False
         self._closed = False
-        self._for_ever: asyncio.Future[Any] | None = None
+        self._serving_forever: asyncio.Future[Any] | None = None
         self._waiters: list[asyncio.Future[Any]] = []
         self._connections = 0
 
@@ -117,8 +117,8 @@ class SimServer(events.AbstractServer):
         if self._incarnation.listeners.get(self._port) is self:
             del self._incarnation.listeners[self._port]
         self.sockets = ()
-        if self._for_ever is not None and not self._for_ever.done():
-            self._for_ever.cancel()
+        if self._serving_forever is not None and not self._serving_forever.done():
+            self._serving_forever.cancel()
         self._maybe_wake()
 
     def is_serving(self) -> bool:
@@ -141,24 +141,23 @@ class SimServer(events.AbstractServer):
 
     async def serve_forever(self) -> None:
         """Serve until cancelled or closed, then close."""
-        if self._for_ever is not None:
+        if self._serving_forever is not None:
             raise RuntimeError(f"server {self!r} is already being awaited on serve_forever()")
         await self.start_serving()
-        self._for_ever = self._loop.create_future()
+        self._serving_forever = self._loop.create_future()
         try:
-            await self._for_ever
+            await self._serving_forever
         except asyncio.CancelledError:
             self.close()
             await self.wait_closed()
             raise
         finally:
-            self._for_ever = None
+            self._serving_forever = None
 
     async def wait_closed(self) -> None:
-        """Wait until the server is closed and has no connections; return at once if it is
-        closed already.
+        """Wait until the server is closed and has no connections.
 
-        Python 3.11 behaves like this: only calls before `close` wait.
+        Returns at once if `close` was called before, as in Python 3.11.
         """
         if self._closed:
             return

@@ -21,7 +21,7 @@ __all__ = ["Link", "SimNetwork"]
 
 Names: TypeAlias = "str | Host | Iterable[str | Host]"
 
-SYN_RETRIES = 6  # tcp_syn_retries: given up after 127 s
+SYN_RETRIES = 6  # tcp_syn_retries: connect fails after 127 s
 _OWN = ("", "localhost", "127.0.0.1", "0.0.0.0", "::1", "::")
 
 
@@ -51,7 +51,7 @@ class SimNetwork:
         cuts: pairs (source, target) whose link is cut.
         default: the link between two hosts for which `set_link` was not called.
         noted: addresses that unconnected sockets will connect to.
-        random: decides what happens to segments.
+        random: draws the delays, losses and splits of segments.
         taps: called with (connection, side, bytes) for each write; side 0 opened the connection.
         connection_taps: called with (connection, port) for each new connection.
     """
@@ -111,9 +111,7 @@ class SimNetwork:
         return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", (ip, int(port or 0)))]
 
     def bury(self, incarnation: Incarnation) -> None:
-        """Keep references to the tasks of an ended incarnation: freeing a task would run its
-        code.
-        """
+        """Keep a reference to an ended incarnation: freeing its tasks would run their code."""
         self._buried.append(incarnation)
 
     def forget(self) -> None:
@@ -136,7 +134,7 @@ class SimNetwork:
         Args:
             a: a host, its name, or several of them.
             b: the same.
-            oneway: cut only what `a` sends to `b`.
+            oneway: cut only the direction from `a` to `b`.
         """
         ones, others = _names(a), _names(b)
         self.record("fault", f"partition {ones} {others} {oneway}")
@@ -182,7 +180,7 @@ class SimNetwork:
             latency: seconds, or (least, greatest) to draw from.
             loss: probability that a segment is lost and has to be sent again; less than 1.
             bandwidth: bytes per second, shared by all connections of the link.
-            oneway: change only what `a` sends to `b`.
+            oneway: change only the direction from `a` to `b`.
 
         Raises:
             ValueError: a value is out of range.
@@ -209,7 +207,7 @@ class SimNetwork:
         self._links.clear()
 
     def reset(self, a: Names, b: Names | None = None) -> int:
-        """Reset all connections between `a` and `b`, or all connections of `a`; return their number."""
+        """Reset the connections between `a` and `b`, or all of `a`; return their number."""
         ones = _names(a)
         others = None if b is None else _names(b)
         count = 0
@@ -236,7 +234,7 @@ class SimNetwork:
         else:
             self._refusing.pop(host, None)
 
-    # --- what connections ask ----------------------------------------------------------------
+    # --- methods for connections -------------------------------------------------------------
 
     def is_cut(self, source: str | Host, target: str | Host) -> bool:
         """Return True if the link from `source` to `target` is cut."""
@@ -302,7 +300,7 @@ class SimNetwork:
 
 
 class _Attempt:
-    """One connection being made: SYN, SYN-ACK or RST, and tries after 1, 2, 4 ... seconds."""
+    """A connection attempt: SYN, then SYN-ACK or RST, with retries after 1, 2, 4 ... s."""
 
     def __init__(
         self, network: SimNetwork, number: int, source: Incarnation, target: Host, port: int
@@ -318,7 +316,7 @@ class _Attempt:
         self._tries = 0
 
     def send(self) -> None:
-        """Send a SYN, or find that it is time to give up."""
+        """Send a SYN, or fail with ETIMEDOUT after the last retry."""
         if self.future.done() or not self._source.alive:
             return
         if self._tries > SYN_RETRIES:
@@ -358,7 +356,7 @@ class _Attempt:
         network.after_delay(there.name, here.name, self._settle, self._connected, near)
 
     def _settle(self, action: Callable[..., None], *args: Any) -> None:
-        """Let the host that waits hear of the outcome."""
+        """Schedule `action` on the connecting host, to deliver the outcome."""
         self.network.loop.call_soon(action, *args, context=self._context)
 
     def _fail(self, error: OSError) -> None:
@@ -367,7 +365,7 @@ class _Attempt:
 
     def _connected(self, near: SimTransport) -> None:
         if self.future.done():
-            near.abort()  # whoever wanted it has given up
+            near.abort()  # the caller was cancelled
         else:
             self.future.set_result(near)
 
@@ -376,7 +374,7 @@ def _names(given: Names) -> list[str]:
     """Return the names of hosts, sorted. A scenario may create these hosts later.
 
     Raises:
-        TypeError: something else is given, such as the id of a broker.
+        TypeError: an item is neither a host nor a name, for example the id of a broker.
     """
     several = given if isinstance(given, Iterable) and not isinstance(given, str) else [given]
     names = [item.name if isinstance(item, Host) else item for item in several]

@@ -1,7 +1,7 @@
 """The events of a run in order: always as a hash, on request as a list too.
 
-The hash covers every byte sent and received and every fault, with its virtual time. So two runs
-with equal hashes did the same.
+The hash covers every byte sent (under TLS, only the sizes) and every fault, with its virtual
+time. So two runs with equal hashes had the same events.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ class Trace:
             self.remark(at_ns, kind, text)
 
     def remark(self, at_ns: int, kind: str, text: str) -> None:
-        """Pass something to the taps that is not an event of the run, so it has no hash."""
+        """Pass a text to the taps without adding it to the events or to the hash."""
         for tap in self.taps:
             tap(at_ns, kind, text)
 
@@ -79,9 +79,7 @@ class Trace:
 def first_difference(
     one: list[TraceEvent], other: list[TraceEvent]
 ) -> tuple[int, TraceEvent | None, TraceEvent | None] | None:
-    """Return the index of the first difference of two traces and both events there; None if
-    equal.
-    """
+    """Return the index and both events of the first difference; None for equal traces."""
     for index in range(max(len(one), len(other))):
         left = one[index] if index < len(one) else None
         right = other[index] if index < len(other) else None

@@ -1,12 +1,12 @@
 """asyncio transports over simulated connections.
 
 `SimTransport` follows asyncio's contracts for the order of calls, flow control and half-close.
-The same tests run over it and over asyncio's selector transport. `Pipe` is one direction of a
-TCP
-connection: segments arrive in order and unchanged, possibly late. A segment that cannot pass is
-sent again after 0.2 s, 0.4 s, 0.8 s and so on. After `USER_TIMEOUT_S` the sender fails with
-ETIMEDOUT. So the effect of a partition lasts a while after it heals, and one end may keep a
-connection that the other end has dropped.
+The same tests run over it and over asyncio's selector transport.
+
+`Pipe` is one direction of a TCP connection: segments arrive in order and unchanged, possibly
+late. A segment that cannot pass is sent again after 0.2 s, 0.4 s, 0.8 s and so on. After
+`USER_TIMEOUT_S` the sender fails with ETIMEDOUT. So the effect of a partition lasts a while
+after it heals, and one end may keep a connection that the other end has dropped.
 """
 
 from __future__ import annotations
@@ -41,13 +41,13 @@ RTO_S = 0.2
 RTO_MAX_S = 120.0
 
 USER_TIMEOUT_S = 924.6
-"""What tcp_retries2=15 comes to on Linux."""
+"""The timeout that results from tcp_retries2=15 on Linux."""
 
 SPLIT_CHANCE = 0.05
-"""How often a write arrives in two pieces, so that frame parsers are tried."""
+"""The probability that a write arrives in two pieces, which tests frame parsers."""
 
 WINDOW_BYTES = 256 * 1024
-"""Sent, and not yet read by the application at the other end."""
+"""The most bytes that can be sent and not yet read by the application at the other end."""
 
 
 def reset_error() -> ConnectionResetError:
@@ -121,20 +121,21 @@ class Pipe:
     def _arrive(self, number: int, kind: str, data: bytes) -> None:
         cuts, target = self._cuts, self.target
         if self._there in cuts or not self._target_host.powered:
-            self._hold(number, kind, data)  # lost on the way
+            self._hold(number, kind, data)  # lost in transit
             return
         if number != self._due:
-            # One before it was lost, and may be on its way again: it waits over there.
+            # An earlier segment was lost. The target keeps this segment until the
+            # retransmission arrives.
             self._early[number] = (kind, data)
             return
         self._due = number + 1
         if target.gone:
             if kind == DATA and not self.source.gone:
-                # The kernel there knows no such connection.
+                # The target's kernel has dropped the connection.
                 self._network.after_delay(*self._back, self.source.receive, RST, b"")
             return
         if self._back in cuts:
-            self._retry_later()  # no acknowledgement gets back
+            self._retry_later()  # the acknowledgement is lost
         target.receive(kind, data)
         if self._early:
             following = self._early.pop(self._due, None)
@@ -157,13 +158,14 @@ class Pipe:
         if self.room >= WINDOW_BYTES // 4:
             self.source.room_found()
 
-    # --- what does not get through -----------------------------------------------------------
+    # --- retransmission ----------------------------------------------------------------------
 
     def _blocked(self) -> bool:
         return self._there in self._cuts or not self._target_host.powered
 
     def _hold(self, number: int, kind: str, data: bytes) -> None:
-        # One that was on its way when the link was cut comes after one that never left.
+        # Sort by number: a segment that was in transit during the cut is held after later
+        # segments that were never sent.
         insort(self._held, (number, kind, data))
         self._retry_later()
 
@@ -233,7 +235,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         self.key = (number, side)
         self.gone = False
         self.on_end: Callable[[], None] | None = None
-        self.pipe: Pipe  # outbound; set once both ends are there
+        self.pipe: Pipe  # outbound; set when both ends exist
         self._network = network
         self._protocol: Any = None
         self._buffered = self._tls = False
@@ -254,7 +256,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         self._call(self._made, waiter)
 
     def _made(self, waiter: Any) -> None:
-        # A protocol that fails here is reported, and has its connection all the same.
+        # If `connection_made` raises, the loop reports the error and the connection stays open.
         self._opened = True
         if waiter is not None:
             self._call(self._settle, waiter)
@@ -271,7 +273,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         """Pass further data to another protocol."""
         self._protocol = protocol
         self._buffered = isinstance(protocol, asyncio.BufferedProtocol)
-        # OpenSSL draws by itself: of such a stream only the sizes are reproducible.
+        # OpenSSL has its own random source, so only the sizes of TLS writes are reproducible.
         self._tls = isinstance(protocol, sslproto.SSLProtocol)
 
     def get_protocol(self) -> Any:
@@ -393,7 +395,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         try:
             while received and self._opened and not self.gone and not self._lost:
                 if self._peer_reset and (self._closing or self._unsendable):
-                    # What waits to be sent finds out, also where nobody reads.
+                    # A pending write detects the reset, even if the application does not read.
                     self._reset(reset_error())
                     return
                 if not self._reading or self._closing:
@@ -423,7 +425,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             self._force_close(error)
 
     def _feed(self, data: bytes) -> None:
-        """Hand data over; what a protocol leaves by pausing goes back to the kernel."""
+        """Pass data to the protocol. If it pauses reading, put the rest back in the queue."""
         inbound = self.pipe.target.pipe
         rest: bytes | memoryview = data
         while rest and self._reading and not self._closing:
@@ -488,7 +490,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             self._end(error)
 
     def _end(self, error: BaseException | None) -> None:
-        """Tell the protocol, then close the socket."""
+        """Call the protocol's `connection_lost`, then close the socket."""
         self._network.record("lost", f"{self.label} {type(error).__name__}")
         try:
             if self._opened:
@@ -500,7 +502,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
                 self.on_end()
 
     def _close_socket(self) -> None:
-        """Do as a kernel does: FIN, or RST where the application leaves something unread."""
+        """Send FIN as a kernel does, or RST if the application has left data unread."""
         if self.gone:
             return
         self.gone = True

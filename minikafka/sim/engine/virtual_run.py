@@ -26,7 +26,7 @@ from minikafka.sim.engine.trace import TraceEvent
 __all__ = ["PLUGS", "Outcome", "simulate"]
 
 PLUGS: tuple[Plug, ...] = (plug_time, plug_chance, plug_process, *ADAPTERS)
-_perf_counter = time.perf_counter  # noqa: TID251 - says how long a run took, outside of it
+_perf_counter = time.perf_counter  # noqa: TID251 - measures the real duration of a run
 
 
 @dataclass
@@ -82,7 +82,7 @@ def simulate(
     """
     loop = SimLoop(seed, keep_trace=keep_trace, time_limit_s=time_limit_s)
     outcome = Outcome(seed)
-    # Who has switched the collector off ends soon, and need not clean up.
+    # A process that has disabled the collector exits soon, and needs no cleanup.
     collects = gc.isenabled()
     began = _perf_counter()
     with plugged(loop, plugs, forbidden):
@@ -107,7 +107,7 @@ def simulate(
 
 
 def _tear_down(loop: SimLoop, *, collects: bool) -> None:
-    """End the simulated world: nothing of it may run afterwards, nor be heard of."""
+    """End the simulation, so that none of its code runs or reports errors afterwards."""
     with _silence():
         loop.set_exception_handler(lambda *_: None)
         _end_all(loop.network.incarnations())
@@ -119,9 +119,9 @@ def _tear_down(loop: SimLoop, *, collects: bool) -> None:
 
 
 def _end_all(incarnations: Sequence[Incarnation]) -> None:
-    """Close what still runs, and keep nothing of it: the collection that follows is to find it."""
+    """Close all unfinished coroutines, and drop their tasks for the garbage collector."""
     for incarnation in incarnations:
-        # A dead host's transports ignore what its closing coroutines write.
+        # The transports of a dead host ignore writes from its closing coroutines.
         incarnation.alive = False
         for task in list(incarnation.tasks.values()):
             task._log_destroy_pending = False  # type: ignore[attr-defined]
@@ -129,14 +129,14 @@ def _end_all(incarnations: Sequence[Incarnation]) -> None:
                 with contextlib.suppress(BaseException):
                     task.get_coro().close()
         incarnation.tasks = {}
-    # Only now: closing may have made something due elsewhere.
+    # Clear the queues last: closing a coroutine may schedule callbacks on other hosts.
     for incarnation in incarnations:
         incarnation.runq.clear()
 
 
 @contextlib.contextmanager
 def _silence() -> Any:
-    """Hush what coroutines say when they are closed in the middle."""
+    """Suppress the logs, warnings and errors from closing unfinished coroutines."""
     hook = sys.unraisablehook
     sys.unraisablehook = lambda _: None
     disabled = logging.root.manager.disable

@@ -1,5 +1,6 @@
-"""Replacements that single libraries need beside the general plugs, applied when they are
-imported.
+"""Patches for single libraries, in addition to the general plugs.
+
+An adapter patches its library only if the library is imported before the run starts.
 """
 
 from __future__ import annotations

@@ -18,30 +18,28 @@ __all__ = ["mute_clients", "plug_aiokafka"]
 
 
 def plug_aiokafka(loop: SimLoop, patches: Patches) -> None:
-    """Give record timestamps virtual time, and make sets of aiokafka's tuples iterate in one
-    order.
-    """
+    """Give records virtual timestamps, and give sets of aiokafka's tuples a fixed order."""
     _plug_timestamps(loop, patches)
     structs = sys.modules.get("aiokafka.structs")
     if structs is not None:
         if sys.flags.hash_randomization:
             # Sets of partitions iterate in the order of salted string hashes. Without salt, as
-            # in a worker, they need no help, and C hashes faster.
+            # in a worker, the order is fixed already, and the built-in hash is faster.
             patches.set(structs.TopicPartition, "__hash__", _partition_hash)
-        # `ClusterMetadata.brokers()` is a set of these, with a rack that may be None, whose
-        # hash is an address before Python 3.12.
+        # `ClusterMetadata.brokers()` is a set of these tuples. Their rack may be None, and the
+        # hash of None is an address before Python 3.12.
         patches.set(structs.BrokerMetadata, "__hash__", _broker_hash)
     producer = sys.modules.get("aiokafka.producer.producer")
     if producer is not None:
-        # Counts producers of the whole process, for their client ids.
+        # aiokafka builds client ids from this counter, which is global to the process.
         patches.set(producer.AIOKafkaProducer, "_PRODUCER_CLIENT_ID_SEQUENCE", 0)
 
 
 def mute_clients(loop: SimLoop) -> None:
     """Mark the clients of a run that has ended as closed.
 
-    The result of a run can keep its clients, for example in a traceback. When it is freed, perhaps
-    in another test, they would warn that they are unclosed.
+    The result of a run can refer to its clients, for example in a traceback. The clients would
+    warn that they are unclosed when the result is freed, perhaps in another test.
     """
     if "aiokafka" not in sys.modules:
         return
@@ -49,16 +47,16 @@ def mute_clients(loop: SimLoop) -> None:
     from aiokafka.conn import AIOKafkaConnection
 
     kinds = (AIOKafkaConnection, AIOKafkaConsumer, AIOKafkaProducer)
-    # Objects from before the run are frozen, and so not among these.
+    # `get_objects` omits objects from before the run, because they are frozen.
     for each in gc.get_objects():
         # `isinstance` would run the code of proxies.
         if issubclass(type(each), kinds) and getattr(each, "_loop", None) is loop:
-            # Clients look at the first attribute, and connections at the second one.
+            # Clients check `_closed`, and connections check `_reader`.
             each._closed, each._reader = True, None
 
 
 def _plug_timestamps(loop: SimLoop, patches: Patches) -> None:
-    """Its compiled record builders ask the C library for the time; give it to them instead."""
+    """Pass a virtual timestamp to the compiled record builders, which read the C clock."""
     module = sys.modules.get("aiokafka.producer.message_accumulator")
     if module is None:
         return
