@@ -1,6 +1,7 @@
 """Runs the seeds of a job on the machines of an existing Dask cluster.
 
-Each Dask worker starts its own worker process (`run_seeds`), so a seed gives the same run as here.
+Each Dask worker starts its own worker process (`run_seeds`), so a seed gives the same run as on
+the local machine.
 """
 
 from __future__ import annotations
@@ -19,15 +20,19 @@ __all__ = ["run_seeds_on_dask"]
 
 CONNECT_S = 10.0
 SHARES = 4
-"""Tasks per thread of the cluster: more balance the load better, and each costs a start of seconds."""
+"""Tasks per thread of the cluster. More tasks balance the load better, but each task takes
+seconds to start.
+"""
 SHARE_SEEDS_MAX = 20
-"""A task reports all of its seeds at its end, and the caller may need only the first ones."""
+"""The most seeds in a task. A task reports all its seeds at its end, and the caller may need
+only the first seeds.
+"""
 
 
 def run_seeds_on_dask(job: Job, seeds: Sequence[int], scheduler: str) -> Generator[Report]:
     """Run seeds and yield their reports when they are ready, as `run_seeds` does.
 
-    Closing the generator cancels what has not started.
+    Closing the generator cancels the tasks that have not started.
 
     Args:
         scheduler: address of the Dask scheduler, e.g. "tcp://10.0.0.5:8786".
@@ -52,7 +57,7 @@ def run_seeds_on_dask(job: Job, seeds: Sequence[int], scheduler: str) -> Generat
             raise WorkerFailed(f"the Dask cluster at {scheduler} has no workers")
         size = min(max(1, len(seeds) // (threads * SHARES)), SHARE_SEEDS_MAX)
         parts = [list(seeds[start : start + size]) for start in range(0, len(seeds), size)]
-        # Not pure: a run that is asked for again must run again.
+        # With `pure=False`, Dask runs a repeated request again instead of reusing its result.
         futures = client.map(_run_part, parts, job=asdict(job), path=sys.path, pure=False)
         try:
             for future in distributed.as_completed(futures, loop=client.loop):

@@ -1,6 +1,4 @@
-"""A job, which is code to run on many seeds, and its reports: values that processes
-exchange.
-"""
+"""The values that processes exchange: a job (code to run on many seeds) and its reports."""
 
 from __future__ import annotations
 
@@ -105,11 +103,11 @@ class Report:
 
     Args:
         violations: names of the violated rules; `error:<type>` for an exception of the
-            scenario,
-            `crash` and `wall-clock` for a process that died or took too long.
+            scenario, `crash` for a process that died, and `wall-clock` for a run that took too
+            long.
         ops: number of finished client operations.
         faults: number of faults.
-        text: the problem, for people.
+        text: the description of the problem.
         sentence: the problem in one sentence.
         details: all brokers, partitions and waiting tasks at the end of a run that kept its trace.
         versions: versions that a replay needs in addition to the seed.

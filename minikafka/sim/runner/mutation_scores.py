@@ -29,7 +29,7 @@ __all__ = [
 ]
 
 Oracle: TypeAlias = Literal["rule", "liveness", "history", ""]
-"""What found it: an invariant of the brokers, a bound of time, or what clients saw alone."""
+"""The kind of check that found a bug: a broker invariant, a time limit, or client history."""
 
 SECONDS = 30.0
 """Virtual seconds of each trial."""
@@ -41,7 +41,9 @@ _RULE = re.compile(r"[A-Z]\d+")
 _NOT_FOUND = "not found"
 
 SOONER_SEEDS = 12
-"""Seeds that are run up to the moment at which the first one found a bug: one may do so sooner."""
+"""The number of seeds that are tried for an earlier violation. Each runs only until the virtual
+time at which the first seed found the bug.
+"""
 
 
 class RecordedSeed(NamedTuple):
@@ -65,8 +67,8 @@ class Found:
         oracle: the kind of that rule.
         others: other rules that earlier seeds violated.
         replay: the seed that finds the bug earliest; None if none does.
-        before: the result of the trials for which the bug was planted, before they were changed
-            to find it; empty for other bugs.
+        before: the result of the trials before they were changed to find this bug; empty if the
+            bug was not planted first.
     """
 
     seeds: int
@@ -94,8 +96,8 @@ class Found:
         """Return the result from the output of `as_dict`."""
         others = tuple(str(name) for name in cast("Iterable[object]", data.get("others", ())))
         rule = str(data["rule"])
-        told = cast("dict[str, Any] | None", data.get("replay"))
-        replay = None if told is None else RecordedSeed(**told)
+        stored = cast("dict[str, Any] | None", data.get("replay"))
+        replay = None if stored is None else RecordedSeed(**stored)
         before = str(data.get("before", ""))
         return cls(
             int(cast("int", data["seeds"])), rule, oracle_of(rule), others, replay, before
@@ -129,9 +131,7 @@ def scored(reports: Iterable[Report], expected: Iterable[str]) -> Found:
 def soonest(
     reports: Iterable[Report], expected: Iterable[str], known: RecordedSeed
 ) -> RecordedSeed:
-    """Return the seed that finds a bug earliest in virtual time, of a known one and these
-    reports.
-    """
+    """Return the seed with the earliest violation in virtual time: `known`, or a report's."""
     best = known
     for report in reports:
         rule = next((name for name in report.violations if name in expected), None)
@@ -143,15 +143,13 @@ def soonest(
 def score(
     mutation_id: str, mutation: Mutation, *, seeds_max: int, jobs: int | None = 1
 ) -> Found:
-    """Run a planted bug on seeds from 0 on until a rule finds it, then look for an earlier
-    violation.
-    """
+    """Run seeds from 0 until a rule finds the bug, then search for an earlier violation."""
     options: dict[str, Any] = {"seconds": SECONDS, "mutate": mutation_id}
     with closing(run_seeds(_job(options), range(seeds_max), jobs=jobs)) as reports:
         found = scored(reports, mutation.caught_by)
     first = found.replay
     if first is None or found.oracle == "liveness":
-        return found  # what never comes to be is seen when all patience is over, on every seed
+        return found  # every seed detects a liveness bug only when the time limit expires
     options["until_s"] = first.virtual_s
     with closing(run_seeds(_job(options), range(SOONER_SEEDS), jobs=jobs)) as reports:
         return replace(found, replay=soonest(reports, mutation.caught_by, first))

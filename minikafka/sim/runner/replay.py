@@ -25,7 +25,8 @@ class Replay:
     Args:
         report: the report of the second run with its timeline, or of the first if there was no
             second.
-        identical: both runs were equal, to the byte; None if there was only one.
+        identical: True if both runs were equal, byte for byte; None if the seed ran in this
+            process. False also if the first run took too long to be repeated.
         difference: the first difference of the runs, or another remark.
         timeline: the last events of the second run, and the state at its end, if asked for.
     """
@@ -51,7 +52,7 @@ def replay(job: Job, failed: Report, *, timeline_lines: int = 0) -> Replay:
         timeline_lines: number of events to return as text.
     """
     if "wall-clock" in failed.violations:
-        # It would take as long again, and be killed again.
+        # A second run would also exceed the time limit.
         return Replay(failed, identical=False, difference="not tried: it would take as long")
     with tempfile.TemporaryDirectory() as folder:
         second_trace, third_trace = Path(folder, "second"), Path(folder, "third")
@@ -61,7 +62,7 @@ def replay(job: Job, failed: Report, *, timeline_lines: int = 0) -> Replay:
         if (second.hash, second.verdict) == (failed.hash, failed.verdict):
             return Replay(shown, identical=True, timeline=events)
         third = _once(job, failed.seed, third_trace)
-        where = _where_they_part(second_trace, third_trace)
+        where = _difference_text(second_trace, third_trace)
     heads = [
         f"  {name}: {report.verdict} hash={report.hash or 'none'}"
         for name, report in (("first", failed), ("second", second), ("third", third))
@@ -81,8 +82,7 @@ def run_here(job: Job, seed: int, timeline_lines: int = 0) -> tuple[Report, Repl
 
 
 def unlike_workers() -> str:
-    """Return why a run in this process may differ from a run in a worker; empty if it
-    cannot.
+    """Return why a run in this process may differ from a worker's; empty if it cannot.
 
     Clients store names in sets, whose order depends on PYTHONHASHSEED.
     """
@@ -105,19 +105,19 @@ def _once(job: Job, seed: int, trace_file: Path) -> Report:
 def _last_events(report: Report, trace_file: Path, lines: int) -> str:
     if not lines or not trace_file.exists():
         return ""
-    # Most failures are reported without it, and it imports every API.
+    # Imported late: most failures need no timeline, and the module imports every API.
     from minikafka.sim.runner.timeline import timeline
 
     parts = [timeline(read_trace(str(trace_file)), last=lines), report.details]
     return "\n\n".join(filter(None, parts))
 
 
-def _where_they_part(one: Path, other: Path) -> str:
+def _difference_text(one: Path, other: Path) -> str:
     if not one.exists() or not other.exists():
         return "one of the two replays left no trace"
     found = first_difference(read_trace(str(one)), read_trace(str(other)))
     if found is None:
-        # Keeping a trace allocates: whoever orders by address is moved by it.
+        # Keeping a trace allocates memory, which affects code that orders objects by address.
         return "the two replays, which keep a trace, were the same: the first run was not"
     index, left, right = found
     return f"the two replays part at event {index}:\n  {left}\n  {right}"

@@ -25,14 +25,12 @@ __all__ = ["WALL_LIMIT_S", "WorkerFailed", "run_seeds"]
 WALL_LIMIT_S = 120.0
 """Seconds of processor time that one seed may take."""
 
-_LOOK_EVERY_S = 0.5
-"""Real seconds after which a worker that died is noticed."""
+_POLL_S = 0.5
+"""Real seconds between two checks whether the worker has died."""
 
 
 class WorkerFailed(RuntimeError):
-    """The worker could not import the target, or died. A note of the exception has its
-    traceback.
-    """
+    """The worker died, or could not import the target; a note then has the traceback."""
 
 
 def run_seeds(
@@ -43,8 +41,9 @@ def run_seeds(
     wall_limit_s: float = WALL_LIMIT_S,
     trace_file: str | None = None,
 ) -> Generator[Report]:
-    """Run seeds and yield their reports when they are ready. Closing the generator ends all
-    processes.
+    """Run seeds and yield their reports when they are ready.
+
+    Closing the generator ends all processes.
 
     Args:
         jobs: number of seeds that run at a time; None for one per core.
@@ -73,7 +72,7 @@ def run_seeds(
 
 
 class _Pool:
-    """A worker, and the seeds that run from it."""
+    """A worker, and the running seeds that it has forked."""
 
     def __init__(self, job: Job) -> None:
         if not hasattr(os, "fork"):
@@ -88,7 +87,7 @@ class _Pool:
 
     @property
     def size(self) -> int:
-        """How many seeds run."""
+        """The number of running seeds."""
         return len(self._running)
 
     def start(self) -> None:
@@ -135,9 +134,9 @@ class _Pool:
         return WorkerFailed(f"the worker died: {how}")
 
     def ended(self) -> list[Report]:
-        """Wait a little, and return the reports of those who have ended meanwhile."""
+        """Wait briefly, and return the reports of the seeds that have ended."""
         reports = []
-        for key, _ in self._selector.select(_LOOK_EVERY_S):
+        for key, _ in self._selector.select(_POLL_S):
             stream: Any = key.fileobj
             data = stream.recv(1 << 20)
             if data:
@@ -154,12 +153,12 @@ class _Pool:
         """End every process, and wait for its end."""
         if self._ready:
             for stream in self._running:
-                with contextlib.suppress(OSError):  # it has just ended
+                with contextlib.suppress(OSError):  # the seed has just ended
                     stream.shutdown(socket.SHUT_WR)
         else:
             self._process.kill()  # it may be in the middle of an import
         self._process.close()
-        # Not before: a supervisor that has just begun still reads from it.
+        # Close the control socket only now: a new supervisor may still read from it.
         self._control.close()
         self._selector.close()
         for stream in self._running:

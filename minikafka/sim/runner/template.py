@@ -1,11 +1,12 @@
-"""The process that workers are forked from: it has imported the simulator already.
+"""The template: a process that has imported the simulator, and forks the workers.
 
     runner -- template: imports the simulator once, then forks for each job
                 |-- keeper of one worker, which reports how the worker ended
                       |-- worker of one job (`worker.py`)
 
-Importing the simulator takes seconds, and a test session may run dozens of jobs. As the worker does
-with its seeds, the template keeps nothing of a job, so each worker starts from the same state.
+Importing the simulator takes seconds, and a test session may run dozens of jobs. The template
+keeps no state from a job, so each worker starts from the same state. A worker treats its seeds
+in the same way.
 
 `WorkerProcess` is the runner's side. It passes the template one byte for each worker, and over a
 socket four descriptors: the worker's control socket, its standard input, its output, and a pipe on
@@ -37,11 +38,13 @@ _OF_TESTS = ("aiokafka", "pytest")
 """Modules that most simulated tests import, if they are installed. Each such test is a job."""
 
 _READ_AT_START = ("PYTHON", "LD_", "DYLD_", "LANG", "LC_", "TZ", "MALLOC_", "OPENSSL_")
-"""Prefixes of the environment variables that take effect when a process starts. Workers set the others."""
+"""Prefixes of the environment variables that take effect only when a process starts. A worker
+sets the other variables itself.
+"""
 
 
 def main() -> None:
-    """Import the modules that `argv` names, the simulator first, and fork until the runner has ended."""
+    """Import the modules in `argv`, prepare the simulator, and fork until the runner ends."""
     fix_addresses()
     faulthandler.enable()
     control = socket.socket(fileno=int(sys.argv[1]))
@@ -51,7 +54,7 @@ def main() -> None:
             import_module(name)
     for name in sys.argv[2:3]:
         import_module(name).prepare()
-    # The kernel reaps: to ask for their ends would be something to keep.
+    # Let the kernel reap the children: waiting for them would change this process's memory.
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     chance = sys.modules.get("minikafka.sim.engine.plug_chance")
     if chance is not None:
@@ -73,7 +76,7 @@ def _keep(control: socket.socket) -> NoReturn:
     job_control, job_input, output, status = descriptors
     worker = os.fork()
     if worker == 0:
-        os.setsid()  # Ctrl-C is for the runner alone; it ends the worker
+        os.setsid()  # only the runner gets Ctrl-C, and then ends the worker
         os.close(status)
         for descriptor, number in ((job_input, 0), (output, 1), (output, 2)):
             os.dup2(descriptor, number)
@@ -100,7 +103,7 @@ class _Template:
         self.control, theirs = socket.socketpair()
         with theirs:
             self.process = subprocess.Popen(
-                # -P: nothing in the directory we happen to be in is taken for a library.
+                # -P: do not import modules from the current directory.
                 [
                     sys.executable,
                     "-P",
@@ -120,7 +123,7 @@ class _Template:
     @property
     def runs(self) -> bool:
         """True until the template ends, also in processes that were forked from the runner."""
-        return not readable(self.control, timeout_s=0)  # it sends nothing
+        return not readable(self.control, timeout_s=0)  # readable only at EOF
 
     def close(self) -> None:
         """End the process; workers that still run end by themselves."""
@@ -133,8 +136,8 @@ class _Template:
 def _imported(simulates: bool) -> list[str]:
     """Return the modules that the template imports.
 
-    They do not depend on what the runner has imported so far, because objects would then have other
-    addresses in the same seed.
+    The list is fixed for runs with pytest and for runs without. If it followed the runner's
+    imports, the same seed would get other object addresses.
     """
     if not simulates:
         return []
@@ -176,7 +179,7 @@ def _end_templates() -> None:
 
 
 def environment() -> dict[str, str]:
-    """Return the environment of a worker: ours, with a fixed hash seed and the path of this package."""
+    """Return this process's environment, with a fixed hash seed and this package's path."""
     home = str(Path(__file__).resolve().parents[3])
     paths = [path for path in (os.environ.get("PYTHONPATH"), home) if path]
     ours = {name: value for name, value in os.environ.items() if name != "PYTEST_CURRENT_TEST"}
@@ -210,7 +213,7 @@ class WorkerProcess:
             os.close(status)
 
     def poll(self, timeout_s: float | None = 0.0) -> int | None:
-        """Return the exit code, negative for a signal; None if the worker runs after `timeout_s`."""
+        """Return the exit code, negative for a signal; None if still running at the timeout."""
         while self._lines.count(b"\n") < 2:
             if not readable(self._status, timeout_s=timeout_s):
                 return None
@@ -227,7 +230,7 @@ class WorkerProcess:
         return code
 
     def kill(self) -> None:
-        """Kill the worker, whatever it does."""
+        """Kill the worker with SIGKILL."""
         while not self._lines and self.poll() is None:
             readable(self._status)
         if self.poll() is None:

@@ -28,10 +28,10 @@ _CORRELATION_ID = Struct(">i")
 _SHOWN = ("fault", "note", "violation", "unhandled")
 _OF_CONNECTION = ("refused", "reset", "lost")
 _LOOKED_AT_MAX = 20_000
-"""Frames decoded in search of the last lines; more idle ones than that end the search."""
-# What comes of bytes that only look like Kafka's: the codecs refuse them, and what they let
-# pass may still be nothing that can be put into words.
-_ODD = (
+"""The most lines that are examined in search of the last lines that are not idle."""
+# Errors from bytes that only look like Kafka's protocol. Either the codecs reject the bytes, or
+# the decoded message cannot be described.
+_DECODE_ERRORS = (
     FrameError,
     KafkaError,
     struct.error,
@@ -42,15 +42,15 @@ _ODD = (
 )
 
 _Span: TypeAlias = tuple[bytes, int, int]
-"""Bytes, and where in them a frame begins and ends."""
+"""A buffer, and the start and end of a frame in it."""
 
 
 class _NoFrameError(Exception):
-    """What is no length of a frame: not Kafka."""
+    """A frame length is invalid, so the connection does not use Kafka's protocol."""
 
 
-class _Asked:
-    """A request that gets an answer; `idle` once that turned out to bring nothing."""
+class _SentRequest:
+    """The header of a request. `idle` is True if the response had nothing to show."""
 
     __slots__ = ("api_key", "correlation_id", "idle", "version")
 
@@ -62,22 +62,22 @@ class _Asked:
 
 
 class _Line(NamedTuple):
-    """What becomes a line: a text, or a frame that is not decoded yet.
+    """The source of a line: a text, or a frame that is not decoded yet.
 
     Args:
-        asked: the request that the frame is, or answers; None where it is neither.
-        side: who wrote the frame; 0 is who connected.
+        asked: the request that the frame contains or answers; None if it is unknown.
+        side: the end that wrote the frame; 0 is the end that opened the connection.
     """
 
     at_ns: int
     text: str
     frame: _Span | None = None
-    asked: _Asked | None = None
+    asked: _SentRequest | None = None
     side: int = 0
 
 
 class _Stream:
-    """One direction of a connection: bytes that are no whole frame yet."""
+    """The bytes of an incomplete frame, in one direction of a connection."""
 
     __slots__ = ("at_ns", "have", "needed", "pieces")
 
@@ -88,14 +88,14 @@ class _Stream:
         self.pieces: list[bytes] = []
 
     def cut(self, data: bytes) -> list[_Span]:
-        """Take a write; return the frames that are whole now.
+        """Add the data of a write; return the frames that are complete now.
 
         Raises:
-            _NoFrameError: a length that no frame has.
+            _NoFrameError: a frame length is out of range.
         """
         self.pieces.append(data)
         self.have += len(data)
-        # Pieces of a big frame wait until it is whole: joined once, not at each write.
+        # Join the pieces of a large frame once, when it is complete, and not at each write.
         if self.have < self.needed:
             return []
         if len(self.pieces) > 1:
@@ -121,14 +121,14 @@ class _Stream:
 
 
 class _Connection:
-    """Who talks to whom, and which requests wait for their answers."""
+    """The two hosts of a connection, and the requests that wait for a response."""
 
     __slots__ = ("asked", "is_kafka", "streams", "ways")
 
     def __init__(self, client: str, server: str) -> None:
         self.ways = (f"{client} -> {server}", f"{server} -> {client}")
         self.streams = (_Stream(), _Stream())
-        self.asked: dict[int, _Asked] = {}
+        self.asked: dict[int, _SentRequest] = {}
         self.is_kafka = True
 
 
@@ -146,14 +146,14 @@ def timeline(events: Sequence[TraceEvent], *, last: int = 80) -> str:
 
 
 class _Reader:
-    """Cuts a trace into lines."""
+    """A parser that splits a trace into lines."""
 
     def __init__(self) -> None:
         self._lines: list[_Line] = []
         self._connections: dict[str, _Connection] = {}
 
     def take(self, event: TraceEvent) -> None:
-        """Take the next event."""
+        """Process the next event."""
         kind = event.kind
         if kind == "tx":
             if event.data:
@@ -173,7 +173,7 @@ class _Reader:
             self._lines.append(_Line(event.at_ns, f"{kind.upper()} {event.text}"))
 
     def finished(self) -> list[_Line]:
-        """Return all lines, those of frames of which the end never came among them."""
+        """Return all lines, including a line for each incomplete frame."""
         torn = []
         for connection in self._connections.values():
             for way, stream in zip(connection.ways, connection.streams, strict=True):
@@ -190,7 +190,7 @@ class _Reader:
         side = 1 if end == "1" else 0
         connection = self._connections.get(number)
         if connection is None:
-            # Of a connection made before this trace began nobody knows the ends.
+            # The hosts are unknown if the connection was opened before this trace began.
             connection = self._connections[number] = _Connection(f"{number}.0", f"{number}.1")
         way = connection.ways[side]
         if connection.is_kafka:
@@ -208,23 +208,23 @@ class _Reader:
         self._lines.append(_Line(event.at_ns, f"{way}  {len(event.data)} bytes"))
 
 
-def _asked(connection: _Connection, frame: _Span) -> _Asked | None:
-    """Note a request that is to be answered; return what its header says."""
+def _asked(connection: _Connection, frame: _Span) -> _SentRequest | None:
+    """Return a request's header, or None; store it if the request gets a response."""
     data, start, end = frame
     if end - start < _REQUEST.size:
         return None
     api_key, version, correlation_id = _REQUEST.unpack_from(data, start)
     if api_key not in SERVED:
         return None
-    asked = _Asked(api_key, version, correlation_id)
+    asked = _SentRequest(api_key, version, correlation_id)
     unanswered = api_key == 0 and produce_acks(data, start + _REQUEST.size, version) == 0
     if not unanswered:
         connection.asked[correlation_id] = asked
     return asked
 
 
-def _answered(connection: _Connection, frame: _Span) -> _Asked | None:
-    """Return the request that an answer is for, None where there is none."""
+def _answered(connection: _Connection, frame: _Span) -> _SentRequest | None:
+    """Return the request that a response belongs to; None if the request is unknown."""
     data, start, end = frame
     if end - start < _CORRELATION_ID.size:
         return None
@@ -235,7 +235,7 @@ def _answered(connection: _Connection, frame: _Span) -> _Asked | None:
 
 
 def _shown(lines: list[_Line], last: int) -> list[str]:
-    """Make text of lines from the end on, until there are enough."""
+    """Format lines from the last one backwards, until there are `last` of them."""
     shown: deque[str] = deque()
     folded = looked_at = 0
     for line in reversed(lines):
@@ -261,7 +261,7 @@ def _fold(shown: deque[str], count: int) -> None:
 
 
 def _frame(line: _Line, span: _Span) -> str | None:
-    """Return what to show of a frame; None for idle chatter."""
+    """Return the text for a frame; None for an idle fetch or heartbeat."""
     asked = line.asked
     data, start, end = span
     if asked is None:
@@ -271,11 +271,11 @@ def _frame(line: _Line, span: _Span) -> str | None:
     name = SERVED[asked.api_key].title
     number = f"#{asked.correlation_id}"
     head = f"{name} {number}" if line.side else f"{name} v{asked.version} {number}"
-    # Batches are spans of what they came in, which must be theirs alone.
+    # Decoded batches refer to the frame's buffer, which must not be shared: copy it.
     frame = memoryview(bytearray(data[start:end]))
     try:
         words = (_answer if line.side else _request)(asked, frame)
-    except _ODD:
+    except _DECODE_ERRORS:
         words = f"{end - start} bytes"
     if words is None:
         asked.idle = True
@@ -283,7 +283,7 @@ def _frame(line: _Line, span: _Span) -> str | None:
     return f"{line.text}  {head}  {words}".rstrip()
 
 
-def _request(asked: _Asked, frame: memoryview) -> str | None:
+def _request(asked: _SentRequest, frame: memoryview) -> str | None:
     position = decode_header(frame).body_position
     request = decode_request(asked.api_key, asked.version, frame, position)
     words = request_words(asked.api_key, request)
@@ -292,7 +292,7 @@ def _request(asked: _Asked, frame: memoryview) -> str | None:
     return words
 
 
-def _answer(asked: _Asked, frame: memoryview) -> str | None:
+def _answer(asked: _SentRequest, frame: memoryview) -> str | None:
     _, response = decode_response(asked.api_key, asked.version, frame)
     words = answer_words(asked.api_key, response)
     if asked.api_key == ApiKey.FETCH and words is not None and response.session_id:
@@ -301,7 +301,7 @@ def _answer(asked: _Asked, frame: memoryview) -> str | None:
 
 
 def _session(request: Any) -> str:
-    """Return the fetch session that a request belongs to, or begins; KIP-227."""
+    """Return the fetch session that a request belongs to or opens (KIP-227)."""
     if request.session_epoch < 0:
         return ""
     return f" session {request.session_id or 'new'} epoch {request.session_epoch}"

@@ -53,13 +53,13 @@ def answer_words(api_key: int, response: Any) -> str | None:
     """Return a short description of a response."""
     if api_key == ApiKey.PRODUCE:
         return " ".join(
-            f"{_topic(topic)}-{told.index} {_error(told.error_code) or f'offset {told.base_offset}'}"
+            f"{_topic(topic)}-{result.index} {_error(result.error_code) or f'offset {result.base_offset}'}"
             for topic in response.topics
-            for told in topic.partitions
+            for result in topic.partitions
         )
     if api_key == ApiKey.FETCH:
         parts = [
-            _fetched(topic, told) for topic in response.topics for told in topic.partitions
+            _fetched(topic, result) for topic in response.topics for result in topic.partitions
         ]
         return " ".join(filter(None, [_error(response.error_code), *parts])) or None
     if api_key == ApiKey.BROKER_HEARTBEAT:
@@ -67,32 +67,32 @@ def answer_words(api_key: int, response: Any) -> str | None:
         return error or ("fenced" if response.is_fenced else None)
     if api_key == ApiKey.METADATA:
         return " ".join(
-            f"{topic.name}-{told.partition_index} leader {told.leader_id}"
+            f"{topic.name}-{result.partition_index} leader {result.leader_id}"
             for topic in response.topics
-            for told in topic.partitions
+            for result in topic.partitions
         )
     if api_key == ApiKey.VOTE and response.topics:
-        (told,) = response.topics[0].partitions
-        return f"{'granted' if told.vote_granted else 'refused'} epoch {told.leader_epoch}"
+        (result,) = response.topics[0].partitions
+        return f"{'granted' if result.vote_granted else 'refused'} epoch {result.leader_epoch}"
     if api_key == ApiKey.ALTER_PARTITION:
         return _error(response.error_code) or " ".join(
-            _error(told.error_code) or f"isr {list(told.isr)}"
+            _error(result.error_code) or f"isr {list(result.isr)}"
             for topic in response.topics
-            for told in topic.partitions
+            for result in topic.partitions
         )
     return _error(getattr(response, "error_code", 0)) or "ok"
 
 
-def _fetched(topic: Any, told: Any) -> str:
-    """Return what a fetch brought of one partition; nothing where it has no news."""
-    where = f"{_topic(topic)}-{told.index}"
-    if told.error_code:
-        return f"{where} {_error(told.error_code)}"
-    if told.diverging_epoch is not None:
-        epoch, end = told.diverging_epoch
+def _fetched(topic: Any, result: Any) -> str:
+    """Describe one partition of a fetch response; empty if it has nothing new."""
+    where = f"{_topic(topic)}-{result.index}"
+    if result.error_code:
+        return f"{where} {_error(result.error_code)}"
+    if result.diverging_epoch is not None:
+        epoch, end = result.diverging_epoch
         return f"{where} diverges: epoch {epoch} ends at {end}"
-    if told.records is not None and len(told.records):
-        return f"{where} {_records(told.records)} hw={told.high_watermark}"
+    if result.records is not None and len(result.records):
+        return f"{where} {_records(result.records)} hw={result.high_watermark}"
     return ""
 
 

@@ -1,4 +1,4 @@
-"""The process that seeds are run from: it imports the target once, then forks for each seed.
+"""The worker: a process that imports the target once, then forks for each seed.
 
     runner -- worker: has the state after the import, and only forks
                 |-- supervisor of one seed -- child that runs it
@@ -40,11 +40,12 @@ from minikafka.sim.runner.job import Job, JobRefused, Report
 __all__ = ["fix_addresses", "read_line", "readable", "serve_job"]
 
 _LIMITS_REAL = 3
-"""How many limits of processor time a run may take of real time: the machine may be busy with other
-things, or stand still for a while."""
+"""A run's limit of real time, as a multiple of its limit of processor time. The machine may be
+busy with other work, or be suspended for a while.
+"""
 
 _GRACE_S_MAX = 5.0
-"""Real seconds that a child has to say where it hangs, before it is killed."""
+"""Real seconds in which a hanging child can report its stack, before it is killed."""
 
 _ADDR_NO_RANDOMIZE = 0x0040000
 _ASK_ONLY = 0xFFFFFFFF
@@ -53,7 +54,7 @@ _ASK_ONLY = 0xFFFFFFFF
 def serve_job(control: socket.socket) -> None:
     """Import the target, report this, and fork until the runner has no more seeds."""
     control.set_inheritable(False)
-    # Byte by byte: what follows the line is no part of it.
+    # Read byte by byte: the bytes after the line are requests for seeds.
     asked = json.loads(b"".join(iter(lambda: os.read(0, 1), b"\n")))
     _set_environment(asked["environment"])
     sys.path[:] = asked["path"]
@@ -71,16 +72,16 @@ def _set_environment(variables: dict[str, str]) -> None:
 
 
 def fix_addresses() -> None:
-    """Begin again at addresses that are always the same, where the system lets us (Linux).
+    """Execute this process again without address randomization, if permitted (Linux).
 
-    Sets of plain objects are ordered by address, and `hash(None)` is one before Python 3.12.
+    Sets of plain objects are ordered by address. `hash(None)` is an address before Python 3.12.
     """
     personality = getattr(ctypes.CDLL(None), "personality", None)
     if personality is None:
         return
     personality.argtypes = [ctypes.c_ulong]
     now = personality(_ASK_ONLY)
-    # Containers commonly refuse it: then addresses stay as they come.
+    # Containers commonly refuse the call. Addresses then stay random.
     if now == -1 or now & _ADDR_NO_RANDOMIZE or personality(now | _ADDR_NO_RANDOMIZE) == -1:
         return
     if personality(_ASK_ONLY) & _ADDR_NO_RANDOMIZE:
@@ -88,11 +89,11 @@ def fix_addresses() -> None:
 
 
 def _get_ready(job: Job) -> dict[str, str]:
-    """Import everything; return why that cannot be done, or nothing."""
+    """Import and prepare the job; return the reason if that fails, else an empty dict."""
     try:
         job.prepare()
         prepare = getattr(job.load(), "prepare", None)
-        # Whoever runs clusters is spared building the protocol's schemas in each child.
+        # If the job runs clusters, build the protocol's schemas here and not in each child.
         run = sys.modules.get("minikafka.sim.scenario")
         if prepare is None and run is not None:
             prepare = run.prepare
@@ -113,10 +114,10 @@ def _serve(job: Job, control: socket.socket) -> None:
     """Fork a supervisor for each byte."""
     sys.stdout.flush()
     sys.stderr.flush()
-    # The kernel reaps: to ask for their ends would be something to keep.
+    # Let the kernel reap the children: waiting for them would change this process's memory.
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     gc.collect()
-    # Children share what is there as long as nobody writes to it; the collector would.
+    # Children share memory pages until they write to them. The collector would write to them.
     gc.freeze()
     while os.read(0, 1):
         if not os.fork():
@@ -126,7 +127,7 @@ def _serve(job: Job, control: socket.socket) -> None:
 
 
 def readable(*files: int | socket.socket, timeout_s: float | None = None) -> list[int]:
-    """Wait until a file can be read or has ended; return the descriptors of those that have.
+    """Wait until a file is readable or at its end; return the descriptors of such files.
 
     `select.select` refuses descriptors above 1,023.
     """
@@ -148,7 +149,7 @@ def read_line(stream: socket.socket) -> bytes:
 
 
 def _supervise(job: Job, control: socket.socket) -> NoReturn:
-    """Fetch a seed, run it in a child, and report in its stead where it cannot."""
+    """Fetch a seed and run it in a child; send a report if the child dies or hangs."""
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
     with open(os.devnull, "rb") as nothing:
         os.dup2(nothing.fileno(), 0)
@@ -172,7 +173,7 @@ def _watch(
     stream: socket.socket, child: int, ended: int, seed: int, wall_limit_s: float
 ) -> None:
     patience_s = _LIMITS_REAL * wall_limit_s + min(wall_limit_s, _GRACE_S_MAX)
-    # Either the child has ended, or the runner wants it to, or neither.
+    # Wait until the child ends, the runner closes the socket, or the time is over.
     events = readable(ended, stream, timeout_s=patience_s)
     if ended not in events:
         os.kill(child, signal.SIGKILL)
@@ -188,19 +189,19 @@ def _watch(
 
 
 def _send(stream: socket.socket, report: Report) -> None:
-    # A line of its own, whatever a child began to write.
+    # Start a new line: a killed child may have written a part of its report.
     stream.sendall(b"\n" + json.dumps(report.as_dict()).encode() + b"\n")
 
 
 def _run(
     job: Job, stream: socket.socket, seed: int, trace_file: str | None, wall_limit_s: float
 ) -> NoReturn:
-    """Run one seed and leave, without what a leaving interpreter does."""
+    """Run one seed, then exit without the interpreter's cleanup."""
     gc.disable()
     _limit(stream, seed, wall_limit_s)
     try:
         report = job.run(seed, trace_file)
-    except BaseException as error:  # noqa: BLE001 - the child ends here whatever it is
+    except BaseException as error:  # noqa: BLE001 - the child must report and exit
         name = f"error:{type(error).__name__}"
         report = Report(seed, violations=[name], text=traceback.format_exc())
     _leave(stream, report)
@@ -215,7 +216,7 @@ def _leave(stream: socket.socket, report: Report) -> NoReturn:
 
 
 def _limit(stream: socket.socket, seed: int, wall_limit_s: float) -> None:
-    """Have the run say where it stands when its time is over."""
+    """Set an alarm that reports the stack and exits when the run exceeds its time limit."""
     alarms = 0
 
     def on_alarm(_: int, frame: FrameType | None) -> None:
