@@ -1,8 +1,7 @@
-"""All planted bugs by name. They test the rules: a rule is of use only if it detects a bug.
+"""All planted bugs by name. They test the rules: a rule is useful only if it detects a bug.
 
-A planted bug replaces one function of the broker during a run. Production code has no trace of
-it.
-docs/mutations.md lists which rule detects which bug.
+A planted bug replaces one function of the broker during a run. Production code contains no
+hooks for planted bugs. docs/mutations.md lists which rule detects which bug.
 """
 
 from __future__ import annotations
@@ -105,7 +104,7 @@ def mutated(mutation_id: str | None) -> Iterator[None]:
     finally:
         for owner, name, original in reversed(undo):
             if original is _INHERITED:
-                # Left there, it would hide what is planted in the base class later.
+                # A copy in the subclass would hide a bug planted later in the base class.
                 delattr(owner, name)
             else:
                 setattr(owner, name, original)

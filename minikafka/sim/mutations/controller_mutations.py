@@ -27,7 +27,7 @@ def _keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
         return record
 
     def lenient(self: Any, record: Any) -> None:
-        """Take over the epoch as it is: brokers check it and would crash."""
+        """Apply the record with its wrong epoch. The real check would crash the brokers."""
         partitions = self._topic(record.topic_id).partitions
         old = partitions[record.partition]
         gone = record.replicas and any(each not in record.replicas for each in old.replicas)

@@ -69,12 +69,16 @@ def _believes_before_truncating() -> list[Patch]:
 
     real = ReplicaFetcher._on_partition
 
-    def on_partition(self: Any, followed: Any, told: Any) -> bool:
+    def on_partition(self: Any, followed: Any, result: Any) -> bool:
         follower = followed.partition.follower
-        if follower is not None and told.diverging_epoch is not None and not told.error_code:
+        if (
+            follower is not None
+            and result.diverging_epoch is not None
+            and not result.error_code
+        ):
             log = follower.log
-            log.advance_high_watermark(min(told.high_watermark, log.log_end_offset))
-        return real(self, followed, told)
+            log.advance_high_watermark(min(result.high_watermark, log.log_end_offset))
+        return real(self, followed, result)
 
     return [(ReplicaFetcher, "_on_partition", on_partition)]
 
@@ -127,7 +131,7 @@ MUTATIONS: dict[str, Mutation] = {
         ("kill", "isolate", "clean_restart"),
         ancestor="KIP-279",
         tier=1,
-        # The ISR takes nobody in who has not cut its log: it takes an unclean election.
+        # A follower truncates before it joins the ISR, so the bug needs an unclean election.
         config={
             **RESTLESS,
             "min.insync.replicas": 1,

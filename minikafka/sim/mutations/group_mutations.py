@@ -135,7 +135,7 @@ def _does_not_hear_heartbeats() -> list[Patch]:
     def expect_heartbeat(
         table: Any, group: Any, member: Any, now: Any, timeout_ms: int | None = None
     ) -> None:
-        """Do nothing."""
+        """Do not restart the member's session timeout."""
 
     return [
         (syncing, "expect_heartbeat", expect_heartbeat),

@@ -1,4 +1,4 @@
-"""Planted bugs of request handlers: they raise exceptions that are no errors of Kafka."""
+"""Planted bugs of request handlers: exceptions that are not Kafka errors."""
 
 from __future__ import annotations
 

@@ -14,7 +14,7 @@ def _replaces_what_is_there_now() -> list[Patch]:
     from minikafka.log.partition_log import PartitionLog
 
     def replaced(self: Any, sources: Any, batches: Any) -> bool:
-        """Take the segments at the place of the sources, whatever they are now."""
+        """Replace the segments at the position of the sources, even if they have changed."""
         segments = self._segments
         first = segments.index_of(sources[0].base_offset)
         count = min(len(sources), len(segments.items) - 1 - first)
@@ -34,7 +34,7 @@ def _does_not_look_again() -> list[Patch]:
     from minikafka.broker.coordinators.transaction_verification import Unverified
 
     def check(self: Any) -> None:
-        """Append it: the coordinator has confirmed the transaction."""
+        """Accept the batch, even if its transaction has ended since the verification."""
 
     return [(Unverified, "check", check)]
 
@@ -71,7 +71,7 @@ def _takes_late_markers() -> list[Patch]:
     from minikafka.apis import k27_write_txn_markers
 
     def check_late(broker: Any, topic_partition: Any, producer: tuple[int, int]) -> None:
-        """Append it, whichever transaction is open."""
+        """Accept the marker, even if a later transaction is open."""
 
     return [(k27_write_txn_markers, "_check_late", check_late)]
 

@@ -119,13 +119,13 @@ def _forgets_to_ask_again() -> list[Patch]:
     from minikafka.broker.replicas.isr_changes import IsrChanges
 
     def answered(self: Any, partition: Any, leader: Any, wish: Any, done: Any) -> None:
-        """Leave the wish in flight, whatever the answer."""
+        """Leave the ISR change in flight, regardless of the controller's response."""
         done.result()
 
     def quiet(self: Any, partition: Any, leader: Any, wish: Any, done: Any) -> None:
         try:
             answered(self, partition, leader, wish, done)
-        except Exception:  # noqa: BLE001 - the bug is to pass over it
+        except Exception:  # noqa: BLE001 - the bug is to ignore the error
             return
 
     return [(IsrChanges, "_answered", quiet)]

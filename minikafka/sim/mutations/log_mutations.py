@@ -14,7 +14,7 @@ def _ignores_topic_id() -> list[Patch]:
     from minikafka.broker.replicas import replica_manager
 
     def claim_directory(storage: Any, name: str, topic_id: Any) -> None:
-        """Take the directory as it is."""
+        """Use the directory without checking its topic id."""
 
     return [(replica_manager, "claim_directory", claim_directory)]
 
@@ -87,7 +87,7 @@ def _trusts_the_disk() -> list[Patch]:
     from minikafka.log import recovery
 
     def check_crc(batch: Any) -> None:
-        """Believe it."""
+        """Accept the batch without checking its CRC."""
 
     return [(recovery, "check_crc", check_crc), (received_batches, "check_crc", check_crc)]
 
@@ -129,7 +129,7 @@ def _forgets_fsync() -> list[Patch]:
     from minikafka.sim.engine.disk import SimDisk
 
     def fsync(self: Any, name: str) -> None:
-        """Say that it is durable, and do nothing."""
+        """Return without making the file durable."""
 
     return [(SimDisk, "fsync", fsync)]
 
@@ -203,7 +203,7 @@ MUTATIONS: dict[str, Mutation] = {
     ),
     "lost-fsync": Mutation(
         "fsync returns without making data durable",
-        # A controller that has forgotten is seen by R3; a cluster that stands still, by L5.
+        # R3 detects a controller that has lost records. L5 detects a stalled cluster.
         ("R3", "R2", "R1", "L2", "L3", "L4", "L5"),
         _forgets_fsync,
         ("power_loss",),

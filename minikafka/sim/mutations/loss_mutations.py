@@ -1,4 +1,4 @@
-"""Planted bugs that hide behind a permitted loss: of the same replica, or of another partition."""
+"""Planted bugs that a permitted loss could hide, on the same replica or another partition."""
 
 from __future__ import annotations
 

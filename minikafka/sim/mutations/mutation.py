@@ -15,12 +15,12 @@ from minikafka.base.config_keys import ConfigInput
 __all__ = ["ELECTING", "HASTY", "RESTLESS", "Acks", "Mutation", "Patch", "Protocol"]
 
 Patch: TypeAlias = tuple[Any, str, Any]
-"""Owner, attribute, and what stands there for the length of a run."""
+"""An object, the name of its attribute, and the attribute's replacement during a run."""
 
 Acks: TypeAlias = Literal["all", 0, 1]
 
 Protocol: TypeAlias = Literal["classic", "consumer", "share", "streams"]
-"""Of a group's members."""
+"""The protocol of a group's members."""
 
 
 RESTLESS: Mapping[str, ConfigInput] = {
@@ -28,16 +28,16 @@ RESTLESS: Mapping[str, ConfigInput] = {
     "broker.session.timeout.ms": 3_000,
     "broker.heartbeat.interval.ms": 500,
 }
-"""Configs under which leaderships move fast, and soon back to whom they came from."""
+"""Configs under which leaders change quickly, and the previous leader soon leads again."""
 
 HASTY: Mapping[str, ConfigInput] = {
     "controller.quorum.election.timeout.ms": 150,
     "controller.quorum.fetch.timeout.ms": 300,
 }
-"""Timeouts under which the quorum elects somebody every few seconds."""
+"""Timeouts under which the quorum elects a leader every few seconds."""
 
 ELECTING = ("kill", "isolate", "pause")
-"""Kinds of faults that end leaderships of the quorum."""
+"""Kinds of faults that make the metadata quorum elect another leader."""
 
 
 @dataclass(frozen=True)

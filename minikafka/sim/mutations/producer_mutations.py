@@ -56,7 +56,7 @@ def _takes_any_sequence() -> list[Patch]:
     from minikafka.log import producer_state
 
     def check_sequence(batch: Any, entry: Any) -> None:
-        """Let it pass."""
+        """Accept any sequence number."""
 
     return [(producer_state, "_check_sequence", check_sequence)]
 
@@ -79,7 +79,7 @@ def _writes_duplicates() -> list[Patch]:
     from minikafka.log.producer_state import ProducerEntry
 
     def duplicate_of(self: Any, batch: Any) -> None:
-        """Take it for a new one."""
+        """Treat every batch as new."""
 
     return [(ProducerEntry, "duplicate_of", duplicate_of), *_takes_any_sequence()]
 
@@ -88,7 +88,7 @@ def _remembers_what_was_cut() -> list[Patch]:
     from minikafka.log.producer_state import ProducerStates
 
     def truncate(self: Any, end_offset: int, batches: Any, *more: Any, **named: Any) -> None:
-        """Keep what is known."""
+        """Keep the producer state of the truncated batches."""
 
     return [(ProducerStates, "truncate", truncate)]
 

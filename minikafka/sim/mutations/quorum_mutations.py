@@ -16,7 +16,7 @@ SNAPSHOTS: Mapping[str, ConfigInput] = {
     "metadata.log.max.record.bytes.between.snapshots": 200,
     "metadata.max.retention.bytes": 1,
 }
-"""Many snapshots, and no more of the log than they need."""
+"""Configs that cause frequent snapshots, and delete the log below them early."""
 
 
 def _votes_without_storing_it() -> list[Patch]:
@@ -65,10 +65,10 @@ def _fetches_on_before_it_is_durable() -> list[Patch]:
         def __getattr__(self, name: str) -> Any:
             return getattr(self._log, name)
 
-    def on_fetch_response(self: Any, **told: Any) -> Any:
+    def on_fetch_response(self: Any, **fields: Any) -> Any:
         log, self.log = self.log, _Lazy(self.log)
         try:
-            return real(self, **told)
+            return real(self, **fields)
         finally:
             self.log = log
 
@@ -83,7 +83,7 @@ def _leads_without_being_heard() -> list[Patch]:
     def resign(self: Any, now_ms: int) -> None:
         until_ms = self.leadership.quorum_deadline_ms()
         if until_ms is None or now_ms < until_ms:
-            real(self, now_ms)  # because it goes
+            real(self, now_ms)  # a shutdown or removal, not a quorum timeout
 
     return [(QuorumMachine, "_resign", resign)]
 
@@ -104,7 +104,7 @@ def _applies_what_is_not_committed() -> list[Patch]:
     real = AppliedMetadata.apply_committed
 
     class _Eager:
-        """A log whose watermark is its end."""
+        """A log whose high watermark is its log end offset."""
 
         def __init__(self, log: Any) -> None:
             self._log = log
@@ -158,7 +158,7 @@ def _truncates_what_is_committed() -> list[Patch]:
         return target
 
     return [
-        # Only a voter that has forgotten can lead without what is committed.
+        # Only a voter that has lost its log can lead without all committed records.
         *_knows_voters_by_id_only(),
         (log_keeper, "truncation_target", truncation_target),
     ]
@@ -168,7 +168,7 @@ def _changes_voters_too_early() -> list[Patch]:
     from minikafka.quorum import duties
 
     def unchecked(*args: Any) -> None:
-        """Let every change through."""
+        """Accept every change of the voters."""
 
     return [(duties, "check_ready", unchecked), (duties, "check_change", unchecked)]
 

@@ -57,7 +57,7 @@ def _sends_consumers_to_laggards() -> list[Patch]:
             return getattr(self._leader, name)
 
     def preferred(leader: Any, *arguments: Any) -> Any:
-        return real(_All(leader), *arguments)  # type: ignore[arg-type]  # looks like one
+        return real(_All(leader), *arguments)  # type: ignore[arg-type]  # duck-typed
 
     return [(replica_manager, "preferred_replica", preferred)]
 

@@ -28,7 +28,7 @@ def _keeps_the_partition_epoch() -> list[Patch]:
         return replace(record, partition_epoch=old.partition_epoch)
 
     def lenient(self: Any, record: Any) -> None:
-        """Take over the epoch as it is: brokers check it and would crash."""
+        """Apply the record with its wrong epoch. The real check would crash the brokers."""
         partitions = self._topic(record.topic_id).partitions
         right = partitions[record.partition].partition_epoch + 1
         apply(self, replace(record, partition_epoch=right))
@@ -80,7 +80,7 @@ def _keeps_epochs_of_what_it_cuts() -> list[Patch]:
     from minikafka.log.epoch_cache import EpochCache
 
     def truncate_from_end(self: Any, end_offset: int) -> None:
-        """Leave them."""
+        """Keep the epochs of the truncated records."""
 
     return [(EpochCache, "truncate_from_end", truncate_from_end)]
 
@@ -195,14 +195,14 @@ def _counts_what_its_leader_has_not_flushed() -> list[Patch]:
     append, commit = QuorumMachine._append, QuorumMachine._commit
 
     class _Eager:
-        """A log that is not flushed, and of which everything counts as durable."""
+        """A log that is never flushed, but reports all records as durable."""
 
         def __init__(self, log: Any) -> None:
             self._log = log
 
         @property
         def durable_end_offset(self) -> int:
-            """All that there is."""
+            """The log end offset, even if records are not flushed."""
             return int(self._log.log_end_offset)
 
         def flush(self) -> None:

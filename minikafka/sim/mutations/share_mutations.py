@@ -56,7 +56,7 @@ def _goes_back_with_the_start() -> list[Patch]:
         value = replace(record.value, start_offset=command.start_offset)
         return replace(decision, records=(replace(record, value=value),))
 
-    # A leader goes back only with what it tries again though it is none any more.
+    # The start offset moves back only if a former leader retries a write.
     return [(ShareCoordinator, "write", write), *_does_not_wait_for_what_is_on_its_way()]
 
 

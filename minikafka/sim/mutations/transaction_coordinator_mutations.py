@@ -118,13 +118,13 @@ def _begins_before_all_is_marked() -> list[Patch]:
     def add_partitions(self: Any, command: Any, now: Any) -> Any:
         known = self._known.get(command.transactional_id)
         if known is not None and known.state in PREPARED:
-            # Taken for ended; what it was lies in the log.
+            # Treat the transaction as complete. The log still has its prepared state.
             known = replace(known, state=TransactionState.COMPLETE_COMMIT)
             self._known[command.transactional_id] = known
         return real(self, command, now)
 
     def check_transition(former: Any, state: Any) -> None:
-        """Let it pass."""
+        """Accept any state transition."""
 
     return [
         (TransactionCoordinator, "add_partitions", add_partitions),

@@ -14,7 +14,7 @@ def _does_not_ask() -> list[Patch]:
     from minikafka.apis import k28_txn_offset_commit, produce_transactions
 
     def unverified(*asked: Any) -> None:
-        """Take it for a part of the transaction."""
+        """Assume that the partition is in the transaction, without verification."""
 
     return [
         (produce_transactions, "unverified", unverified),
@@ -26,7 +26,7 @@ def _takes_former_coordinators() -> list[Patch]:
     from minikafka.log import producer_state
 
     def check_coordinator(batch: Any, entry: Any) -> None:
-        """Let it pass."""
+        """Accept a marker with any coordinator epoch."""
 
     return [(producer_state, "_check_coordinator", check_coordinator)]
 
@@ -79,7 +79,7 @@ def _lets_markers_order_offsets() -> list[Patch]:
     from minikafka.groups.committed_offsets import PendingOffsets
 
     def supersede(self: Any, offset: Any) -> None:
-        """Let the marker's place in the log be that of its offsets."""
+        """Keep the pending offsets, so that their marker overrides later commits."""
 
     return [(PendingOffsets, "supersede", supersede)]
 

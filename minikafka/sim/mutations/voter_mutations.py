@@ -62,7 +62,7 @@ def _changes_two_votes_at_once() -> list[Patch]:
         check_ready(history, high_watermark, epoch_start_offset)
 
     def removed(voters: Any, voter_id: int, directory_id: Any) -> Any:
-        """Take another vote with it: who asks over the network can name one only."""
+        """Remove a second voter too, because a RemoveRaftVoter request can name only one."""
         left = real(voters, voter_id, directory_id)
         return left.minus(left.ids[-1]) if len(left) > 1 else left
 
@@ -90,7 +90,7 @@ def _keeps_voters_that_are_cut_away() -> list[Patch]:
     from minikafka.quorum.voters import VoterHistory
 
     def truncate(self: Any, end_offset: int) -> None:
-        """Leave them."""
+        """Keep the voter sets of the truncated records."""
 
     return [(VoterHistory, "truncate", truncate)]
 
