@@ -1,4 +1,4 @@
-"""Draws a run as a page: what each broker did over time, and the way of one record through them."""
+"""Draws a run as a page: the steps of each broker over time, and the path of one record."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from minikafka.sim.stories.story import lost_record
 __all__ = ["run_picture"]
 
 STEPS_MAX = 200_000
-"""More steps make a page that browsers open slowly: the oldest are left out."""
+"""The most steps on a page; older steps are left out. Browsers open larger pages slowly."""
 
 
 def run_picture(
@@ -29,9 +29,9 @@ def run_picture(
     """Return the page.
 
     Args:
-        steps: of `ClusterRecorder`.
+        steps: the steps from a `ClusterRecorder`.
         title: the heading.
-        text: what a reader should know about the run, e.g. the violation.
+        text: a description of the run, e.g. the violation.
         record: the record to show first; by default one that was lost, or the last one.
     """
     shown = [step for step in steps if not _is_repetition(step)][-STEPS_MAX:]
@@ -83,7 +83,7 @@ def _rows(
 
 
 def _is_repetition(step: ClusterStep) -> bool:
-    """Return True for a broker that begins to lead: the controller has elected it before."""
+    """Return True for a "led" step that repeats the controller's "elected" step."""
     partition = step.partition
     return step.kind == "led" and (
         partition is not None and partition.topic != CLUSTER_METADATA_TOPIC
@@ -102,7 +102,7 @@ def _interesting_record(steps: Sequence[ClusterStep]) -> tuple[TopicPartition, i
         elif step.kind == "stored":
             found = step
             if step.start < acknowledged.get(step.partition, 0):
-                break  # the offset of an acknowledged record got another one
+                break  # another record has replaced an acknowledged record
     if found is None or found.partition is None:
         return None
     return found.partition, found.start

@@ -1,4 +1,4 @@
-"""Runs candidates beside each other in worker processes, and finds the first that fails alike."""
+"""Runs candidate tests in parallel, and finds the first that fails like the original run."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ __all__ = ["Budget", "CandidateRuns", "Exhausted"]
 
 
 class Budget(NamedTuple):
-    """How long a reduction may look for a smaller run.
+    """The limits of the search for a smaller run.
 
     Args:
         seconds: real time.
@@ -32,7 +32,7 @@ class Exhausted(Exception):
 
 
 class _Numbers:
-    """The candidates to run, for `run_seeds`: more may come after it was empty."""
+    """An iterator of candidate numbers for `run_seeds`. It can be refilled after its end."""
 
     def __init__(self) -> None:
         self.waiting: deque[int] = deque()
@@ -50,9 +50,10 @@ class CandidateRuns:
     """Runs written tests. Their results do not depend on how many run at a time.
 
     Args:
-        folder: for the files of the candidates.
+        folder: the folder for the files of the candidates.
         job: the job of the original run.
-        violations: of the original run; a candidate fails alike if it has the same.
+        violations: the violations of the original run. A candidate "fails alike" if it has the
+            same violations.
         imports: modules that the candidates import.
         jobs: number of candidates that run at a time; None for one per core.
     """
@@ -106,7 +107,7 @@ class CandidateRuns:
         return None
 
     def passes(self, source: str) -> bool:
-        """Return True if a test passes, whatever is left of the budget."""
+        """Return True if a test passes. Runs the test even if the budget is used up."""
         number = self._number(source)
         while number not in self._reports:
             report = next(self._running, None)
@@ -116,7 +117,7 @@ class CandidateRuns:
         return self._reports[number].ok
 
     def _forget_waiting(self) -> None:
-        """Drop the candidates that have not begun: a smaller one has taken their place."""
+        """Drop the candidates that have not started, because a smaller one has failed."""
         waiting = self._numbers.waiting
         self._known = {
             source: number for source, number in self._known.items() if number not in waiting

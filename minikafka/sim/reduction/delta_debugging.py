@@ -15,10 +15,10 @@ FirstFailing: TypeAlias = Callable[[Sequence[Sequence[T]]], "int | None"]
 
 
 def minimized(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
-    """Return a part of `items` that still fails, and of which no single item can be left out.
+    """Return a subset of `items` that still fails, and from which no item can be removed.
 
     Args:
-        items: fail together.
+        items: the items with which the run fails.
         first_failing: tests several lists, the shortest of them first.
     """
     return _without_single_items(_bisected(items, first_failing), first_failing)
@@ -27,8 +27,8 @@ def minimized(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]
 def _bisected(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
     """Return the items that a failure needs, if it needs each of them in every case.
 
-    The shortest failing tail begins with such an item. It is searched from the end, because the
-    cause of a failure is mostly close to it.
+    The shortest failing tail begins with such an item. The search starts at the end, because
+    the cause of a failure is usually close to the failure.
     """
     needed: list[T] = []
     while items:
@@ -59,11 +59,11 @@ def _shortest_tail(
 
 
 def _without_single_items(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
-    """Leave out ever smaller parts, until no single item can be left out."""
+    """Remove smaller and smaller parts, until no single item can be removed."""
     parts = 2
     while len(items) > 1:
         chunks = _chunks(items, parts)
-        # With two parts, each one is what the other leaves.
+        # With two parts, the complements are the same lists as the parts.
         rests = [_without(chunks, index) for index in range(parts)] if parts > 2 else []
         found = first_failing([*chunks, *rests])
         if found is not None:

@@ -115,4 +115,4 @@ _WORDS: dict[str, Callable[..., str]] = {
     "create_topic": lambda _, name, *__: f"the topic {name} is created",
     "delete_topic": lambda _, name: f"the topic {name} is deleted",
 }
-"""By the name of the method. A fault that is repeated as a whole has the name of its function."""
+"""The descriptions by method name, or by function name for a fault repeated as a whole."""

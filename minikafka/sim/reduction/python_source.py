@@ -28,7 +28,7 @@ class SourceCall(NamedTuple):
 
 
 class _Group(NamedTuple):
-    """Brackets with parts; a part is (what stands before it, itself)."""
+    """A bracketed list of parts. Each part is (prefix, source), such as ("seed=", "1")."""
 
     head: str
     parts: Sequence[tuple[str, _Source]]

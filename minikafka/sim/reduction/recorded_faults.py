@@ -30,7 +30,7 @@ class FaultCall(NamedTuple):
     Args:
         seconds: virtual time of the call.
         place: the object whose method is called, as source code; a module for a whole fault.
-        name: of the method, or of the fault's function.
+        name: the name of the method, or of the fault's function.
         args: values that can be written as source code.
     """
 
@@ -45,7 +45,7 @@ class Fault(NamedTuple):
     """One fault of `chaos`.
 
     Args:
-        steps: its calls; a single one of the fault's function if these cannot be repeated.
+        steps: the fault's calls. If they cannot be repeated, one call of the fault's function.
     """
 
     kind: str
@@ -63,7 +63,7 @@ class _Recorder:
         self._is_whole = False
 
     def _now(self) -> float:
-        """Return the time for `Simulation.at`, whose calls begin late by the slack of a timer."""
+        """Return the time for `Simulation.at`: now, minus the slack that its timer adds."""
         return round((self._loop.now_ns - TIMER_SLACK_NS) / NS, 9)
 
     def add(
@@ -75,11 +75,11 @@ class _Recorder:
         self._steps.append(step)
 
     def add_unrepeatable(self, *_: object) -> None:
-        """Note a call that only the fault's own function can make."""
+        """Mark the fault as repeatable only by calling its function."""
         self._is_whole = True
 
     def fault(self) -> Fault:
-        """Return what the fault has done so far."""
+        """Return the fault with its calls so far."""
         steps = (self._whole,) if self._is_whole else tuple(self._steps)
         return Fault(self._kind.__name__, steps)
 
@@ -129,26 +129,26 @@ _UNREPEATABLE = (
 
 
 def _recorded(original: Callable[..., Any], place: _Place) -> Callable[..., Any]:
-    """Return the method, which now adds each call of a fault to its record."""
+    """Wrap a method so that it records each call that a fault makes."""
 
     parameters = signature(original).parameters
 
     def begun(self: Any, args: tuple[Any, ...], options: dict[str, Any]) -> None:
         recorder = _FAULT.get()
         if recorder is not None:
-            told = {
+            given = {
                 name: value
                 for name, value in options.items()
                 if value != parameters[name].default
             }
-            recorder.add(place(self), original.__name__, args, told)
+            recorder.add(place(self), original.__name__, args, given)
 
     if iscoroutinefunction(original):
 
         @wraps(original)
         async def call(self: Any, *args: Any, **options: Any) -> Any:
             begun(self, args, options)
-            # What it calls itself is part of it.
+            # Do not record nested calls: repeating this call repeats them.
             token = _FAULT.set(None)
             try:
                 return await original(self, *args, **options)
@@ -170,7 +170,7 @@ def _recorded(original: Callable[..., Any], place: _Place) -> Callable[..., Any]
 
 
 def _refused(original: Callable[..., Any]) -> Callable[..., Any]:
-    """Return the method, which now marks a fault that calls it as unrepeatable."""
+    """Wrap a method so that it marks the calling fault as unrepeatable."""
 
     @wraps(original)
     def call(*args: Any, **options: Any) -> Any:
@@ -184,9 +184,9 @@ def _refused(original: Callable[..., Any]) -> Callable[..., Any]:
 
 @contextmanager
 def recording(*, whole: Callable[[Callable[..., Any]], bool]) -> Iterator[list[Fault]]:
-    """Record the faults of the runs in this block; they are in the list after it.
+    """Record the faults of the runs in this block. The list is filled when the block ends.
 
-    The runs themselves stay the same, to the byte.
+    Recording does not change the runs.
 
     Args:
         whole: returns True for kinds whose function is to be called again, because it does more
@@ -225,7 +225,7 @@ def recording(*, whole: Callable[[Callable[..., Any]], bool]) -> Iterator[list[F
 
 
 def _restore(owner: type, name: str, original: Callable[..., Any] | None) -> None:
-    if original is None:  # it is inherited
+    if original is None:  # the method is inherited
         delattr(owner, name)
     else:
         setattr(owner, name, original)

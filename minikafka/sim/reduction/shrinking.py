@@ -34,7 +34,7 @@ _OTHER_SEEDS = 2
 _PATIENCE_S = 60.0
 """Virtual seconds in which a cluster without faults recovers. Longer waits make runs slow."""
 _PARTS = (16, 8, 4, 2)
-"""How much shorter a run may become at once."""
+"""Divisors of a run's duration that are tried, to make the run shorter."""
 _END_S = 1.0
 """Virtual seconds for which clients go on after the last fault, or after the violation."""
 
@@ -51,7 +51,7 @@ class Shrunk(NamedTuple):
 
     Args:
         test: the smallest run that fails alike.
-        report: of that run.
+        report: the report of that run.
         faults: number of faults in the original run, up to its end.
         runs: number of runs that were compared.
         is_complete: False if the budget ended the search.
@@ -79,7 +79,7 @@ def shrink(
     budget: Budget = DEFAULT_BUDGET,
     jobs: int | None = None,
 ) -> Shrunk:
-    """Return the smallest test found that fails as a seed of a job did.
+    """Return the smallest test found that fails in the same way as a seed of a job.
 
     Ctrl-C ends the search, and the smallest test until then is returned.
 
@@ -89,7 +89,7 @@ def shrink(
         jobs: number of runs at a time; None for one per core.
 
     Raises:
-        NotRepeated: the faults do more than can be written down.
+        NotRepeated: the seed, or the recorded calls of its faults, do not fail in the same way.
     """
     with tempfile.TemporaryDirectory() as folder:
         runs = CandidateRuns(
@@ -159,8 +159,8 @@ class _Search:
     def _minimize(self, groups: Sequence[tuple[Fault, ...]], *, other_seeds: int = 0) -> None:
         """Leave out groups of faults, and change the seed if that helps.
 
-        A failure may need luck, for example the right latencies. To leave out a fault shifts all
-        random numbers after it, so a test that does not fail may fail with another seed.
+        A failure may depend on chance, for example on latencies. Removing a fault shifts all
+        later random numbers, so a test that passes with one seed may fail with another.
         """
 
         def first_failing(parts: Sequence[Sequence[tuple[Fault, ...]]]) -> int | None:
@@ -175,8 +175,8 @@ class _Search:
             minimized(groups, first_failing)
 
     def _first(self, tests: Sequence[WrittenTest]) -> int | None:
-        """Take the first test that fails alike, and return its index."""
-        # A run that does not fail would go on for long.
+        """Make the first test that fails alike the best one; return its index, or None."""
+        # Limit the time, because a run that does not fail would take long.
         limit_s = round(self.report.virtual_s * 1.1 + 4)
         found = self._runs.first([test.source(time_limit_s=limit_s) for test in tests])
         if found is None:
@@ -193,7 +193,7 @@ class _Search:
             return [replace(test, faults=tuple(faults))]
         if failed_s < seconds:
             return [_ended(test, ceil(failed_s + _END_S))]
-        # The end of the run has shown the failure, so it may have begun at any time.
+        # The checks at the end of the run found the failure, so it may have begun at any time.
         last_s = max((step.seconds for step in test.steps), default=0.0)
         ends = {ceil(seconds / part) for part in _PARTS} | {ceil(last_s + _END_S)}
         if min(failed_s - seconds, test.clients.get("patience_s", CONVERGE_S)) > _PATIENCE_S:
@@ -211,7 +211,7 @@ class _Search:
             edits = edits[tests[found][0] :]
 
     def _minimize_config(self) -> None:
-        """Leave out configs whose default does as well."""
+        """Remove the configs without which the run still fails alike."""
         config = tuple(self.best.cluster.get("config", {}).items())
         if config:
             minimized(config, lambda parts: self._first([*map(self._with_config, parts)]))
@@ -230,7 +230,7 @@ def _ended(test: WrittenTest, seconds: int) -> WrittenTest:
 
 
 def _kinds(faults: Sequence[Fault]) -> list[tuple[Fault, ...]]:
-    """Return the faults by their kinds, the rarest kind last, which is tried first."""
+    """Group the faults by kind. The rarest kind comes last, so it is tried first."""
     kinds = dict.fromkeys(fault.kind for fault in faults)
     groups = [tuple(each for each in faults if each.kind == kind) for kind in kinds]
     return sorted(groups, key=len, reverse=True)

@@ -1,4 +1,4 @@
-"""Shrinks a failed trial or a failed `sim.test`, and tells the result as text."""
+"""Shrinks a failed trial or a failed `sim.test`, and describes the result as text."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def shrunk_trial(
     """Return the text about the few faults that a failed trial needs.
 
     Args:
-        job: its options are those of `run_trial`.
+        job: a job with the options of `run_trial`.
         seconds: real time for the search.
         write_to: file for the shrunk run as a test; None to write none.
     """

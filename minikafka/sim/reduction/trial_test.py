@@ -1,4 +1,4 @@
-"""A trial as a written test, and what may be left out of it."""
+"""A trial as a written test, and the edits that simplify the test."""
 
 from __future__ import annotations
 

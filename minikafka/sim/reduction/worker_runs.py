@@ -1,4 +1,4 @@
-"""What runs in worker processes: a run whose faults are recorded, and candidates."""
+"""Targets for worker processes: a run that records its faults, and runs of candidates."""
 
 from __future__ import annotations
 
@@ -33,10 +33,10 @@ def run_recorded(
     output: str,
     own_whole: bool,
 ) -> Report:
-    """Run a seed of a job, and write what its faults did to the file `output`.
+    """Run a seed of a job, and write the calls of its faults to the file `output`.
 
     Args:
-        own_whole: call the functions of faults again that are not minikafka's.
+        own_whole: record each user-defined fault as one call of its function.
     """
 
     def whole(kind: Any) -> bool:
@@ -63,7 +63,8 @@ def run_candidate(
     """Run the written test with this number in `folder`.
 
     Args:
-        job: loaded before, because the test may import its module.
+        job: the original job. `load_job` imports it first, because the test may import its
+            module.
     """
     path = Path(folder, f"{number}.py")
     spec = importlib.util.spec_from_file_location(f"candidate_{number}", path)

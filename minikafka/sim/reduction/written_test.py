@@ -20,15 +20,15 @@ __all__ = ["WrittenTest"]
 
 _CLIENTS = "minikafka.sim.trial_clients"
 _ABOUT_LINES = 4
-"""Lines for the failure: a test file is short."""
+"""The most lines that describe the failure, so that a test file stays short."""
 
 
 @dataclass(frozen=True)
 class WrittenTest:
-    """What a written test has.
+    """The content of a generated test file.
 
     Args:
-        cluster: arguments of `sim.test` beside the seed.
+        cluster: arguments of `sim.test` besides the seed.
         clients: arguments of `run_clients`; empty if the test has a scenario of its own.
         scenario: module and name of a `sim.test` whose scenario runs.
         why: the failure, as text.

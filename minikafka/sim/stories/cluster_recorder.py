@@ -64,13 +64,13 @@ StepKind: TypeAlias = Literal[
     "group",  # the group `name` has a new generation or other members; `text` has both
     "transaction",  # the transactional id `name` has the state `text`
     "killed",  # the process of a broker ended, and its disk kept everything
-    "power",  # the machine of a broker lost power, and the disk what was not flushed
+    "power",  # the machine of a broker lost power, and the disk lost unflushed data
     "restarted",  # the process of a broker started again
     "unstarted",  # a broker could not start; `text` has the reason
     "halted",  # a broker ended its process, because its disk failed; `text` has the reason
     "fault",  # another fault; `text` is that of the trace
 ]
-"""What happened in a step."""
+"""The kind of event that a step records."""
 
 PROCESS_KINDS: tuple[StepKind, ...] = ("killed", "power", "restarted", "unstarted", "halted")
 """The steps that decide whether a broker is running."""
@@ -119,8 +119,9 @@ class ClusterRecorder:
     """Records the steps of one run.
 
     Args:
-        loop: of the run.
-        invariants: of the run. The recorder observes the brokers with them.
+        loop: the event loop of the run.
+        invariants: the invariants of the run, whose hooks the recorder uses to observe the
+            brokers.
 
     Attributes:
         steps: oldest first.
@@ -150,7 +151,7 @@ class ClusterRecorder:
     def _appended(self, event: Replica) -> None:
         partition = event.partition
         if partition is None:
-            return  # a restarted broker reads what it has
+            return  # a restarted broker is loading its log
         follower = partition.follower
         last = event.log.segments[-1].batches[-1]
         owners = event.model.transactions.of_producer
@@ -320,7 +321,7 @@ class ClusterRecorder:
                     )
 
     def _shared(self, answer: Answer) -> None:
-        """Record what a member of a share group is given, and what it has processed."""
+        """Record the records that a member of a share group acquires, accepts or rejects."""
         request, names = answer.request, answer.broker.image.topic_names
         member = {"name": request.group_id, "text": _members([request.member_id], "")}
         for key, offset, kind in share_acknowledgements(answer):
@@ -367,7 +368,7 @@ class ClusterRecorder:
             self._add("power" if more == "power" else "killed", broker)
 
     def _has_halted(self, broker: BrokerId) -> bool:
-        """Return True if the broker ends its process itself: the fault is its end."""
+        """Return True if the broker has halted, so that the crash is its own exit."""
         steps = (step for step in reversed(self.steps) if step.broker == broker)
         last = next((step for step in steps if step.kind in PROCESS_KINDS), None)
         return last is not None and last.kind == "halted"

@@ -1,6 +1,6 @@
-"""Explains why a cluster stands still: brokers that are down, votes that are missing, cut links.
+"""Explains why a cluster makes no progress: brokers that are down, missing votes, cut links.
 
-It looks at the present state only, so a wait that ends without success can use it in every run.
+The explanation needs only the present state, so a wait that times out can use it in every run.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ def standstill(
     model: ClusterModel,
     cuts: Iterable[tuple[str, str]],
 ) -> list[str]:
-    """Return what keeps the cluster from working, a line each; one line if nothing does.
+    """Return a line for each problem of the cluster, or only `WORKS` if it has none.
 
     Args:
         troubles: why each broker does not work, as in "is down since 3.2 s"; None if it does.
@@ -50,7 +50,7 @@ def standstill(
 
 
 def _cut_off(cuts: Iterable[tuple[str, str]]) -> Iterator[str]:
-    """Yield the cut links, by the host that has most of them."""
+    """Yield the cut links grouped by host, starting with the host that has the most."""
     pairs = [tuple(sorted(pair)) for pair in cuts]
     left = dict.fromkeys(pairs)
     while left:
@@ -86,7 +86,7 @@ def _votes(absent: Sequence[BrokerId]) -> str:
 
 
 def _partitions(image: MetadataImage, running: Sequence[BrokerId]) -> list[str]:
-    """Return the partitions that do not work, together if they have the same reason."""
+    """Return the partitions that do not work, grouped by reason."""
     found: dict[str, list[TopicPartition]] = {}
     for name, topic in image.topics.items():
         least = image.topic_config(name).min_insync_replicas

@@ -1,4 +1,4 @@
-"""Puts steps of a run into words."""
+"""Descriptions of the steps of a run."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def step_words(
 
     Args:
         record: the name of the record that the story is about.
-        copies: the brokers that copied it, if the step stands for several ones.
+        copies: the brokers that copied the record, if the step represents several copies.
     """
     if step.kind == "stored" and step.text:
         record = "a control record"

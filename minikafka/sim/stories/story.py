@@ -1,7 +1,8 @@
-"""Tells the story of a violation in at most 15 lines, from the steps that a run recorded.
+"""Builds the story of a violation in at most 15 lines, from the steps that a run recorded.
 
-Each kind of subject has a function that ranks steps: 0 for those without which the story makes no
-sense, higher numbers for context, None for all others. The best ranks are kept, newest first.
+Each kind of subject has a function that ranks steps: 0 or less for essential steps, higher
+numbers for context, None for all others. The story keeps the steps with the lowest ranks, and
+prefers newer steps within a rank.
 """
 
 from __future__ import annotations
@@ -39,10 +40,10 @@ def story(
     """Return the story of a subject, oldest line first.
 
     Args:
-        steps: of the whole run.
+        steps: the steps of the whole run.
         ending: the last lines, which have no time.
         down: brokers that do not work at the end, if that is the problem.
-        names: what to call a record, if its value is text.
+        names: the names of the records whose values are text.
     """
     last = [_INDENT + _shortened(line) for line in ending][:STORY_LINES_MAX]
     room = STORY_LINES_MAX - len(last)
@@ -52,7 +53,7 @@ def story(
         record = (names or {}).get((subject.partition, subject.offset), record)
     found = _merged(steps, _rank(steps, subject, down), place)
     while subject.offset >= 0 and found and found[-1].rank > 1:
-        found.pop()  # the record's story has ended before
+        found.pop()  # drop context after the record's last step
     chosen = _best(found, room)
     return [*_lines(chosen, record, one_record=subject.offset >= 0), *last]
 
@@ -99,7 +100,7 @@ def _of_cluster(step: ClusterStep) -> int | None:
     if step.partition is not None and step.partition.topic.startswith("__"):
         return 1 if _is_new_controller(step) else None
     if step.kind in ("elected", "missing", "truncated"):
-        return 0 if step.epoch != 0 else None  # leaders of new topics are no news
+        return 0 if step.epoch != 0 else None  # omit the first leader of a new topic
     if step.kind in PROCESS_KINDS:
         return 1
     return 2 if _is_cut_of_brokers(step) else None
@@ -168,7 +169,7 @@ def _transaction_start(
 
 
 def _of_brokers(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> Rank:
-    """Rank why brokers are down: the end after which they never worked again, and what followed."""
+    """Rank the crash or halt that began each broker's outage, and the steps after it."""
     wanted: dict[int, int] = {}
     for broker in down:
         own = [
@@ -186,7 +187,7 @@ def _of_brokers(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> Rank:
 
 
 def _first_of_outage(own: Sequence[ClusterStep]) -> int:
-    """Return the index of the end after which a broker has never worked again."""
+    """Return the index of the crash or halt after which a broker never worked again."""
     first, index = max(len(own) - 1, 0), len(own) - 1
     while index >= 0:
         kind = own[index].kind
@@ -228,7 +229,7 @@ class _OfRecord:
         )
 
     def _ends_that_matter(self, steps: Sequence[ClusterStep]) -> dict[int, None]:
-        """Return the ends of processes that a new leader or a loss of records followed."""
+        """Return the ids of the crashes and halts that preceded an election or a loss."""
         last: dict[BrokerId, ClusterStep] = {}
         leader: BrokerId = -1
         found: dict[int, None] = {}
@@ -243,7 +244,7 @@ class _OfRecord:
         return found
 
     def rank(self, step: ClusterStep) -> int | None:
-        """Return the rank of a step. To be called for all steps, in order."""
+        """Return the rank of a step. Call this method for all steps, in order."""
         if step.kind == "transaction":
             start_s = self._transactions.get(step.name)
             return 1 if start_s is not None and step.at_s >= start_s else None
@@ -272,7 +273,7 @@ class _OfRecord:
 
 
 def _is_new_controller(step: ClusterStep) -> bool:
-    """Return True for each controller after the first one, which is no news."""
+    """Return True if a broker becomes controller in an epoch after the first one."""
     return step.kind == "led" and _is_metadata(step) and step.epoch > 1
 
 
@@ -314,18 +315,18 @@ class _Chosen(NamedTuple):
 def _merged(
     steps: Sequence[ClusterStep], rank: Rank, place: tuple[TopicPartition | None, Offset]
 ) -> list[_Chosen]:
-    """Return the steps with a rank; copies of the record are one step until it changes again."""
+    """Return the ranked steps, and merge consecutive copies of the record into one step."""
     found: list[_Chosen] = []
     copied = -1
     last = {step.text: id(step) for step in steps if _is_cut(step)}
     for step in steps:
         value = rank(step)
         if value is None or (_is_cut(step) and last[step.text] != id(step)):
-            continue  # of equal faults the last one is enough
+            continue  # keep only the last of equal faults
         if found and _is_repeated(found[-1].step, step):
             continue
         if step.kind == "missing" and found and found[-1].step.kind == "restarted":
-            found.pop()  # one line says both
+            found.pop()  # the line for "missing" includes the restart
         if step.kind in ("stored", "copied", "missing") and place[1] >= 0:
             step = step._replace(start=place[1])
         if step.kind == "copied" and copied >= 0:
@@ -348,7 +349,7 @@ def _is_repeated(before: ClusterStep, step: ClusterStep) -> bool:
 
 
 def _best(found: list[_Chosen], room: int) -> list[_Chosen]:
-    """Return the most important steps in their order, of equal ones the newest."""
+    """Return the most important steps in their order; within a rank, prefer the newest."""
     order = sorted(range(len(found)), key=lambda index: (found[index].rank, -index))
     return [found[index] for index in sorted(order[: max(room, 0)])]
 
@@ -357,7 +358,7 @@ def _lines(chosen: Sequence[_Chosen], record: str, *, one_record: bool) -> list[
     lines: list[str] = []
     stored = False
     for each in chosen:
-        # Without a record of its own, the story names each one by its place.
+        # A story that is not about one record names each record by partition and offset.
         name = "it" if one_record else f"{each.step.partition}@{each.step.start}"
         if each.step.kind == "stored":
             name = "another record" if stored else record

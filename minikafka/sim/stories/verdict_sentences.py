@@ -1,8 +1,8 @@
-"""Says in one sentence what a violation means: the anomaly, and what it is about.
+"""One-sentence descriptions of violations: the anomaly, and its subject.
 
 The names of anomalies are those of Jepsen's Kafka tests and of Adya: lost write, inconsistent
-offsets, duplicate, aborted read. A rule that only prepares an anomaly has none; its sentence names
-the possible consequence.
+offsets, duplicate, aborted read. A violation that can only lead to an anomaly has no anomaly
+name; its sentence names the possible consequence.
 """
 
 from __future__ import annotations
@@ -139,7 +139,7 @@ SENTENCES: dict[str, str] = {
     "offsets_monotonic": "the offsets of a partition are not consecutive",
     "replicas_agree": "the replicas of a partition differ",
 }
-"""What each violation means, by its name."""
+"""The meaning of each violation, by its name."""
 
 ANOMALIES: dict[str, str] = {
     **dict.fromkeys(
@@ -161,14 +161,15 @@ ANOMALIES: dict[str, str] = {
     **dict.fromkeys(("K1", "C4"), "split brain"),
     **dict.fromkeys(("L1", "L2", "L3", "L4", "L5", "L6", "L7", "L8", "L10"), "standstill"),
 }
-"""The anomaly that a violation is, by its name. Others have not caused one yet."""
+"""The anomaly of each violation, by name. Other violations have not caused an anomaly yet."""
 
 
 def verdict_sentence(name: str, text: str, subject: Subject) -> str:
     """Return the meaning of a violation in one sentence, with the name of its rule.
 
     Args:
-        text: of the violation. It stands for the sentence of a rule that has none here.
+        text: the text of the violation. Its first line is used if the rule has no sentence
+            here.
     """
     sentence = SENTENCES.get(name)
     said = text.splitlines()[0] if sentence is None else sentence.format(**_words(subject))
