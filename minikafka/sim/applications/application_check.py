@@ -38,7 +38,7 @@ __all__ = [
 TRIAL = "minikafka.sim.applications.application_trial"
 CLIENTS = "aiokafka"
 ENOUGH_RUNS = 25
-"""The check ends if it has found something, and so many further runs show no other cause."""
+"""After a finding, the check ends if this many further runs show no other cause."""
 TRIED_RUNS = 20
 
 Engine = Callable[[Job, Sequence[int]], Generator[Report]]
@@ -46,7 +46,7 @@ Engine = Callable[[Job, Sequence[int]], Generator[Report]]
 
 
 class ApplicationFailed(AssertionError):
-    """An application loses, repeats or misreads records. The message tells their stories.
+    """An application loses, repeats or misreads records. The message has their stories.
 
     Attributes:
         findings: one for each cause.
@@ -109,14 +109,14 @@ class ApplicationCheck:
         self._engine = engine
 
     def run(self, runs: int, advance: Callable[[], None] = lambda: None) -> CheckOutcome:
-        """Run seeds until enough is known, and try cures.
+        """Run seeds until no new causes appear, then try settings against each finding.
 
         Args:
             advance: called after each run.
 
         Raises:
             CheckImpossible: the application does nothing that can be checked.
-            JobRefused: the application is no importable async function.
+            JobRefused: the application is not an importable async function.
             WorkerFailed: no seed can be run.
         """
         job = self._prepared()
@@ -164,7 +164,7 @@ class ApplicationCheck:
         return _job("run_application", options)
 
     def _first_run(self, job: Job) -> Any:
-        """Run the application once; return what it reports."""
+        """Run the application once; return the JSON data of its report."""
         (report,) = self._engine(job, [0])
         if not report.ok:
             raise CheckImpossible(f"the application cannot be simulated: {_last_line(report)}")
@@ -214,7 +214,7 @@ class ApplicationCheck:
         return CheckOutcome(merged_findings(runs), len(runs), broken)
 
     def _with_trial(self, job: Job, finding: Finding) -> Finding:
-        """Try settings that may prevent a finding; return it with the first that does."""
+        """Return the finding, with the first settings that prevent it if there are any."""
         for settings in settings_against(finding.cause):
             if runs := self._runs_without(job, finding, settings):
                 named = ", ".join(f"{name}={value}" for name, value in settings.items())
@@ -222,7 +222,7 @@ class ApplicationCheck:
         return finding
 
     def _runs_without(self, job: Job, finding: Finding, settings: Mapping[str, object]) -> int:
-        """Run the seeds of a finding and others again; return 0 if it happens again."""
+        """Run seeds with other settings; return their number, or 0 if the finding recurs."""
         seeds = list(islice(_first_and_others(finding.seeds), TRIED_RUNS))
         again = replace(job, options={**job.options, "settings": settings})
         with closing(self._engine(again, seeds)) as reports:

@@ -65,7 +65,7 @@ class ApplicationFaults:
         self.lasting = False
 
     async def cause(self) -> None:
-        """Cause one to three faults, one after the other; with several brokers, a broker's fault."""
+        """Cause one to three faults in sequence, or one broker fault with several brokers."""
         if len(self._simulation.brokers) > 1:
             await self._lose_leader()
             return
@@ -76,14 +76,14 @@ class ApplicationFaults:
             kinds += [self._lose_response, self._refuse]
         for _ in range(draws.randint(1, _FAULTS_MAX)):
             fault = draws.choice(kinds)
-            # Early steps are more likely: some kinds of steps are few.
+            # Prefer early steps, because some kinds of steps are rare.
             count = int(self._records ** draws.random())
             await self._reached(draws.choice(_STEPS), count)
             await fault()
             self._simulation.faults += 1
 
     async def _reached(self, kind: StepKind, count: int) -> None:
-        """Wait until the application has made so many more steps of a kind."""
+        """Wait until the application has made `count` more steps of a kind."""
         reached = asyncio.get_running_loop().create_future()
         left = count
 
@@ -160,7 +160,7 @@ class ApplicationFaults:
         await self._fail("lost its response", drop=True, after=True)
 
     async def _refuse(self) -> None:
-        """Answer the next produce request with an error that no retry cures."""
+        """Answer the next produce request with an error that is not retriable."""
         await self._fail(f"got {_REFUSAL}", error=_REFUSAL)
 
     async def _fail(self, what: str, **action: Any) -> None:

@@ -18,14 +18,14 @@ GAP_S_MAX = 0.2
 """The longest time between two input records."""
 TRANSACTION_RECORDS_MAX = 4
 ABORTED = 0.3
-"""The part of the transactions that is aborted."""
+"""The fraction of the transactions that are aborted."""
 
 
 class ApplicationFeed:
     """The producer of the input records.
 
     Args:
-        topics: get the records in turns.
+        topics: the topics that get the records, round-robin.
         transactions: write in transactions, some of which are aborted.
 
     Attributes:

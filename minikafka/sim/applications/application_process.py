@@ -73,13 +73,13 @@ class ApplicationProcess:
             self.start()
 
     def close(self) -> None:
-        """End the process and its supervisor for good."""
+        """End the process and its supervisor permanently."""
         self._supervising.cancel()
         self._host.program = None
         self._host.crash()
 
     async def _run(self) -> None:
-        """Run the application as `asyncio.run` does, and keep how it ended."""
+        """Run the application as `asyncio.run` does, and store how it ended."""
         how = "it returned"
         try:
             await self._application()

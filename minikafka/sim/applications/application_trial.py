@@ -1,4 +1,4 @@
-"""Runs an application with one seed: feeds it records, breaks what it depends on, and judges it."""
+"""Runs an application with one seed: writes its input, causes faults, checks its results."""
 
 from __future__ import annotations
 
@@ -47,27 +47,30 @@ PARTITIONS = 3
 READY_S = 30.0
 """Virtual seconds for which the input records wait for the application's consumer."""
 QUIET_S = 90.0
-"""Virtual seconds without a step after which the application has done what it will ever do. A
-killed member keeps its partitions until its session ends, 45 s by default in Kafka."""
+"""Virtual seconds without a step after which the application counts as finished. A killed
+member keeps its partitions until its session ends, 45 s by default in Kafka.
+"""
 SETTLE_S = 2.0
 """Virtual seconds without a step that are enough if all records are processed and committed."""
 LASTING_S = 0.1
-"""Virtual seconds after which the run looks again whether a lasting fault has ended."""
+"""Virtual seconds between two checks whether a lasting fault has ended."""
 PATIENCE = 3
-"""A consumer that has its partitions may take so many times longer for a step than without faults."""
+"""The factor by which a step may take longer than without faults, if the consumer has its
+partitions.
+"""
 CONFIG = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
 """Fewer partitions make a run twice as fast."""
 BROKERS = 3
 FAILING_BROKERS = 0.3
-"""The part of the runs with several brokers, one of which fails."""
+"""The fraction of the runs with several brokers, one of which fails."""
 EXTRA_RECORDS_MAX = 50
-"""Records that follow if the application has not finished the others."""
+"""The most extra records that are written if the application has not finished its input."""
 COPIES = 3
 """Records that the run without faults writes twice."""
 NEW_RECORDS = 10
 """Records that follow the copies."""
 TRANSACTIONS = 0.5
-"""The part of the runs whose input is written in transactions, if the application uses them."""
+"""The fraction of the runs with transactional input, if the application uses transactions."""
 TRANSACTION_S = 1_000.0
 """The longest time for which the killed application's open transaction can hide later results."""
 TIME_LIMIT_S = 36_000.0
@@ -142,9 +145,9 @@ def run_application(
         topics: the input topics, as {name: number of partitions}.
         records: number of input records.
         outputs: topics with the application's results; empty for all that it writes to.
-        normal: what the run without faults has reported. None is that run.
-        settings: replace those of the application's clients, and by their names with dots those
-            of the topics with its results.
+        normal: the report of the run without faults; None to make that run.
+        settings: replacements for the settings of the application's clients. Names with dots
+            are settings of the topics with its results.
         config: configs of the brokers. Those that decide whether acknowledged records are lost
             hold for the topics with results only.
     """
@@ -188,8 +191,8 @@ def _tested_topics(
 ) -> dict[str, dict[str, str]]:
     """Return the topics with results and their known settings, if this run lets brokers fail.
 
-    It is empty if no setting is known. Three replicas, two of them in sync, are assumed then, which
-    lose nothing with acks=all.
+    The result is empty if no setting is known. The check then assumes three replicas and
+    `min.insync.replicas=2`, which lose nothing with acks=all.
     """
     if normal is None or not _brokers_fail(seed):
         return {}
@@ -200,8 +203,9 @@ def _tested_topics(
 def _cluster(
     seed: int, normal: _NormalRun | None, config: Mapping[str, str], *, tests_topics: bool
 ) -> dict[str, Any]:
-    """Return the arguments of `run` for the brokers: one if possible, because replication takes
-    most of a run's time.
+    """Return the arguments of `run` for the cluster.
+
+    The cluster has one broker if possible, because replication takes most of a run's time.
     """
     own = {
         name: value for name, value in config.items() if not durability_settings({name: value})
@@ -215,7 +219,7 @@ def _cluster(
 
 @dataclass(frozen=True)
 class _NormalRun:
-    """What an application does without faults.
+    """The behaviour of an application in a run without faults.
 
     Args:
         expected: the number of results of each record, if it is not 1.
@@ -279,7 +283,7 @@ class _Trial:
             list(self._topics),
         )
         for checks in simulation.invariants.hooks.values():
-            checks.clear()  # they are for the brokers' own faults
+            checks.clear()  # the invariants check the brokers, not the application
         simulation.invariants.on_answer.append(recorder.answered)
         if len(simulation.brokers) > 1:
             self._brokers = ClusterRecorder(simulation.loop, simulation.invariants)
@@ -451,7 +455,7 @@ class _Trial:
         return found
 
     def normal(self) -> _NormalRun:
-        """Return what the run without faults has shown."""
+        """Return the application's behaviour in the run without faults."""
         steps = self._recorder.steps[: self._normal_steps]
         counts = {name: len(self._results.get(name, ())) for name in self._feed.inputs}
         return _NormalRun(
@@ -505,13 +509,13 @@ class _Trial:
 
 
 def _silence() -> None:
-    """Hide what clients and brokers log about the faults."""
+    """Suppress the log messages of clients and brokers about the faults."""
     for name in ("aiokafka", "minikafka"):
         logging.getLogger(name).setLevel(logging.CRITICAL)
 
 
 async def _wait(simulation: Simulation, condition: Callable[[], bool], seconds: float) -> None:
-    """Wait until the condition is true, or for so many virtual seconds."""
+    """Wait until the condition is true, at most for the given virtual seconds."""
     with suppress(TimeoutError):
         await simulation.until(condition, seconds)
 

@@ -1,6 +1,7 @@
 """Watches the calls that an application makes to its aiokafka clients.
 
-The brokers see neither which record the application works on nor whether it looked at an error.
+The brokers cannot observe which record the application processes, or whether the application
+has retrieved an error.
 """
 
 from __future__ import annotations
@@ -21,10 +22,10 @@ __all__ = ["ClientCalls", "Membership"]
 
 
 class Membership(NamedTuple):
-    """What another consumer needs to join the application's group.
+    """The settings with which another consumer can join the application's group.
 
     Args:
-        consumer: of the application.
+        consumer: the application's consumer.
         options: arguments that all members of the group share.
     """
 
@@ -36,14 +37,14 @@ _PRODUCER_SETTINGS = ("acks", "enable_idempotence")
 
 
 class ClientCalls:
-    """Records the calls of the clients on a host. They do what they do without it.
+    """A recorder of the calls to the clients on a host. Recording does not change the calls.
 
     Args:
         settings: arguments that replace those of the clients.
         brokers: the number of brokers.
 
     Attributes:
-        membership: of the application's latest consumer with a group; None without a group.
+        membership: the settings of the application's latest consumer with a group, or None.
         waits_for_replicas: True if all producers have acks=all.
         session_s: the longest time for which a killed consumer keeps its partitions.
         created: the topics that the application creates, with their `created_settings`.
@@ -86,7 +87,7 @@ class ClientCalls:
                 setattr(owner, name, original)
 
     def _on_host(self, original: Any, call: Callable[..., Any]) -> Any:
-        """Return a method that makes `call` on the host, and the original call elsewhere."""
+        """Return a method that runs `call` on the watched host, and `original` on others."""
 
         @wraps(original)
         def method(client: Any, *args: Any, **options: Any) -> Any:

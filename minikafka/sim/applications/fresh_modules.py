@@ -16,8 +16,8 @@ _INSTALLED = {"site-packages", "dist-packages"}
 def fresh_module(name: str) -> ModuleType:
     """Import a module and the other modules of its project again.
 
-    If one of them cannot be imported twice, for example because it registers a metric, the modules
-    stay as they are, with what they hold in memory.
+    If a module cannot be imported twice, for example because it registers a metric, all modules
+    stay loaded and keep their state.
     """
     present = {each: sys.modules.pop(each) for each in _project_modules(sys.modules[name])}
     try:

@@ -30,7 +30,7 @@ async def lose_leader(
     """Let the leader of a partition lose power while its followers are behind.
 
     Args:
-        acknowledged: waits until the leader has acknowledged a result, which is the moment for it.
+        acknowledged: waits until the leader has acknowledged a result. The power loss follows.
     """
     leader = simulation.broker(simulation.cluster.leader(topic, 0) or 1)
     followers = [other.host.name for other in simulation.brokers if other is not leader]
@@ -51,8 +51,8 @@ async def lose_last_replica(
 ) -> None:
     """Let the leader of a partition fail while it is the only replica in sync.
 
-    Half of the leaders are killed and come back after their followers. The others lose power, and
-    with it what was not flushed, and come back before the followers.
+    In half of the cases, the leader is killed and returns after its followers. Otherwise the
+    leader loses power and its unflushed data, and returns before the followers.
 
     Args:
         acknowledged: waits until the leader has acknowledged a result.

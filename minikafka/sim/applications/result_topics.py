@@ -22,7 +22,9 @@ _REPLICATION = "replication.factor"
 _MIN_ISR = "min.insync.replicas"
 _SETTINGS = (_REPLICATION, _MIN_ISR, "unclean.leader.election.enable")
 _REPLICAS = (2, 3, 4)
-"""Broker 1 never fails. It is the controller, and has all other topics."""
+"""The brokers for topics with results. Broker 1 never fails: it is the controller, and has all
+other topics.
+"""
 _INTERNAL = {"__consumer_offsets": 1, "__transaction_state": 1}
 
 CONTROLLED_CLUSTER: Mapping[str, Any] = {
@@ -45,7 +47,7 @@ def durability_settings(configs: Mapping[str, str]) -> dict[str, str]:
 
 
 def created_settings(topic: NewTopic) -> dict[str, str]:
-    """Return the same settings of a topic that an application creates."""
+    """Return the durability settings of a topic that an application creates."""
     count = _replica_count(topic)
     replicas = {_REPLICATION: str(count)} if count > 0 else {}
     return replicas | durability_settings(topic.topic_configs)
@@ -58,7 +60,7 @@ def _replica_count(topic: NewTopic) -> int:
 
 
 def fitted_topic(topic: NewTopic, brokers: int) -> NewTopic:
-    """Return the topic as the simulated cluster can have it: most runs have only one broker."""
+    """Return the topic, adapted to the number of brokers. Most runs have only one broker."""
     if brokers > 1 and _replica_count(topic) <= brokers:
         return topic
     partitions = len(topic.replica_assignments) or topic.num_partitions

@@ -126,11 +126,11 @@ class StepRecorder:
             self.add("sought", position=Position(topic, partition, offset), text=text)
 
     def _after_rebalance(self, topic: str, partition: int) -> str:
-        """Return why the same process begins to read a partition again; nothing at first."""
+        """Return why the process reads a partition again; empty if it is the first time."""
         return "after a rebalance" if (topic, partition) in self._resumed else ""
 
     def commit_requested(self) -> None:
-        """Keep that the application waits for a commit."""
+        """Record that the application waits for a commit."""
         self.committing += 1
         self._commits_ending = self._signalled
 
@@ -147,7 +147,7 @@ class StepRecorder:
         future = self.results[number]
         if future.cancelled():
             return
-        # `exception()` would count as a look of the application at the error.
+        # `exception()` would mark the error as retrieved by the application.
         error = future._exception
         if error is not None:
             self.add("refused", records, text=type(error).__name__, number=number)
@@ -171,7 +171,7 @@ class StepRecorder:
         ]
 
     def unseen(self) -> frozenset[int]:
-        """Return the results whose error the application has not looked at."""
+        """Return the numbers of the results whose error the application has not retrieved."""
         return frozenset(
             number for number, future in self.results.items() if future._log_traceback
         )
@@ -205,7 +205,7 @@ class StepRecorder:
                 if position[:2] in lent:
                     continue
                 if self._last_end and position.offset > self.committed.get(position[:2], -1):
-                    self._insert_commit(position)  # its response found no process any more
+                    self._insert_commit(position)  # the process ended before the response
                 text = self._after_rebalance(*position[:2])
                 self._resumed.add(position[:2])
                 self.add("resumed", position=position, text=text)

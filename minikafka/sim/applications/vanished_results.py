@@ -81,7 +81,8 @@ def _cause(
         return AnomalyCause.ONE_REPLICA
     leader = next((step.broker for step in reversed(elections) if step.at_s <= at_s), -1)
     follower = next((step for step in elections if step.at_s > at_s), None)
-    # If one replica in sync is enough, no better leader is left than the one that lost the result.
+    # With `min.insync.replicas=1`, no better leader is left than the broker that lost the
+    # result.
     if follower is None or not follower.unclean:
         return AnomalyCause.ONE_IN_SYNC
     if follower.broker == leader and in_sync_min == 1:

@@ -50,7 +50,7 @@ class Cell(NamedTuple):
 
     @property
     def key(self) -> tuple[str, str]:
-        """The names of the row and the column, which find the cell again."""
+        """The names of the row and the column, which identify the cell."""
         return self.row.name, self.column.name
 
     @property
@@ -128,7 +128,7 @@ def _has(row: Row, text: str) -> bool:
 
 
 def _hint(text: str) -> str:
-    """Return what could be meant instead."""
+    """Return a hint for settings that match no row."""
     known: dict[str, dict[str, None]] = {}
     for table in TABLES:
         for row in table.rows:

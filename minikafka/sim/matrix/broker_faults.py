@@ -1,8 +1,8 @@
 """Faults of brokers, arranged so that the settings of a producer show what they can lose.
 
-Each fault takes a situation and returns when the cluster has had time to react. What it broke
-stays broken: then it shows whether the topic accepts records. Afterwards everything is repaired,
-except brokers that are gone for good.
+Each fault takes a `Situation` and returns when the cluster has had time to react. The damage
+remains, so the cell can check whether the topic accepts records. The cell then repairs
+everything, except brokers that are permanently gone.
 """
 
 from __future__ import annotations
@@ -18,7 +18,9 @@ __all__ = ["BROKER_FAULTS", "BrokerFault"]
 
 _REPEATS = 3
 _HISTORY_S = 1.5
-"""A power loss destroys a random part of the log. The more there is, the likelier a loss is."""
+"""Seconds of writing before a fault. A power loss destroys a random part of the log, so a
+longer log makes a loss more likely.
+"""
 _PAUSE_S = 2.6
 """Longer than a broker's session, and shorter than a producer waits for a response."""
 
@@ -28,8 +30,8 @@ class BrokerFault:
     """One column.
 
     Args:
-        name: for the command line.
-        title: what happens.
+        name: the name on the command line.
+        title: the description of the fault.
         cause: arranges and causes the fault.
         gone: the first leader never comes back.
         main: the column matters to most users.
@@ -85,7 +87,7 @@ async def _cut_leader(at: Situation) -> None:
 
 
 async def _leave_leader_alone(at: Situation) -> None:
-    """Cut the followers off until the leader is the only in-sync replica, and writes on."""
+    """Cut the followers off, and let the leader write as the only in-sync replica."""
     await at.sleep(_HISTORY_S)
     await at.some_time()
     at.add_step("both followers are cut off")

@@ -19,8 +19,8 @@ def run_numbered(
     """Run one cell of several: all with seed 0, then all with seed 1, and so on.
 
     Args:
-        seed: counts the runs.
-        cells: the names of their rows and columns.
+        seed: the number of the run, which determines the cell and its seed.
+        cells: the names of the row and the column of each cell.
     """
     row, column = cells[seed % len(cells)]
     return replace(run_cell(cell_of((row, column)), seed // len(cells)), seed=seed)

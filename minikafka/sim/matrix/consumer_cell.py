@@ -59,7 +59,7 @@ class ConsumerRow:
 
     Args:
         commit: when offsets are committed.
-        title: the same for a person.
+        title: the description of `commit`.
         expected: see `MatrixTable`.
     """
 
@@ -95,7 +95,7 @@ class _Billing:
     Attributes:
         story: what happened, as (virtual seconds, text).
         last_step_s: virtual time of the last invoice.
-        tasks: what its processes run.
+        tasks: the main task of each process.
     """
 
     def __init__(self, simulation: Simulation, commit: str) -> None:
@@ -144,7 +144,7 @@ class _Process:
                 found = await self._consumer.getmany(timeout_ms=100, max_records=_AT_ONCE)
                 for records in found.values():
                     await work(self, records)
-            except ClientError:  # this process is no member any more: it joins again
+            except ClientError:  # the process has lost its membership, and joins again
                 self._polled = None
             except (KafkaError, ConnectionLost):
                 return
@@ -225,7 +225,7 @@ class _Process:
             self._billing.last_step_s = self._billing.simulation.now
 
     async def _auto_commit(self) -> None:
-        """Commit what earlier polls have returned, as a poll of the Java consumer does."""
+        """Commit the offsets of earlier polls, as a poll of the Java consumer does."""
         now_s = self._billing.simulation.now
         if self._polled is not None and now_s - self._committed_s >= _AUTO_COMMIT_S:
             self._committed_s, newest, self._polled = now_s, self._polled, None
@@ -305,7 +305,7 @@ def consumer_scenario(row: ConsumerRow, fault: ConsumerFault) -> CellScenario:
     """Return how to run a cell."""
 
     async def scenario(simulation: Simulation) -> CellOutcome:
-        logging.getLogger("aiokafka").setLevel(logging.CRITICAL)  # it reports each fault
+        logging.getLogger("aiokafka").setLevel(logging.CRITICAL)  # it logs each fault
         for topic in (ORDERS, INVOICES):
             await simulation.cluster.create_topic(topic)
         orders = [b"order-%d" % number for number in range(1, _COUNT + 1)]

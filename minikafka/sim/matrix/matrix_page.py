@@ -143,7 +143,7 @@ def _reasons(results: Sequence[CellResult]) -> str:
 
 
 def _common(group: Sequence[Row], rows: Sequence[Row]) -> str | None:
-    """Return the fewest settings that only the rows of a group have; None if there are none."""
+    """Return the fewest settings that select exactly the rows of a group, or None."""
     if len(group) == 1:
         return group[0].title
 

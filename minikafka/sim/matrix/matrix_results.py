@@ -1,4 +1,4 @@
-"""Collects the runs of cells, and compares them with what Kafka's rules say."""
+"""Collects the runs of cells, and compares them with the outcomes of Kafka's rules."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class CellResult:
     Args:
         runs: number of runs with an outcome.
         first_seeds: the first seed that shows each letter.
-        counts: the number of runs that show it.
+        counts: the number of runs that show each letter.
         errors: by seed, why a run has no outcome.
     """
 

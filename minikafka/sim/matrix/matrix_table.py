@@ -57,7 +57,7 @@ class Column(Protocol):
 
     @property
     def title(self) -> str:
-        """What happens."""
+        """The description of the fault."""
         ...
 
     @property
@@ -77,13 +77,13 @@ class Expected(NamedTuple):
         return "".join(letter for letter in self.must if letter not in found)
 
     def forbidden(self, found: Mapping[str, Any]) -> str:
-        """Return the letters that must not appear and have."""
+        """Return the letters that have appeared but are not permitted."""
         return "".join(letter for letter in found if letter not in self.must + self.may)
 
 
 @dataclass
 class CellOutcome:
-    """What one run did to records.
+    """The outcome of one run of a cell.
 
     Args:
         examples: by letter, a record; empty for `U`.
@@ -102,7 +102,7 @@ class CellOutcome:
 
 
 class CellScenario(NamedTuple):
-    """How to run a cell.
+    """The scenario of a cell, and the options of its run.
 
     Args:
         run: gets the `Simulation` and returns the outcome.
@@ -117,13 +117,14 @@ class CellScenario(NamedTuple):
 class MatrixTable:
     """One table.
 
-    The rows hold the expected letters, a group for each column. An upper-case letter must appear
-    in some run, a lower-case one may appear. Any other is an error of minikafka.
+    The rows hold the expected letters, a group for each column. An upper-case letter must
+    appear in some run, and a lower-case letter may appear. Any other letter is a bug in
+    minikafka.
 
     Args:
         title: heading of the table.
         scenario: returns how to run the cell of a row and a column.
-        reason: returns why the cell of a row and a column has its worst outcome.
+        reason: returns the cause of a cell's worst outcome, for a row and a column.
     """
 
     title: str

@@ -13,7 +13,7 @@ from minikafka.wire.versions import ApiKey
 
 __all__ = ["ProduceLink"]
 
-_VERSION = 11  # the last one that names topics by name and without the rules of KIP-890
+_VERSION = 11  # the last version with topic names and without the rules of KIP-890
 _LENGTH = struct.Struct(">i")
 
 Answered = Callable[[ProducePartitionResult | None], None]
@@ -46,7 +46,7 @@ class ProduceLink(asyncio.Protocol):
             closed: called once, when the connection is lost.
 
         Raises:
-            OSError: the broker does not accept the connection; `TimeoutError` is one.
+            OSError: the broker does not accept the connection; includes `TimeoutError`.
         """
         loop = asyncio.get_running_loop()
         async with asyncio.timeout(timeout_s):
@@ -54,7 +54,7 @@ class ProduceLink(asyncio.Protocol):
         return link
 
     def send(self, request: ProduceRequest, answered: Answered) -> None:
-        """Send a request; with acks=0, `answered` is called only if the connection is lost."""
+        """Send a request. With acks=0, `answered` is never called."""
         self._sent += 1
         self._transport.writelines(
             encode_request(ApiKey.PRODUCE, _VERSION, self._sent, self._client_id, request)

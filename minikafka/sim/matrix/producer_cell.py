@@ -50,12 +50,12 @@ class _ProducerCell:
         self._history = History()
 
     async def run(self, simulation: Simulation) -> CellOutcome:
-        """Write records while the fault happens; return what became of them."""
-        logging.getLogger("minikafka").setLevel(logging.CRITICAL)  # it reports damaged logs
+        """Write records while the fault happens; return their outcome."""
+        logging.getLogger("minikafka").setLevel(logging.CRITICAL)  # it logs damaged files
         if self._row.elr:
             return await self._run(simulation)
         for checks in simulation.invariants.hooks.values():
-            checks.clear()  # they expect ELRs
+            checks.clear()  # the invariants assume ELRs
         with without_elr():
             return await self._run(simulation)
 
@@ -138,7 +138,7 @@ class _ProducerCell:
         await at.until(lambda: at.producer.idle and _is_readable(at), _REPAIRED_S)
 
     def _read(self, simulation: Simulation) -> None:
-        """Keep the records that the log holds, if the partition has a leader."""
+        """Store the log's records in the history, if the partition has a leader."""
         if simulation.cluster.leader(TOPIC, 0) is None:
             return
         records = simulation.cluster.records(TOPIC, 0, isolation="read_uncommitted")

@@ -10,7 +10,7 @@ from minikafka.sim.matrix.matrix_table import LETTERS, CellOutcome
 __all__ = ["producer_outcome", "record_story"]
 
 _FAILURES_MAX = 3
-"""Failed attempts of a record that its story shows."""
+"""The most failed attempts that the story of a record shows."""
 
 
 def producer_outcome(history: History, place: Place, *, available: bool) -> CellOutcome:
@@ -52,7 +52,7 @@ def record_story(
     failures: Mapping[bytes, Sequence[tuple[float, str]]],
     end_s: float,
 ) -> list[tuple[float, str]]:
-    """Return the life of the record that shows the worst outcome, as (virtual seconds, text).
+    """Return the story of the record with the worst outcome, as (virtual seconds, text).
 
     Args:
         failures: by record, the failed attempts with their errors.

@@ -51,7 +51,7 @@ _TAKEN = (ErrorCode.NONE, ErrorCode.DUPLICATE_SEQUENCE_NUMBER)
 
 @dataclass(slots=True, eq=False)
 class _Batch:
-    """One record on its way.
+    """One record that has no result yet.
 
     Args:
         sequence: -1 until the first attempt, and without idempotence.
@@ -121,7 +121,7 @@ class RetryingProducer:
         self._ready.set()
 
     async def run(self) -> None:
-        """Send what is in the queue, again and again; never returns."""
+        """Send batches from the queue in an endless loop."""
         while True:
             batch = self._next_batch()
             if batch is None:
@@ -232,7 +232,7 @@ class RetryingProducer:
             if batch.sequence == self._acknowledged + 1:
                 self._bump_epoch()
         elif not link.lost and code != ErrorCode.NOT_ENOUGH_REPLICAS:
-            self._leader = -1  # it may be another one
+            self._leader = -1  # the leader may have changed
 
     def _succeeded(self, batch: _Batch, offset: int | None) -> None:
         self.last_success_s = self._loop.time()

@@ -24,7 +24,7 @@ _LOOK_S = 0.002
 
 
 class Situation:
-    """What a fault can see and break.
+    """The cluster and the producer on which a fault acts.
 
     Attributes:
         producer: writes all the time.
@@ -72,9 +72,10 @@ class Situation:
         await self.simulation.until(lambda: bool(condition()), seconds)
 
     async def unreplicated_record(self) -> None:
-        """Let the followers fall a tenth of a second behind, as under load, and wait for a record.
+        """Delay the followers by about 0.1 s, as under load, and wait for the next success.
 
-        It was just reported as written. With acks=0 and acks=1 no follower has it.
+        The producer has then just reported a record as written. With acks=0 and acks=1, no
+        follower has this record.
         """
         for follower in self.followers:
             self.simulation.network.set_link(self.leader.host, follower.host, latency=_LAG_S)

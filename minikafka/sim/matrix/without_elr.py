@@ -17,7 +17,7 @@ __all__ = ["without_elr"]
 
 @contextmanager
 def without_elr() -> Iterator[None]:
-    """Run the block with controllers that do not know ELRs.
+    """Run the block with controllers that do not use ELRs.
 
     The last in-sync replica then stays in the ISR, even if it has lost records.
     """
