@@ -308,8 +308,7 @@ def read_target(
                 return FetchPartitionResponse(target.index, error.code)
             response.batches, response.size = found
             if committed_only and found.batches:
-                # DIVERGENCE(later-aborted): Kafka also lists aborts that begin after the
-                # records.
+                # DIVERGENCE(later-aborted): Kafka also lists aborts that begin after `end`.
                 end = found.batches[-1].next_offset
                 aborted = log.producers.transactions.aborted_within(offset, end)
     response.high_watermark = log.high_watermark
