@@ -289,7 +289,8 @@ class OffsetsModel:
         )
         if group.state is not seen.state or group.generation_id != seen.generation:
             seen.since_ms, seen.join_ms = now_ms, longest_ms
-        if group.generation_id != seen.generation:
+        is_new_generation = group.generation_id != seen.generation
+        if is_new_generation:
             seen.began_ms, seen.sync_ms = now_ms, longest_ms
             seen.sent.clear()
         seen.state, seen.generation = group.state, group.generation_id
@@ -299,12 +300,11 @@ class OffsetsModel:
             known = former.get(member_id)
             joining = member.awaiting_join is not None
             syncing = member.awaiting_sync is not None
-            # A static member that replaces its predecessor in a stable group renews its session
-            # only with the request, not again with the response (KIP-345).
-            joined = group.state is not GroupState.STABLE
+            # A JoinGroup response renews the session only if it starts a generation. The one to
+            # a static member that returns to a stable group does not (KIP-345).
             if (
                 known is None
-                or (known.joining and not joining and joined)
+                or (known.joining and not joining and is_new_generation)
                 or (known.syncing and not syncing)
             ):
                 heard_ms = now_ms

@@ -124,6 +124,25 @@ def test_member_put_out_while_it_sends_heartbeats_breaks_g6() -> None:
     assert "G6" in cell.wrong
 
 
+def test_late_response_to_a_static_member_does_not_renew_its_session() -> None:
+    """The session starts with the JoinGroup, also if a rebalance begins before the commit."""
+    cell = GroupCell()
+    _, other = cell.stable("i", None)
+    cell.desk.held = True
+    waiting = cell.desk.join(instance_id="i")
+    cell.look()
+    cell.desk.advance(SESSION_MS // 2)
+    cell.desk.heartbeat(other)
+    cell.desk.join(instance_id="j")
+    cell.look()
+    cell.desk.settle()
+    cell.look()
+    cell.desk.advance(SESSION_MS // 2 + 1)
+    cell.look()
+    assert waiting.result().member_id not in cell.desk.group().members
+    assert cell.wrong == []
+
+
 def test_txn_offset_commit_does_not_renew_the_session() -> None:
     """A member that sends nothing else is removed when its session ends."""
     cell = GroupCell()
