@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.base.errors import KafkaError
-from minikafka.base.ids import TopicPartition
+from minikafka.base.ids import Offset, TopicPartition
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.log.partition_log import PartitionLog
@@ -207,9 +207,11 @@ def wrong_replicas(simulation: Simulation) -> Unmet | None:
         first_broker, first = present[0]
         content, epochs = _content(first, start), _epochs(first, start)
         compacted = first.config.compacted and not partition.revived
+        # A follower keeps a log start offset that its new leader has not received.
+        kept = max(log.log_start_offset for _, log in present)
         for broker, log in present[1:]:
             same = _content(log, start) == content
-            if not same or (compacted and newest_values(log) != newest_values(first)):
+            if not same or (compacted and _values(log, kept) != _values(first, kept)):
                 text = f"{name} differs between the brokers {first_broker} and {broker}"
                 return "R21", Problem(text, name)
             same = model.forgets_producers or _producers(log, start) == _producers(first, start)
@@ -224,6 +226,11 @@ def wrong_replicas(simulation: Simulation) -> Unmet | None:
                     f"{_epochs(log, start)}"
                 )
     return None
+
+
+def _values(log: PartitionLog, start: Offset) -> dict[bytes, tuple[Offset, bytes]]:
+    """Return the newest value of each key, with its offset, from `start` on."""
+    return {key: found for key, found in newest_values(log).items() if found[0] >= start}
 
 
 def _lost(expected: PartitionModel) -> str | None:

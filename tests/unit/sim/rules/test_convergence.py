@@ -163,6 +163,23 @@ def test_replicas_that_differ_break_r21() -> None:
     assert found(scenario) == ("R21", "R21")
 
 
+def test_compacted_replicas_may_start_at_different_offsets() -> None:
+    """A new leader may not have received the log start offset of its predecessor."""
+
+    async def scenario(s: Simulation) -> Any:
+        await s.cluster.create_topic("c", config={"cleanup.policy": "compact,delete"})
+        for key in (b"a", b"b"):
+            await s.cluster.client().produce("c", 0, [(key, b"x")])
+        await s.converged()
+        await s.sleep(1)
+        follower = min(s.cluster.isr("c", 0) - {s.cluster.leader("c", 0)})
+        log = s.invariants.model.brokers[follower].replicas.partition(("c", 0)).log
+        log.advance_log_start(1)
+        return wrong_replicas(s)
+
+    assert found(scenario) is None
+
+
 def test_replicas_that_know_other_producers_break_r21() -> None:
     """Who leads next would take a retry for a new batch."""
 
