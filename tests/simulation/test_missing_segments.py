@@ -98,3 +98,24 @@ def test_only_replica_keeps_the_other_files() -> None:
         return await values_on(s, broker)
 
     assert outcome(scenario) == VALUES[1:]
+
+
+def test_follower_copies_uncommitted_records_after_a_lost_file() -> None:
+    """The committed log has no hash for the offset at which the leader's log now starts."""
+
+    async def scenario(s: Simulation) -> list[bytes]:
+        config = {"internal.segment.bytes": 200, "unclean.leader.election.enable": True}
+        await s.cluster.create_topic("t", replication_factor=2, config=config)
+        leader = s.broker(s.cluster.leader("t", 0))
+        [follower] = [s.broker(each) for each in s.cluster.isr("t", 0) - {leader.id}]
+        follower.crash()
+        for value in VALUES[:3]:
+            await s.cluster.client().produce("t", 0, [value], acks=1)
+        leader.crash()
+        leader.disk.lose(f"t-0/{0:020}.log")
+        leader.restart()
+        await s.sleep(30)
+        follower.restart()
+        return await values_on(s, follower)
+
+    assert outcome(scenario) == VALUES[1:3]

@@ -183,6 +183,23 @@ class PartitionModel:
         entry = self.committed[index]
         return entry.prefix_hash if entry.next_offset == offset else None
 
+    def root_hash(self, start: Offset, source: Chain | None) -> int:
+        """Return the hash of the records before a log that starts at `start`.
+
+        Args:
+            source: the leader's log, or the replica's own log before a crash. It decides if a
+                disk has lost a file with records that were never committed.
+        """
+        if source is not None and start == source.root:
+            return source.root_hash
+        if (
+            source is not None
+            and start > self.true_watermark
+            and (last := source.at(start - 1))
+        ):
+            return last.prefix_hash
+        return self.committed_hash(start) or 0
+
     def note_promise(self, offset: Offset, min_isr: int) -> None:
         """Store the minimum ISR size with which records from `offset` on are committed."""
         if not self.promises or self.promises[-1][1] != min_isr:

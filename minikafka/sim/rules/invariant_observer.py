@@ -88,9 +88,7 @@ class InvariantObserver:
         expected = self._model.partition(log)
         old = expected.chains.get(self._id)
         start = log.segments[0].base_offset
-        root_hash = expected.committed_hash(start) or 0
-        if old is not None and start > expected.true_watermark and (last := old.at(start - 1)):
-            root_hash = last.prefix_hash  # the disk has lost a file with uncommitted records
+        root_hash = expected.root_hash(start, old)
         losses = self._model.disk_losses(self._id)
         chain = expected.chains[self._id] = Chain(log, start, root_hash, losses)
         batches, damaged = readable_batches(log)
@@ -145,7 +143,8 @@ class InvariantObserver:
         removed = chain.cut(log.log_end_offset)
         if not log.size_bytes and (chain.entries or chain.end != log.log_end_offset):
             # A snapshot replaces the previous log, and may reach beyond it.
-            chain.restart(log.log_end_offset, expected.committed_hash(log.log_end_offset) or 0)
+            start, source = log.log_end_offset, self._leaders_chain(log, expected)
+            chain.restart(start, expected.root_hash(start, source))
         self._run("truncated", self._replica(log, expected, chain, removed, old_end))
 
     def watermark_moved(self, log: PartitionLog, old: Offset) -> None:
