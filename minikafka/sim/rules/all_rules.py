@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from minikafka.sim.rules import (
+from minikafka.sim.rules import (  # noqa: F401 - an import registers the checks
+    answer_rules,
     compaction_rules,
     consumer_group_rules,
     controller_answer_rules,
@@ -21,30 +22,9 @@ from minikafka.sim.rules import (
     transaction_rules,
     upkeep_rules,
 )
+from minikafka.sim.rules.invariants import REGISTERED
 
 __all__ = ["ALL_RULES"]
 
-ALL_RULES = tuple(
-    rule
-    for module in (
-        compaction_rules,
-        consumer_group_rules,
-        controller_rules,
-        group_rules,
-        log_rules,
-        metadata_rules,
-        reassignment_rules,
-        offset_rules,
-        producer_rules,
-        quorum_rules,
-        read_committed_rules,
-        fetch_rules,
-        replication_rules,
-        controller_answer_rules,
-        share_rules,
-        transaction_rules,
-        upkeep_rules,
-    )
-    for rule in module.REGISTERED_HERE
-)
-"""The rule ids that these modules list, as in docs/invariants.md."""
+ALL_RULES = tuple({rule: None for checks in REGISTERED.values() for rule, _ in checks})
+"""The ids of the rules that have a check, as in docs/invariants.md."""

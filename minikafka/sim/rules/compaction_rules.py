@@ -6,9 +6,7 @@ from minikafka.sim.model.compacted_records import gone
 from minikafka.sim.rules.invariants import CompactedLog, check
 from minikafka.sim.rules.subjects import Problem
 
-__all__ = ["REGISTERED_HERE"]
-
-REGISTERED_HERE = ("S4",)
+__all__: list[str] = []
 
 
 LATE_MS = 60_000

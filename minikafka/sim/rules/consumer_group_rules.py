@@ -34,9 +34,8 @@ from minikafka.sim.rules.invariants import Answer, Commanded, Coordinated, check
 from minikafka.sim.rules.subjects import Problem
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["REGISTERED_HERE"]
+__all__: list[str] = []
 
-REGISTERED_HERE = ("G1", "G3", "G5", "G6", "G8", "G10", "L7")
 
 _HEARTBEATS = (ConsumerHeartbeat, StreamsHeartbeat)
 

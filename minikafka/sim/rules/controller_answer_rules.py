@@ -14,9 +14,7 @@ from minikafka.sim.rules.controller_rules import memberships
 from minikafka.sim.rules.invariants import Answer, check
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["REGISTERED_HERE"]
-
-REGISTERED_HERE = ("C5", "C7", "C10")
+__all__: list[str] = []
 
 
 @check("C5", "answered", ApiKey.ALTER_PARTITION)

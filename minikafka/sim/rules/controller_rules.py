@@ -25,9 +25,7 @@ if TYPE_CHECKING:
     from minikafka.metadata.image_parts import PartitionImage
     from minikafka.sim.model.metadata_history import Recorded
 
-__all__ = ["REGISTERED_HERE", "memberships"]
-
-REGISTERED_HERE = ("C1", "C4", "C6", "C7", "C9", "C11", "R18")
+__all__ = ["memberships"]
 
 
 @check("C1", "recorded")

@@ -16,9 +16,8 @@ from minikafka.sim.rules.invariants import Answer, check
 from minikafka.wire.fetch import FetchPartition, FetchPartitionResponse
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["REGISTERED_HERE", "Asked"]
+__all__ = ["Asked"]
 
-REGISTERED_HERE = ("R8", "R16", "W3")
 
 LATEST = -1
 CONSUMER = -1

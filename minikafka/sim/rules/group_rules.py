@@ -19,9 +19,8 @@ from minikafka.sim.model.group_model import SeenGroup, SeenMember
 from minikafka.sim.rules.invariants import Commanded, Coordinated, check
 from minikafka.sim.rules.subjects import Problem
 
-__all__ = ["LATE_MS", "REGISTERED_HERE"]
+__all__ = ["LATE_MS"]
 
-REGISTERED_HERE = ("G1", "G3", "G5", "G6", "G7", "G8", "L7")
 
 LATE_MS = 10_000
 """How much later than its timers a coordinator may act: a fault can pause its process."""

@@ -17,9 +17,7 @@ from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
 from minikafka.sim.rules.invariants import Opened, Replica, check
 from minikafka.sim.rules.subjects import Problem
 
-__all__ = ["REGISTERED_HERE"]
-
-REGISTERED_HERE = ("R1", "R2", "R3", "R7", "R13", "R14", "R15", "C11", "S2", "S3")
+__all__: list[str] = []
 
 
 @check("R1", "appended")

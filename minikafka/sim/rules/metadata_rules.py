@@ -14,9 +14,7 @@ from minikafka.sim.rules.invariants import Applied, check
 if TYPE_CHECKING:
     from minikafka.sim.model.metadata_history import Recorded
 
-__all__ = ["REGISTERED_HERE"]
-
-REGISTERED_HERE = ("C2", "C3")
+__all__: list[str] = []
 
 
 @check("C2", "recorded")

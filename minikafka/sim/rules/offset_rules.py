@@ -22,9 +22,8 @@ from minikafka.wire.primitives import read_legacy_count, read_legacy_string
 from minikafka.wire.shapes import optional
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["REGISTERED_HERE", "assigned_partitions"]
+__all__ = ["assigned_partitions"]
 
-REGISTERED_HERE = ("G1", "G2", "G4", "G9")
 
 _INDEX = struct.Struct(">i")
 

@@ -17,9 +17,8 @@ from minikafka.sim.rules.answer_rules import acknowledged
 from minikafka.sim.rules.invariants import Answer, Opened, Replica, check
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["REGISTERED_HERE", "earlier_batches"]
+__all__ = ["earlier_batches"]
 
-REGISTERED_HERE = ("P1", "P3", "P4", "P5", "P7")
 
 WINDOW = 5
 """The number of a producer's latest batches whose duplicates a leader recognizes."""

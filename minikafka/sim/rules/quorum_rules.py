@@ -29,12 +29,7 @@ from minikafka.sim.rules.invariants import (
 )
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["REGISTERED_HERE"]
-
-REGISTERED_HERE = (
-    "K1", "K6", "K7", "K8", "K9", "K10", "K12", "K13", "K14", "K15", "K16",
-    "K17", "C8",
-)  # fmt: skip
+__all__: list[str] = []
 
 
 @check("K1", "led")

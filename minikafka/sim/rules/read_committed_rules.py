@@ -19,9 +19,8 @@ from minikafka.sim.rules.subjects import Problem
 from minikafka.wire.fetch import FetchPartitionResponse
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["REGISTERED_HERE", "ScannedTransactions", "scanned"]
+__all__ = ["ScannedTransactions", "scanned"]
 
-REGISTERED_HERE = ("T6", "T7")
 
 READ_COMMITTED = 1
 CONSUMER = -1

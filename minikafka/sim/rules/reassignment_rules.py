@@ -14,9 +14,7 @@ from minikafka.metadata.image_parts import PartitionImage
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.invariants import Applied, check
 
-__all__ = ["REGISTERED_HERE"]
-
-REGISTERED_HERE = ("C9", "R9")
+__all__: list[str] = []
 
 
 class _Step(NamedTuple):

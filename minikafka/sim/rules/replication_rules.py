@@ -14,9 +14,8 @@ from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules.invariants import Applied, IsrConsidered, Produced, Replica, check
 from minikafka.sim.rules.subjects import Problem
 
-__all__ = ["REGISTERED_HERE"]
+__all__: list[str] = []
 
-REGISTERED_HERE = ("R4", "R5", "R6", "R9", "R10", "R12", "R17")
 
 ALL = -1
 

@@ -25,9 +25,8 @@ from minikafka.wire.versions import ApiKey
 if TYPE_CHECKING:
     from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
 
-__all__ = ["ENDING_TYPES", "REGISTERED_HERE", "share_acknowledgements"]
+__all__ = ["ENDING_TYPES", "share_acknowledgements"]
 
-REGISTERED_HERE = ("G11", "G12", "G13", "G14")
 
 ENDING_TYPES = (1, 3)
 """Types of acknowledgement after which a record is not delivered again: accept, reject."""

@@ -18,9 +18,8 @@ from minikafka.transactions.metadata import TransactionMetadata
 from minikafka.transactions.transaction_states import PREPARED, TransactionState
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["REGISTERED_HERE"]
+__all__: list[str] = []
 
-REGISTERED_HERE = ("T1", "T2", "T3", "T4", "T5", "T8", "T9", "T10", "T11")
 
 _S = TransactionState
 _FOLLOWS = {

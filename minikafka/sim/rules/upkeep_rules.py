@@ -8,9 +8,7 @@ from __future__ import annotations
 from minikafka.sim.rules.invariants import Transacted, Upkept, check
 from minikafka.sim.rules.subjects import Problem
 
-__all__ = ["REGISTERED_HERE"]
-
-REGISTERED_HERE = ("S5", "P8", "T14")
+__all__: list[str] = []
 
 
 @check("S5", "upkept")

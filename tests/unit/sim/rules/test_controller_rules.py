@@ -28,7 +28,7 @@ from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER, ClusterModel,
 from minikafka.sim.rules import controller_rules
 from minikafka.sim.rules.invariants import REGISTERED, Replica
 
-assert controller_rules.REGISTERED_HERE, "importing it registers the rules"
+assert controller_rules, "importing it registers the rules"
 
 ID = UUID(int=5)
 

@@ -21,7 +21,7 @@ from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules import metadata_rules
 from minikafka.sim.rules.invariants import REGISTERED, Applied
 
-assert metadata_rules.REGISTERED_HERE, "importing it registers the rules"
+assert metadata_rules, "importing it registers the rules"
 
 PARTITION = TopicPartition("t", 0)
 
@@ -55,7 +55,7 @@ def wrong(
         name
         for hook, event in events.items()
         for name, rule in REGISTERED[hook]  # type: ignore[index]
-        if name in metadata_rules.REGISTERED_HERE and rule(event) is not None
+        if rule.__module__ == metadata_rules.__name__ and rule(event) is not None
     ]
 
 

@@ -20,14 +20,14 @@ from minikafka.sim.rules.invariants import REGISTERED, Hook, Opened
 from minikafka.wire.versions import ApiKey
 from tests.support.builders import append, open_log, quorum_machine
 
-assert quorum_rules.REGISTERED_HERE, "importing it registers the rules"
+assert quorum_rules, "importing it registers the rules"
 
 VOTERS = (1, 2, 3)
 
 
 def wrong(hook: Hook, event: object) -> list[str]:
     """Return the names of the rules of the quorum that an event breaks."""
-    rules = [each for each in REGISTERED[hook] if each[0] in quorum_rules.REGISTERED_HERE]
+    rules = [each for each in REGISTERED[hook] if each[1].__module__ == quorum_rules.__name__]
     return [name for name, rule in rules if rule(event) is not None]
 
 

@@ -24,7 +24,7 @@ from minikafka.sim.rules.invariants import (
     Replica,
 )
 
-assert replication_rules.REGISTERED_HERE, "importing it registers the rules"
+assert replication_rules, "importing it registers the rules"
 
 TOPIC_ID = uuid.UUID(int=7)
 NAME = TopicPartition("t", 0)

@@ -12,6 +12,7 @@ from minikafka.sim.stories.verdict_sentences import ANOMALIES, SENTENCES, verdic
 
 def test_every_rule_has_a_sentence() -> None:
     """Rules without one would be shown with the text for maintainers."""
+    assert {"R1", "R11", "W4"} < set(ALL_RULES)
     assert [rule for rule in ALL_RULES if rule not in SENTENCES] == []
     assert [rule for rule in ANOMALIES if rule not in SENTENCES] == []
 
