@@ -68,7 +68,7 @@ def _one_leader_per_epoch(recorded: Recorded) -> str | None:
 
 
 @check("C4", "led")
-def _leads_only_by_record(replica: Replica) -> str | None:
+def _one_acting_leader_per_epoch(replica: Replica) -> str | None:
     """Only one broker acts as leader in a leader epoch. The quorum has its own rule, K1."""
     expected = replica.expected
     if expected.internal or replica.epoch < 0:

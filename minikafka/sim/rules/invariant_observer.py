@@ -230,7 +230,7 @@ class InvariantObserver:
         expected = self._model.partition(log)
         chain = expected.chains[self._id]
         replica = self._replica(log, expected, chain, (), log.log_end_offset)
-        expected.leaders[replica.epoch] = self._id
+        expected.leaders.setdefault(replica.epoch, self._id)
         isr = () if partition.leader is None else tuple(partition.leader.isr)
         self._run("led", replica._replace(isr=isr))
         expected.begun.setdefault(replica.epoch, expected.true_watermark)
