@@ -60,6 +60,9 @@ def open_log(storage: Storage, name: str, segments: Segments) -> OpenedLog | Off
         read_from, known_epochs, producers = start, segments.stored_epochs, ProducerStates()
     else:
         read_from, known_epochs, producers = point
+        # Compaction may have removed the first batches of epochs after the recovery point.
+        later = [entry for entry in segments.stored_epochs if entry[1] >= read_from]
+        known_epochs = [*known_epochs, *later]
     # DIVERGENCE(producer-state): Kafka's snapshots also have producers whose batches are gone.
     batches = _taken(batches_from(segments, read_from), producers)
     epochs = recovered_epochs(batches, start, end, known_epochs)

@@ -191,10 +191,11 @@ class Segments:
 
     def allow_gaps(self, gaps_below: Offset, epochs: EpochCache) -> None:
         """Store durably the offset below which gaps are legitimate, and the epochs up to there."""
-        if gaps_below == self.gaps_below:
+        entries = [entry for entry in epochs.entries if entry[1] < gaps_below]
+        # A follower stores the offset first, and copies the epochs below it afterwards.
+        if gaps_below == self.gaps_below and entries == list(self.stored_epochs):
             return
-        self.gaps_below = gaps_below
-        self.stored_epochs = [entry for entry in epochs.entries if entry[1] < gaps_below]
+        self.gaps_below, self.stored_epochs = gaps_below, entries
         write_compacted(self._storage, self._log_name, gaps_below, self.stored_epochs)
 
     def replace(self, first: int, count: int, batches: Iterable[Batch]) -> None:

@@ -8,13 +8,14 @@ import pytest
 
 from minikafka.base.ids import Offset
 from minikafka.log.compaction import Compaction, backlog
+from minikafka.log.log_memory import LogMemory
 from minikafka.log.partition_log import PartitionLog
 from minikafka.log.storage import MemoryStorage
 from minikafka.records.batch import ATTRIBUTES_POSITION, Batch, check_crc
 from minikafka.records.batch_builder import build_batch, keep_records
 from minikafka.records.compressors import Codec
 from minikafka.records.record_parser import DecodedRecord, decode_records
-from tests.support.builders import open_log
+from tests.support.builders import PARTITION, TOPIC_ID, log_config, open_log
 
 DAY_MS = 86_400_000
 
@@ -311,6 +312,44 @@ def test_compacted_log_is_found_again_with_its_gaps_and_epochs() -> None:
     assert content(again) == [(2, "a", "3"), (3, "b", "3")]
     assert again.epochs.entries == [(1, 0), (2, 1), (4, 2)]
     assert (again.log_end_offset, again.gaps_below) == (4, 4)
+
+
+def test_epoch_keeps_its_start_if_compaction_passes_the_recovery_point() -> None:
+    """With a later start, a follower would keep records of the previous leader."""
+    storage = MemoryStorage()
+
+    def opened() -> PartitionLog:
+        config, memory = log_config(cleanup_policy=("compact",)), LogMemory(9_000, 200, 9_000)
+        return PartitionLog(PARTITION, TOPIC_ID, config, storage, name="t-0", memory=memory)
+
+    log = opened()
+    put(log, ("a", "1" * 2_000), epoch=1)
+    put(log, ("b", "1"), epoch=2)
+    put(log, ("b", "2"), epoch=2)
+    compact(log)
+    assert [name for name in storage.list("t-0/") if "snapshot" in name] == [
+        f"t-0/{1:020}.snapshot"
+    ]
+    storage.lose_unflushed()
+    assert opened().epochs.entries == [(1, 0), (2, 1)]
+
+
+def test_copied_epoch_keeps_its_start_if_the_follower_compacts_it() -> None:
+    """The follower has stored the end of the gaps before it copied this epoch."""
+    leader, storage = compacted_log(), MemoryStorage()
+    for key, epoch in (("a", 1), ("a", 1), ("b", 2), ("b", 2), ("c", 2)):
+        put(leader, (key, "v"), epoch=epoch)
+    *copied, last = list(leader.batches())[1:]
+    log = compacted_log(storage)
+    log.append_as_follower([*copied, last], committed_below=5)
+    log.truncate_to(last.base_offset)
+    log.roll()
+    log.advance_high_watermark(4)
+    compact(log)
+    storage.lose_unflushed()
+    again = compacted_log(storage)
+    assert content(again) == [(1, "a", "v"), (3, "b", "v")]
+    assert again.epochs.entries == [(1, 1), (2, 2)]
 
 
 @pytest.mark.parametrize("steps", range(6))
