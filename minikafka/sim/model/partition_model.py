@@ -254,8 +254,23 @@ class PartitionModel:
             if entry.next_offset > self.true_watermark
             or self.committed_below(entry.next_offset) != entry
         ]
-        self.permitted_losses += len(gone)
-        self.lost += [(entry.base_offset, entry.next_offset) for entry in gone]
+        self.permit_loss(gone)
+
+    def permit_loss(self, entries: Sequence[Entry]) -> None:
+        """Count committed batches as lost with the permission of the settings."""
+        self.permitted_losses += len(entries)
+        self.lost += [(entry.base_offset, entry.next_offset) for entry in entries]
+
+    def lost_with_first_file(self, broker: BrokerId) -> list[Entry]:
+        """Return the committed batches before a replica's log that its disk has lost."""
+        if broker not in self.losses:
+            return []
+        root = self.chains[broker].root
+        return [
+            entry
+            for entry in self.committed
+            if entry.next_offset <= root and self.disk_lost(broker, entry)
+        ]
 
     def forget_lacking(self, chain: Chain, epoch: LeaderEpoch) -> int:
         """Remove and count the committed batches that `chain` lacks after a permitted loss.

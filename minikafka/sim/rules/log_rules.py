@@ -136,6 +136,10 @@ def _leader_completeness(replica: Replica) -> str | None:
         expected.unclean_epoch = None
         expected.forget_lacking(chain, replica.epoch)
         return None
+    # A chain counts as holding the records before its start, also if a disk has lost them.
+    first = expected.lost_with_first_file(replica.broker)
+    if first and _loss_is_permitted(replica, first):
+        expected.permit_loss(first)
     # A broker that applies its election after the next one lacks the later leader's records.
     watermark = expected.committed_by(replica.epoch)
     last = expected.committed_below(watermark)

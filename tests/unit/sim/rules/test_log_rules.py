@@ -181,6 +181,20 @@ def test_loss_is_permitted_by_an_unclean_election_after_enough_failures(
     )
 
 
+@pytest.mark.parametrize(("reason", "permitted"), [(None, False), ("its topic", True)])
+def test_unclean_election_permits_the_loss_of_a_first_file(
+    reason: str | None, permitted: bool
+) -> None:
+    """The leader has the last committed record, but its log starts after the first one."""
+    world, event = lost(reason)
+    first, last = world.expected.committed
+    event.chain.restart(1, first.prefix_hash)
+    event.chain.take([last])
+    world.expected.losses[2] = Loss(2, 0, 2)
+    assert wrong("led", event) == []
+    assert [world.expected.may_have_lost_at(offset) for offset in (0, 1)] == [permitted, False]
+
+
 def test_no_more_replicas_have_to_fail_than_there_are_left() -> None:
     """A partition that was moved to fewer brokers outlives fewer failures from then on."""
     world, event = lost(LAST_KNOWN_LEADER, 3, 1, 2)
