@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.base.ids import ZERO_ID, Offset, TopicPartition
 from minikafka.broker.shares.share_sessions import SessionKey, ShareSession
+from minikafka.metadata.image import GROUP_RESOURCE
 from minikafka.shares.share_partition import RENEW
 from minikafka.shares.share_state_records import ShareKey
 from minikafka.sim.model.share_model import Hold, TrueShare
@@ -197,7 +198,12 @@ def _deliveries_are_counted(answer: Answer) -> str | None:
     """Each delivery has a higher delivery count than the committed one, up to the limit."""
     if answer.api_key != ApiKey.SHARE_FETCH:
         return None
-    limit = answer.broker.config.whole("group.share.delivery.count.limit")
+    # A group can lower its limit after a delivery, so only a higher limit counts.
+    own = answer.broker.image.configs.get((GROUP_RESOURCE, answer.request.group_id), {})
+    limit = max(
+        answer.broker.config.whole("group.share.delivery.count.limit"),
+        int(own.get("share.delivery.count.limit", 0)),
+    )
     for each in _given(answer):
         written = each.share.count(each.offset)
         if not written < each.deliveries <= limit:

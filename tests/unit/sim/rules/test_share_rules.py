@@ -10,6 +10,7 @@ from uuid import UUID
 import pytest
 
 from minikafka.base.errors import ErrorCode, KafkaError
+from minikafka.metadata.image import GROUP_RESOURCE
 from minikafka.shares.share_partition import AcknowledgementBatch, ShareLimits, SharePartition
 from minikafka.shares.share_state_records import (
     ShareKey,
@@ -50,6 +51,7 @@ class ShareCell:
         state = SimpleNamespace(leader_epoch=3)
         setattr(self.model, "state", lambda topic_id, index: state)  # noqa: B010 - a stub
         self.now_ms = 0
+        self.configs: dict[Any, dict[str, str]] = {}
         self.sessions: dict[str, SimpleNamespace] = {}
         self.lead()
 
@@ -150,7 +152,7 @@ class ShareCell:
 
         return SimpleNamespace(
             node_id=1,
-            image=SimpleNamespace(topic_names={TOPIC: "t"}),
+            image=SimpleNamespace(topic_names={TOPIC: "t"}, configs=self.configs),
             clock=SimpleNamespace(monotonic_ms=lambda: self.now_ms),
             config=SimpleNamespace(whole=lambda name: LIMIT),
             shares=SimpleNamespace(
@@ -294,6 +296,17 @@ def test_delivery_that_is_not_counted_breaks_g13() -> None:
     cell.model.shares.of(KEY).holds.clear()
     cell.told("a", [(1, 1, LIMIT + 1)])
     assert cell.wrong == ["G13", "G13"]
+
+
+@pytest.mark.parametrize(("count", "wrong"), [(LIMIT + 1, []), (LIMIT + 2, ["G13"])])
+def test_group_may_have_a_higher_delivery_limit(count: int, wrong: list[str]) -> None:
+    """`share.delivery.count.limit` overrides the config of the broker."""
+    cell = ShareCell()
+    cell.configs[GROUP_RESOURCE, "g"] = {"share.delivery.count.limit": str(LIMIT + 1)}
+    cell.give("a", 0, 0)
+    cell.model.shares.of(KEY).holds.clear()
+    cell.told("a", [(0, 0, count)])
+    assert cell.wrong == wrong
 
 
 @pytest.mark.parametrize("kind", [ACCEPT, REJECT])
