@@ -298,8 +298,8 @@ class Host:
         Args:
             part: the fraction of the callbacks that take time.
         """
+        self.incarnation.busy_ns = _nanoseconds(seconds)
         self.network.record("fault", f"busy {self.name} {seconds} {part}")
-        self.incarnation.busy_ns = int(seconds * NS)
         self.incarnation.busy_part = part
 
     def signal(self, number: int) -> bool:

@@ -21,6 +21,7 @@ WRONG: dict[str, str] = {
     "s.broker(1).replace_disk()": "b1 is up: crash it first",
     "s.broker(1).pause('3')": "seconds must be a number, not '3'",
     "s.host('app').pause('3')": "seconds must be a number, not '3'",
+    "s.host('app').busy('3')": "seconds must be a number, not '3'",
     "s.host('app').start(scenario(s))": "boot must be an `async def` function",
     "s.broker(1).disk.fail_next('write')": "operation must be one of 'append', 'read', 'fsync'",
     "s.broker(1).disk.fail_next('read', 'EIO')": "code must be a number such as errno.EIO",
