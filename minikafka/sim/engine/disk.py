@@ -69,7 +69,8 @@ class SimDisk:
 
     Attributes:
         fsync_s: (least, greatest) seconds that an fsync takes. It blocks the whole process.
-        capacity_bytes: writing more than this raises ENOSPC; None for no limit.
+        capacity_bytes: an append raises ENOSPC if all appends of the run together exceed this.
+            Deleting a file frees nothing. None for no limit.
         forgets_fsync: True if fsync succeeds without making data durable, as on some hardware.
         losses: how often the disk has lost or changed data.
         on_loss: called after each loss or change.

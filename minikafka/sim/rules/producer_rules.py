@@ -96,7 +96,7 @@ def _written(replica: Replica) -> Batch | None:
 def _sequences_have_no_gaps(replica: Replica) -> str | None:
     """A leader appends the next sequence of a producer epoch, or sequence 0 of a new epoch.
 
-    So no batch is in the log twice (P2).
+    So no batch is in the log twice.
     """
     batch = _written(replica)
     if batch is None or batch.is_control or batch.base_sequence < 0:
@@ -151,7 +151,7 @@ def _wrong_producers(broker: BrokerId, log: PartitionLog) -> str | None:
     """Return how a log's producer state differs from its batches, or None.
 
     State from before the log start offset, or from compacted batches, is optional. The state
-    has the last five batches of each producer (P6).
+    has the last five batches of each producer.
     """
     start = max(log.log_start_offset, log.gaps_below)
     in_log, known = _folded(log.batches()), log.producers.entries

@@ -127,7 +127,7 @@ def _appended(replica: Replica) -> Batch | None:
 
 @check("T2", "appended")
 def _markers_match_their_decision(replica: Replica) -> str | None:
-    """A marker is written only after its decision is committed, and matches it (T1)."""
+    """A marker is written only after its decision is committed, and matches it."""
     batch = _marker(replica)
     marker = None if batch is None else decode_marker(batch)
     if batch is None or marker is None:
