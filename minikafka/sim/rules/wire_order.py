@@ -20,6 +20,7 @@ _REQUEST = Struct(">ihhi")
 _RESPONSE = Struct(">ii")
 _SHORT = Struct(">h")
 _PRODUCE = int(ApiKey.PRODUCE)
+_SASL_HANDSHAKE = int(ApiKey.SASL_HANDSHAKE)
 _PRODUCE_FLEXIBLE_FROM = SERVED[ApiKey.PRODUCE].flexible_from
 _TRANSACTIONAL_FROM = 3
 _HEAD_STEP_BYTES = 256
@@ -138,6 +139,9 @@ class WireOrder:
                 return total
             if acks is None and here < total and here < _HEAD_BYTES_MAX:
                 return 0
+        elif api_key == _SASL_HANDSHAKE and version == 0:
+            # SASL tokens without headers follow, and they look like invalid frames (KIP-43).
+            raise FrameError("SASL tokens follow")
         known.waiting.append(correlation_id)
         return total
 
@@ -162,7 +166,7 @@ class WireOrder:
 def _is_plain(known: _Connection, side: int, data: bytes, size: int) -> bool:
     """Handle the common write and return True; return False for any other write.
 
-    The common write is one whole valid frame that is not a Produce request.
+    The common write is one whole valid frame that is not a Produce or SaslHandshake request.
     """
     if side:
         if size < _RESPONSE.size:
@@ -176,7 +180,7 @@ def _is_plain(known: _Connection, side: int, data: bytes, size: int) -> bool:
     if size < _REQUEST.size:
         return False
     length, api_key, _, correlation_id = _REQUEST.unpack_from(data)
-    if length + LENGTH_BYTES != size or api_key == _PRODUCE:
+    if length + LENGTH_BYTES != size or api_key in (_PRODUCE, _SASL_HANDSHAKE):
         return False
     known.waiting.append(correlation_id)
     return True

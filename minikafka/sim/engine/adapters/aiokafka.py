@@ -1,6 +1,6 @@
 """Adapter for aiokafka: replaces four of its names while a run lasts.
 
-Tested with aiokafka 0.12 to 0.14. The tests of this module fail if a release moves a name.
+Tested with aiokafka 0.12 to 0.15. The tests of this module fail if a release moves a name.
 """
 
 from __future__ import annotations

@@ -237,3 +237,17 @@ def test_body_of_a_big_frame_costs_nothing() -> None:
             order.wrote(1, 0, chunk)
 
     assert worked(write)[0] < 1  # copying what has come each time takes minutes
+
+
+@pytest.mark.parametrize("version", [0, 1])
+@pytest.mark.parametrize("cuts", [(), (1,), (21,)])
+def test_only_the_first_sasl_handshake_allows_frames_without_headers(version, cuts) -> None:
+    """The answer to a password is then an empty frame; aiokafka 0.12 logs in that way."""
+    key = ApiKey.SASL_HANDSHAKE
+    request = build_request(key, version, {"mechanism": "PLAIN"})
+    response = build_response(key, version, {"error_code": 0, "mechanisms": ["PLAIN"]})
+    requests = b"".join(encode_request(key, version, 1, None, request))
+    answers = b"".join(encode_response(key, version, 1, response))
+    assert len(requests) == 21
+    found = violations(requests + b"\0\0\0\x0b\0app\0secret", answers + bytes(4), cuts)
+    assert len(found) == version
