@@ -11,9 +11,10 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
-from tests.conformance.kafka import fetch_jars, free_ports
+from tests.conformance.kafka import fetch_jars
 from tests.conformance.test_java_share_consumer import JVM
 from tests.support.patience import until
+from tests.support.processes import free_ports
 
 __all__ = ["ConnectWorker", "connectors"]
 

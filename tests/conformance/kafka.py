@@ -14,7 +14,6 @@ import base64
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -25,13 +24,13 @@ from types import TracebackType
 from typing import IO, Self
 
 from tests.conformance.raw_client import ConnectionClosedError, RawClient
+from tests.support.processes import free_ports
 
 __all__ = [
     "KAFKA_VERSION",
     "ApacheKafka",
     "KafkaFailedError",
     "fetch_jars",
-    "free_ports",
     "missing_tools",
 ]
 
@@ -122,15 +121,6 @@ def _fast_folder() -> str | None:
     """Return a folder in memory, or None: a controller flushes each write to the disk."""
     memory = Path("/dev/shm")
     return str(memory) if os.access(memory, os.W_OK) else None
-
-
-def free_ports(count: int) -> list[int]:
-    """Return `count` distinct ports that were free a moment ago."""
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [int(each.getsockname()[1]) for each in sockets]
-    for each in sockets:
-        each.close()
-    return ports
 
 
 def _kafka_uuid() -> str:

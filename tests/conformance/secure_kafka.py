@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from tests.conformance.kafka import ApacheKafka, free_ports
+from tests.conformance.kafka import ApacheKafka
+from tests.support.processes import free_ports
 
 __all__ = ["LISTENERS", "SecureKafka", "security_configs"]
 

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import atexit
 import signal
 import socket
 import subprocess
 import sys
-from contextlib import ExitStack
+from itertools import islice
 from pathlib import Path
 from typing import Self
 
@@ -17,13 +18,31 @@ __all__ = ["BrokerProcess", "free_ports"]
 HOST = "127.0.0.1"
 SLOW = "no controller found yet among the voters"
 """The note that a broker writes if it finds no controller soon, as on a busy machine."""
+PORTS = range(21_000, 32_000, 10)
+"""Below the ports that systems choose themselves. The gaps are for further brokers of a cluster."""
 
 
 def free_ports(count: int) -> list[int]:
-    """Return ports that were free a moment ago."""
-    with ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server((HOST, 0))) for _ in range(count)]
-        return [each.getsockname()[1] for each in sockets]
+    """Return ports that no other test gets while this process runs.
+
+    A port from the system could go to another socket before the test's server listens on it.
+    """
+    ports = list(islice(filter(_claim, PORTS), count))
+    assert len(ports) == count, f"fewer than {count} ports of {PORTS} are free"
+    return ports
+
+
+def _claim(port: int) -> bool:
+    """Reserve a free TCP port among all processes of tests, by a UDP socket with its number."""
+    claim = socket.socket(type=socket.SOCK_DGRAM)
+    try:
+        claim.bind((HOST, port))
+        socket.create_server((HOST, port)).close()
+    except OSError:
+        claim.close()
+        return False
+    atexit.register(claim.close)
+    return True
 
 
 class BrokerProcess:
