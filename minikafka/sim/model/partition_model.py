@@ -148,7 +148,7 @@ class PartitionModel:
         if chain.end >= start:
             return []
         for history in (self.committed, () if source is None else source.entries):
-            first = bisect_left(history, chain.end, key=lambda entry: entry.base_offset)
+            first = bisect_right(history, chain.end, key=lambda entry: entry.next_offset)
             last = bisect_left(history, start, key=lambda entry: entry.base_offset)
             missing = list(history[first:last])
             if missing and missing[-1].next_offset <= self.compacted_below:
@@ -465,7 +465,8 @@ class ClusterModel:
 
 def _up_to(history: Sequence[Entry], start: Offset, batch: Batch) -> list[Entry]:
     """Return the entries from `start` through `batch`; none if `history` lacks the batch."""
-    first = bisect_left(history, start, key=lambda entry: entry.base_offset)
+    # DeleteRecords can make a log start inside a batch.
+    first = bisect_right(history, start, key=lambda entry: entry.next_offset)
     last = bisect_right(history, batch.base_offset, key=lambda entry: entry.base_offset)
     entries = list(history[first:last])
     known = entries[-1] if entries else None

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any, cast
 
+import pytest
+
 from minikafka.records.batch import Batch, stamp
 from minikafka.records.batch_builder import build_batch
 from minikafka.records.record_parser import DecodedRecord
@@ -64,6 +66,15 @@ def test_opened_log_stands_for_what_it_held_before_the_crash() -> None:
     assert [entry.base_offset for entry in expected.followed(found, batch(2), old)] == [2]
     assert found.entries == old.entries
     assert [entry.base_offset for entry in expected.followed(chain(), batch(1))] == [1]
+
+
+@pytest.mark.parametrize("compacted_below", [3, 4])
+def test_log_may_start_inside_a_batch_that_compaction_has_removed(compacted_below: int) -> None:
+    """The entry of that batch comes first, so that the chain has no gap."""
+    whole, rest = chain(batch(0), batch(1, 2), batch(3)), Chain(cast("Any", None), root=2)
+    expected = PartitionModel("t-0", internal=False, compacted_below=compacted_below)
+    expected.committed = list(whole.entries)
+    assert expected.followed(rest, batch(3)) == whole.entries[1:]
 
 
 def test_entry_is_found_by_any_offset_in_it() -> None:
