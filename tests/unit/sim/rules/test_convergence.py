@@ -180,6 +180,25 @@ def test_compacted_replicas_may_start_at_different_offsets() -> None:
     assert found(scenario) is None
 
 
+def test_compacted_replicas_may_differ_only_after_a_permitted_loss() -> None:
+    """One replica has removed the only record of a key."""
+
+    async def scenario(s: Simulation) -> Any:
+        await s.cluster.create_topic("c", config={"cleanup.policy": "compact"})
+        await s.cluster.client().produce("c", 0, [(b"a", b"x")])
+        await s.converged()
+        await s.sleep(1)
+        log = s.invariants.model.brokers[2].replicas.partition(("c", 0)).log
+        log._observer = None  # the rules of compaction would end the run
+        log.roll()
+        assert log.replace(log.segments[:1], [])
+        before = name(wrong_replicas(s))
+        s.invariants.model.partition(log).permitted_losses = 1
+        return before, wrong_replicas(s)
+
+    assert found(scenario) == ("R21", None)
+
+
 def test_replicas_that_know_other_producers_break_r21() -> None:
     """Who leads next would take a retry for a new batch."""
 
