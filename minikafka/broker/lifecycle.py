@@ -74,7 +74,7 @@ class BrokerLifecycle:
     ) -> None:
         self._services = services
         self.incarnation_id = incarnation_id
-        self._previous_broker_epoch = previous_broker_epoch
+        self.previous_broker_epoch = previous_broker_epoch
         self._log_directory = log_directory
         self._advertised = advertised
         self._advertised_to_brokers = advertised_to_brokers
@@ -167,7 +167,7 @@ class BrokerLifecycle:
                 "rack": services.config.broker_rack,
                 "is_migrating_zk_broker": False,
                 "log_dirs": [] if self._log_directory == ZERO_ID else [self._log_directory],
-                "previous_broker_epoch": self._previous_broker_epoch,
+                "previous_broker_epoch": self.previous_broker_epoch,
             },
         )
         return int(response.broker_epoch)

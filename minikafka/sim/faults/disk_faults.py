@@ -37,6 +37,8 @@ async def changed_log(simulation: Simulation, draws: Random) -> None:
             broker.disk.rot(name, position, draws.randrange(8))
             if simulation.hosting.reads_all_records:
                 simulation.invariants.model.disk_damaged(broker.id)
+            else:
+                simulation.invariants.model.unread_damage[broker.id] = None
         await _start_again(simulation, broker, draws)
 
 

@@ -307,6 +307,7 @@ class ClusterModel:
         unclean_asked: partitions for which the scenario requests unclean elections
             (ElectLeaders).
         unclean_starts: by incarnation of a broker, whether the previous one ended uncleanly.
+        unread_damage: brokers whose disk has damage that a start need not find.
         living: the latest incarnation of each broker.
         producer_blocks: assigned blocks of producer ids, as (first, count).
         identities: producer ids and epochs in responses to producers.
@@ -334,6 +335,7 @@ class ClusterModel:
         self.asked: dict[tuple[BrokerId, BrokerId, int], Any] = {}
         self.unclean_asked: dict[Key, None] = {}
         self.unclean_starts: dict[uuid.UUID, bool] = {}
+        self.unread_damage: dict[BrokerId, None] = {}
         self.living: dict[BrokerId, uuid.UUID] = {}
         self.producer_blocks: list[tuple[int, int]] = []
         self.identities: dict[tuple[int, int], None] = {}

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Coroutine
+from random import Random
 from typing import Any
 
 import aiokafka  # noqa: F401 - clients are plugged if they are loaded before the run
 from msgspec.structs import replace
 
 from minikafka.broker.partition import Partition
+from minikafka.sim.faults.disk_faults import changed_log
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.profiles import PROFILES
 from minikafka.sim.rules.convergence import (
@@ -261,6 +263,21 @@ def test_damage_that_a_start_does_not_read_is_found_and_repaired() -> None:
 
     config = {"log.memory.max.bytes": 2000}
     assert run(scenario, seed=1, topics={"t": 1}, config=config).error is None
+
+
+def test_damage_that_a_start_finds_counts_as_an_unclean_shutdown() -> None:
+    """The broker leaves each ELR, so the controller may elect the last known leader (C6)."""
+
+    async def scenario(s: Simulation) -> bool:
+        await s.cluster.client().produce("t", 0, [b"x" * 200])
+        await s.converged()
+        model = s.invariants.model
+        await changed_log(s, Random(0))
+        [damaged] = model.unread_damage
+        return model.unclean_starts[model.living[damaged]]
+
+    result = run(scenario, seed=1, topics={"t": 1}, config={"log.memory.max.bytes": 100_000})
+    assert (result.error, result.value) == (None, True)
 
 
 def test_trial_restarts_a_broker_that_reads_damage_after_the_last_fault() -> None:
