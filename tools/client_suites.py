@@ -26,9 +26,9 @@ from tests.conformance.kafka import (
     ApacheKafka,
     KafkaFailedError,
     fetch_jars,
-    free_ports,
     missing_tools,
 )
+from tests.support.processes import free_ports
 
 __all__ = ["KafkaPython", "Librdkafka", "Suite", "differences", "main", "recorded", "run_test"]
 
