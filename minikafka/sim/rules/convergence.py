@@ -206,8 +206,9 @@ def wrong_replicas(simulation: Simulation) -> Unmet | None:
         start = max(max(log.log_start_offset, log.gaps_below) for _, log in present)
         first_broker, first = present[0]
         content, epochs = _content(first, start), _epochs(first, start)
-        # After a permitted loss, a replica may have compacted by a marker that is gone.
-        compacted = first.config.compacted and not partition.may_have_lost
+        # One replica may have removed aborted records before a permitted loss took their marker.
+        has_lost = partition.permitted_losses > 0 or partition.revived
+        compacted = first.config.compacted and not has_lost
         # A follower keeps a log start offset that its new leader has not received.
         kept = max(log.log_start_offset for _, log in present)
         for broker, log in present[1:]:

@@ -194,6 +194,7 @@ def test_compacted_replicas_may_differ_only_after_a_permitted_loss() -> None:
         log._observer = None  # the rules of compaction would end the run
         log.roll()
         assert log.replace(log.segments[:1], [])
+        s.invariants.model.partition(log).unclean_count = 1  # an election without a loss
         before = name(wrong_replicas(s))
         s.invariants.model.partition(log).permitted_losses = 1
         return before, wrong_replicas(s)
