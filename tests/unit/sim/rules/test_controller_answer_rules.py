@@ -17,8 +17,6 @@ from minikafka.sim.rules.invariants import REGISTERED, Answer
 from minikafka.wire.versions import ApiKey
 from tests.unit.sim.rules.test_controller_rules import ID, image, state
 
-assert controller_answer_rules, "importing it registers the rules"
-
 
 def wrong(
     key: ApiKey,

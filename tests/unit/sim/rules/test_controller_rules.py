@@ -25,10 +25,8 @@ from minikafka.metadata.metadata_records import (
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.metadata_history import Recorded, note_election
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER, ClusterModel, PartitionModel
-from minikafka.sim.rules import controller_rules
+from minikafka.sim.rules import controller_rules  # noqa: F401 - registers the rules
 from minikafka.sim.rules.invariants import REGISTERED, Replica
-
-assert controller_rules, "importing it registers the rules"
 
 ID = UUID(int=5)
 

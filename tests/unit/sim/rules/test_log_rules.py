@@ -23,8 +23,6 @@ from minikafka.sim.rules.invariants import REGISTERED, Hook, Opened, Replica
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
-assert log_rules, "importing it registers the rules"
-
 
 def batch(base_offset: int, epoch: int = 0, value: bytes = b"v") -> Batch:
     """Return a stamped batch of one record."""

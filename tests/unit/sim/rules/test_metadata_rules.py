@@ -21,8 +21,6 @@ from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules import metadata_rules
 from minikafka.sim.rules.invariants import REGISTERED, Applied
 
-assert metadata_rules, "importing it registers the rules"
-
 PARTITION = TopicPartition("t", 0)
 
 

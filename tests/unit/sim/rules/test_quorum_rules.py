@@ -20,8 +20,6 @@ from minikafka.sim.rules.invariants import REGISTERED, Hook, Opened
 from minikafka.wire.versions import ApiKey
 from tests.support.builders import append, open_log, quorum_machine
 
-assert quorum_rules, "importing it registers the rules"
-
 VOTERS = (1, 2, 3)
 
 

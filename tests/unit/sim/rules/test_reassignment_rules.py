@@ -20,8 +20,6 @@ from minikafka.sim.model.partition_model import ClusterModel, Loss, PartitionMod
 from minikafka.sim.rules import reassignment_rules
 from minikafka.sim.rules.invariants import REGISTERED, Applied
 
-assert reassignment_rules, "importing it registers the rules"
-
 NAME = TopicPartition("t", 0)
 TOPIC_ID = UUID(int=1)
 

@@ -24,8 +24,6 @@ from minikafka.sim.rules.invariants import (
     Replica,
 )
 
-assert replication_rules, "importing it registers the rules"
-
 TOPIC_ID = uuid.UUID(int=7)
 NAME = TopicPartition("t", 0)
 LAG_MAX_MS = 1_000

@@ -8,11 +8,9 @@ from typing import Any, cast
 from minikafka.base.ids import TopicPartition
 from minikafka.sim.model.log_views import LogView, SegmentView
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.rules import upkeep_rules
+from minikafka.sim.rules import upkeep_rules  # noqa: F401 - registers the rules
 from minikafka.sim.rules.invariants import REGISTERED, Transacted, Upkept
 from minikafka.transactions.metadata import TransactionMetadata
-
-assert upkeep_rules, "importing it registers the rules"
 
 
 def wrong(

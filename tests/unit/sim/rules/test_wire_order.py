@@ -241,7 +241,7 @@ def test_body_of_a_big_frame_costs_nothing() -> None:
 
 @pytest.mark.parametrize("version", [0, 1])
 @pytest.mark.parametrize("cuts", [(), (1,), (21,)])
-def test_only_the_first_sasl_handshake_allows_frames_without_headers(version, cuts) -> None:
+def test_only_sasl_handshake_v0_allows_frames_without_headers(version, cuts) -> None:
     """The answer to a password is then an empty frame; aiokafka 0.12 logs in that way."""
     key = ApiKey.SASL_HANDSHAKE
     request = build_request(key, version, {"mechanism": "PLAIN"})
