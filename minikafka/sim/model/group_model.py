@@ -300,8 +300,8 @@ class OffsetsModel:
             known = former.get(member_id)
             joining = member.awaiting_join is not None
             syncing = member.awaiting_sync is not None
-            # A JoinGroup response renews the session only if it starts a generation. The one to
-            # a static member that returns to a stable group does not (KIP-345).
+            # A JoinGroup response renews the session only if it starts a generation. A static
+            # member that returns to a stable group starts no generation (KIP-345).
             if (
                 known is None
                 or (known.joining and not joining and is_new_generation)

@@ -187,8 +187,8 @@ class PartitionModel:
         """Return the hash of the records before a log that starts at `start`.
 
         Args:
-            source: the leader's log, or the replica's own log before a crash. It decides if a
-                disk has lost a file with records that were never committed.
+            source: the leader's log, or the replica's own log before a crash. Only this log
+                has the hash if a disk has lost a file with uncommitted records.
         """
         if source is not None and start == source.root:
             return source.root_hash
@@ -307,7 +307,7 @@ class ClusterModel:
         unclean_asked: partitions for which the scenario requests unclean elections
             (ElectLeaders).
         unclean_starts: by incarnation of a broker, whether the previous one ended uncleanly.
-        unread_damage: brokers whose disk has damage that a start need not find.
+        unread_damage: brokers with a flipped bit in a file that they may not read at startup.
         living: the latest incarnation of each broker.
         producer_blocks: assigned blocks of producer ids, as (first, count).
         identities: producer ids and epochs in responses to producers.

@@ -77,7 +77,7 @@ class InvariantObserver:
         self._model.brokers[self._id] = broker
         self._model.disks[self._id] = broker.directory_id
         if self._id in self._model.unread_damage and broker.lifecycle.previous_broker_epoch < 0:
-            self._model.disk_damaged(self._id)  # this start has found it
+            self._model.disk_damaged(self._id)  # the broker has found the damage
         self._model.started(self._id, broker.lifecycle.incarnation_id)
         self._run("started", Started(broker, self._model))
 

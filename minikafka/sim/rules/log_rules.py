@@ -136,7 +136,7 @@ def _leader_completeness(replica: Replica) -> str | None:
         expected.unclean_epoch = None
         expected.forget_lacking(chain, replica.epoch)
         return None
-    # A chain counts as holding the records before its start, also if a disk has lost them.
+    # `Chain.holds` is True for records before the log's start, even if a disk has lost them.
     first = expected.lost_with_first_file(replica.broker)
     if first and _loss_is_permitted(replica, first):
         expected.permit_loss(first)

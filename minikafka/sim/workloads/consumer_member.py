@@ -94,7 +94,7 @@ class ConsumerProtocolClient:
         self._lives = 0
         self._target: tuple[TopicPartition, ...] | None = None
         self._owned: tuple[TopicPartition, ...] = ()
-        self._tells_owned = False
+        self._sends_owned = False
         self._heartbeats = Heartbeats(
             self._link,
             self._HEARTBEAT,
@@ -146,9 +146,9 @@ class ConsumerProtocolClient:
             shape["rebalance_timeout"] = self._plan.rebalance_ms
             shape["subscribed_topic_names"] = list(self._groups.topics)
             shape["server_assignor"] = self._plan.assignor
-        if sends_all_fields or self._tells_owned:
+        if sends_all_fields or self._sends_owned:
             shape["topic_partitions"] = self._said()
-        self._tells_owned = False
+        self._sends_owned = False
         return shape
 
     def _said(self) -> list[Mapping[str, object]]:
@@ -246,7 +246,7 @@ class ConsumerProtocolClient:
         self._owned = target
         self._reading.keep(target)
         self._views.take(self._name, self._member_id, added)
-        self._tells_owned = True
+        self._sends_owned = True
         self._heartbeats.hurry()
 
     async def _fetch_offsets(self, places: tuple[TopicPartition, ...]) -> bool:

@@ -117,9 +117,9 @@ class StreamsGroupClient(ConsumerProtocolClient):
             shape |= self._application()
         elif self._draws.random() < _REPORTS:
             shape |= self._offsets()
-        if sends_all_fields or self._tells_owned or self._epoch == JOIN_EPOCH:
+        if sends_all_fields or self._sends_owned or self._epoch == JOIN_EPOCH:
             shape |= _shown(self._tasks)
-        self._tells_owned = False
+        self._sends_owned = False
         return shape
 
     def _application(self) -> Shape:
@@ -209,7 +209,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         epoch = self._draws.choice(epochs)
         if epoch is None or self._epoch == JOIN_EPOCH:
             return
-        self._tells_owned = False
+        self._sends_owned = False
         try:
             await self._link.ask(self._HEARTBEAT, {**self._shape(False), "member_epoch": epoch})
         except (ConnectionLost, KafkaError):
@@ -249,7 +249,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         await super()._reconcile()
         if lives == self._lives:
             self._tasks = goal
-            self._tells_owned = True
+            self._sends_owned = True
             self._heartbeats.hurry()
 
     def _places(self, tasks: Iterable[TaskId]) -> tuple[TopicPartition, ...]:
