@@ -10,8 +10,8 @@ from typing import Any
 
 from minikafka.bench.send_log import TimedSend
 from minikafka.bench.settings import Setting
-from minikafka.check.anomalies import find_anomalies
-from minikafka.check.history import History
+from minikafka.histories.anomalies import find_anomalies
+from minikafka.histories.history import History
 
 __all__ = ["Figures", "Span", "figures_of", "percentile"]
 

@@ -8,7 +8,7 @@ from itertools import product
 from typing import Literal, TypeAlias
 
 from minikafka.base.seeds import Seeds
-from minikafka.check.anomalies import Rules
+from minikafka.histories.anomalies import Rules
 
 __all__ = [
     "CLIENT_METADATA_MAX_AGE_MS",

@@ -1,1 +1,1 @@
-"""Histories of clients, and the anomalies in them. Pure."""
+"""`minikafka check`: finds the records that an application loses or repeats, and the cause."""

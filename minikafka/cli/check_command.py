@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
 
+from minikafka.check.simulated.application_check import ApplicationCheck, CheckImpossible
 from minikafka.cli.check_options import COMMAND, CheckOptions
 from minikafka.cli.engines import run_on
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.output import show_note
-from minikafka.sim.applications.application_check import ApplicationCheck, CheckImpossible
 from minikafka.sim.runner.job import JobRefused
 from minikafka.sim.runner.seed_runner import WorkerFailed
 

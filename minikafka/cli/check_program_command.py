@@ -6,14 +6,14 @@ from collections.abc import Sequence
 
 from minikafka.check.findings import merged_findings
 from minikafka.check.input_records import PARTITIONS
+from minikafka.check.process.input_topics import input_topics
+from minikafka.check.process.program_baseline import CheckedProgram
+from minikafka.check.process.program_check import check_program
+from minikafka.check.process.program_process import ProgramFailed
 from minikafka.cli.check_options import COMMAND, CheckOptions
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.running import run_until_signal
-from minikafka.programs.input_topics import input_topics
-from minikafka.programs.program_baseline import CheckedProgram
-from minikafka.programs.program_check import check_program
-from minikafka.programs.program_process import ProgramFailed
 
 __all__ = ["check_command"]
 

@@ -18,7 +18,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from minikafka.sim.applications.application_check import (
+    from minikafka.check.simulated.application_check import (
         ApplicationFailed,
         check_application,
     )
@@ -97,8 +97,8 @@ _HOMES = {
     **dict.fromkeys(_CHAOS, "minikafka.sim.faults.common_faults"),
     **dict.fromkeys(_CHECKS, "minikafka.sim.checks"),
     **dict.fromkeys(_ERRORS, "minikafka.sim.engine.sim_errors"),
-    "ApplicationFailed": "minikafka.sim.applications.application_check",
-    "check_application": "minikafka.sim.applications.application_check",
+    "ApplicationFailed": "minikafka.check.simulated.application_check",
+    "check_application": "minikafka.check.simulated.application_check",
     "Host": "minikafka.sim.engine.hosts",
     "Result": "minikafka.sim.scenario",
     "Simulation": "minikafka.sim.simulation",

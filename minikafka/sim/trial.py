@@ -19,8 +19,8 @@ from minikafka.base.errors import KafkaError
 from minikafka.base.ids import TopicPartition
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.replicas import log_cleaner
-from minikafka.check.anomalies import Anomaly, Rules, find_anomalies
-from minikafka.check.history import History
+from minikafka.histories.anomalies import Anomaly, Rules, find_anomalies
+from minikafka.histories.history import History
 from minikafka.sim.checks import no_acked_lost, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
 from minikafka.sim.faults.group_faults import GROUP_KINDS

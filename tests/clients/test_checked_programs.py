@@ -10,12 +10,12 @@ from pathlib import Path
 
 import pytest
 
+from minikafka.check.process import program_run
+from minikafka.check.process.program_baseline import Baseline, CheckedProgram
+from minikafka.check.process.program_causes import ProgramCause
+from minikafka.check.process.program_check import program_findings
+from minikafka.check.process.program_run import ProgramRun
 from minikafka.check.record_story import STORY_LINES_MAX
-from minikafka.programs import program_run
-from minikafka.programs.program_baseline import Baseline, CheckedProgram
-from minikafka.programs.program_causes import ProgramCause
-from minikafka.programs.program_check import program_findings
-from minikafka.programs.program_run import ProgramRun
 from tests.house.tree import ROOT
 
 pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from minikafka.check.process import input_topics, program_run
 from minikafka.cli import main
-from minikafka.programs import input_topics, program_run
 from tests.house.tree import ROOT
 
 PROGRAM = str(ROOT / "tests" / "support" / "program_with_mistake.py")

@@ -106,7 +106,7 @@ def test_run_without_faults_shows_how_the_application_works(
         "records": 10,
         "outputs": [],
     }
-    target = "minikafka.sim.applications.application_trial:run_application"
+    target = "minikafka.check.simulated.application_trial:run_application"
     (report,) = run_seeds(Job(target, options), [0], jobs=1)
     assert report.ok, report.text
     normal = json.loads(report.text)

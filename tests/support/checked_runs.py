@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.record_story import STORY_LINES_MAX
-from minikafka.sim.applications.application_trial import run_application
+from minikafka.check.simulated.application_trial import run_application
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 

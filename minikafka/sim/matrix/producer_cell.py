@@ -6,8 +6,8 @@ import asyncio
 import logging
 from random import Random
 
-from minikafka.check.history import History
 from minikafka.cluster.remote.remote_cluster import parse_bootstrap_servers
+from minikafka.histories.history import History
 from minikafka.sim.matrix.broker_faults import BrokerFault
 from minikafka.sim.matrix.matrix_table import CellOutcome, CellScenario
 from minikafka.sim.matrix.producer_outcome import producer_outcome, record_story

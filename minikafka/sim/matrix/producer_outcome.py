@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from minikafka.check.history import History, Place
+from minikafka.histories.history import History, Place
 from minikafka.sim.matrix.matrix_table import LETTERS, CellOutcome
 
 __all__ = ["producer_outcome", "record_story"]

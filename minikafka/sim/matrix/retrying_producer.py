@@ -20,9 +20,9 @@ from dataclasses import dataclass
 from random import Random
 
 from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.check.history import History, Send
 from minikafka.cluster.client_connection import ConnectionLost
 from minikafka.cluster.remote.remote_cluster import RemoteCluster
+from minikafka.histories.history import History, Send
 from minikafka.records.batch_builder import build_batch
 from minikafka.records.record_parser import DecodedRecord
 from minikafka.sim.matrix.produce_link import ProduceLink

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from minikafka.check.history import History
+from minikafka.histories.history import History
 from minikafka.sim.workloads.rack_reader import read_by_rack
 
 if TYPE_CHECKING:

@@ -7,8 +7,8 @@ import re
 
 import pytest
 
+from minikafka.check.simulated import application_check
 from minikafka.cli import main
-from minikafka.sim.applications import application_check
 
 
 @pytest.fixture(autouse=True)

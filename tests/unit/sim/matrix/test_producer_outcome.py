@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.check.history import History
+from minikafka.histories.history import History
 from minikafka.sim.matrix.producer_outcome import producer_outcome, record_story
 
 PLACE = ("orders", 0)

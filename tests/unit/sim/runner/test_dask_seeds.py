@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 import pytest
 
+from minikafka.check.simulated import application_check
 from minikafka.cli import main
-from minikafka.sim.applications import application_check
 from minikafka.sim.runner.dask_seeds import run_seeds_on_dask
 from minikafka.sim.runner.job import Job, JobRefused
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.check.history import History
+from minikafka.histories.history import History
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.workloads.client_workload import ClientWorkload

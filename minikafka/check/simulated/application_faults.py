@@ -1,0 +1,175 @@
+"""Faults that hit an application between two steps of its work.
+
+Each fault waits for a certain step, for example the seventh commit. So a run of a few seconds meets
+the moments that matter, however fast the application works.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine, Sequence
+from random import Random
+from typing import Any
+
+from aiokafka import AIOKafkaConsumer
+
+from minikafka.check.application_run import RunStep, StepKind
+from minikafka.check.simulated.application_process import ApplicationProcess
+from minikafka.check.simulated.client_calls import ClientCalls, Membership
+from minikafka.check.simulated.lost_leader import lose_last_replica, lose_leader
+from minikafka.check.simulated.step_recorder import StepRecorder
+from minikafka.requests.fault_rule import FaultRule
+from minikafka.sim.simulation import Simulation
+
+__all__ = ["ApplicationFaults"]
+
+_STEPS: tuple[StepKind, ...] = ("received", "sent", "acknowledged", "committed")
+_DELAY_S_MAX = 0.05
+_FAULTS_MAX = 3
+_DOWN_S = (0.1, 2.0)
+_VISIT_S = (0.1, 3.0)
+_REFUSAL = "TOPIC_AUTHORIZATION_FAILED"
+
+
+class ApplicationFaults:
+    """The faults of one run, drawn from its seed.
+
+    Args:
+        outputs: the topics whose produce requests may fail.
+        records: number of input records.
+        last_replica: let leaders fail while they are the only replica in sync.
+
+    Attributes:
+        lasting: True while a fault keeps the application from its work.
+    """
+
+    def __init__(
+        self,
+        simulation: Simulation,
+        recorder: StepRecorder,
+        process: ApplicationProcess,
+        calls: ClientCalls,
+        outputs: Sequence[str],
+        records: int,
+        *,
+        last_replica: bool,
+    ) -> None:
+        self._simulation = simulation
+        self._recorder = recorder
+        self._process = process
+        self._calls = calls
+        self._outputs = outputs
+        self._records = records
+        self._last_replica = last_replica
+        self._draws = Random(f"{simulation.seed}:application")  # noqa: S311 - reproducible
+        self.lasting = False
+
+    async def cause(self) -> None:
+        """Cause one to three faults in sequence, or one broker fault with several brokers."""
+        if len(self._simulation.brokers) > 1:
+            await self._lose_leader()
+            return
+        draws = self._draws
+        kinds: list[Callable[[], Coroutine[Any, Any, None]]] = [self._kill, self._kill]
+        kinds += [self._stop, self._rebalance]
+        if self._outputs:
+            kinds += [self._lose_response, self._refuse]
+        for _ in range(draws.randint(1, _FAULTS_MAX)):
+            fault = draws.choice(kinds)
+            # Prefer early steps, because some kinds of steps are rare.
+            count = int(self._records ** draws.random())
+            await self._reached(draws.choice(_STEPS), count)
+            await fault()
+            self._simulation.faults += 1
+
+    async def _reached(self, kind: StepKind, count: int) -> None:
+        """Wait until the application has made `count` more steps of a kind."""
+        reached = asyncio.get_running_loop().create_future()
+        left = count
+
+        def on_step(step: RunStep) -> None:
+            nonlocal left
+            left -= step.kind == kind
+            if not left and not reached.done():
+                reached.set_result(None)
+
+        self._recorder.on_step.append(on_step)
+        try:
+            await reached
+        finally:
+            self._recorder.on_step.remove(on_step)
+
+    async def _wait_a_little(self) -> None:
+        """Let half of the faults hit right after the step, and the others between two steps."""
+        if self._draws.random() < 0.5:
+            await asyncio.sleep(self._draws.uniform(0, _DELAY_S_MAX))
+
+    async def _kill(self) -> None:
+        """Kill the application, and start it again."""
+        await self._wait_a_little()
+        self._process.kill()
+        await asyncio.sleep(self._draws.uniform(*_DOWN_S))
+        self._process.start()
+
+    async def _stop(self) -> None:
+        """Stop the application with SIGTERM. Its supervisor starts it again."""
+        await self._wait_a_little()
+        self._process.stop()
+
+    async def _rebalance(self) -> None:
+        """Let another consumer join the application's group for a while."""
+        membership = self._calls.membership
+        if membership is not None and membership.consumer.subscription():
+            self.lasting = True
+            await self._simulation.host("visitor").spawn(self._visit(membership))
+            self.lasting = False
+
+    async def _lose_leader(self) -> None:
+        """Let the leader of a partition with results fail, after some of the results."""
+        await self._reached("acknowledged", int(self._records ** self._draws.random()))
+        self.lasting = True
+        topic = self._draws.choice(self._outputs)
+        lose = lose_last_replica if self._last_replica else lose_leader
+        await lose(
+            self._simulation,
+            self._draws,
+            topic,
+            lambda: self._reached("acknowledged", 1),
+        )
+        self.lasting = False
+        self._simulation.faults += 1
+
+    async def _visit(self, membership: Membership) -> None:
+        """Join the group, and leave it without having processed or committed anything."""
+        visitor = AIOKafkaConsumer(
+            *sorted(membership.consumer.subscription()),
+            bootstrap_servers=self._simulation.bootstrap,
+            enable_auto_commit=False,
+            **membership.options,
+        )
+        self._recorder.lent = visitor.assignment
+        self._recorder.add("rebalanced", text="another consumer joined the group")
+        await visitor.start()
+        await asyncio.sleep(self._draws.uniform(*_VISIT_S))
+        self._recorder.lent = tuple
+        self._recorder.add("rebalanced", text="the other consumer left the group")
+        await visitor.stop()
+
+    async def _lose_response(self) -> None:
+        """Lose the response to the next produce request."""
+        await self._fail("lost its response", drop=True, after=True)
+
+    async def _refuse(self) -> None:
+        """Answer the next produce request with an error that is not retriable."""
+        await self._fail(f"got {_REFUSAL}", error=_REFUSAL)
+
+    async def _fail(self, what: str, **action: Any) -> None:
+        topic = self._draws.choice(self._outputs)
+
+        def fires() -> bool:
+            self._recorder.add("fault", text=f"a produce request to {topic} {what}")
+            return True
+
+        self._simulation.cluster.faults.add(
+            FaultRule("Produce", topic=topic, times=1, when=fires, **action)
+        )

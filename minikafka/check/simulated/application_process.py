@@ -1,0 +1,113 @@
+"""Runs an application as a process of a host, under a supervisor that starts it again."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from signal import SIGTERM
+from typing import Any
+
+from minikafka.check.simulated.step_recorder import StepRecorder
+from minikafka.sim.engine.hosts import Host, Incarnation
+
+__all__ = ["ApplicationProcess"]
+
+RESTART_S = 1.0
+"""The supervisor's pause before it starts an application that has ended."""
+GRACE_S = 30.0
+"""Time between SIGTERM and SIGKILL, as in Kubernetes."""
+
+
+class ApplicationProcess:
+    """The process of an application.
+
+    Args:
+        application: returns the coroutine of a new process.
+    """
+
+    def __init__(
+        self,
+        host: Host,
+        recorder: StepRecorder,
+        application: Callable[[], Coroutine[Any, Any, Any]],
+    ) -> None:
+        self._host = host
+        self._recorder = recorder
+        self._application = application
+        self._working: asyncio.Task[Any] | None = None
+        self._ended = asyncio.Event()
+        self._how = ""
+        self._supervising = asyncio.create_task(self._supervise())
+        self.start()
+
+    def start(self) -> None:
+        """Start the process; no effect if it runs."""
+        if self._working is None:
+            self._working = self._host.start(self._run)
+        elif not self._host.up:
+            self._recorder.started()
+            self._working = self._host.restart()
+
+    def kill(self) -> None:
+        """End the process at once; no effect if it does not run."""
+        if self._host.up:
+            self._host.crash()
+            self._recorder.ended("killed")
+
+    def stop(self) -> None:
+        """Send SIGTERM, and SIGKILL if the process has not ended in time.
+
+        Without a handler for the signal, the application's coroutine is cancelled. The supervisor
+        starts the application again.
+        """
+        if not self._host.up or self._working is None:
+            return
+        self._recorder.signalled()
+        if not self._host.signal(SIGTERM):
+            self._working.cancel()
+        self._host.network.loop.call_later(GRACE_S, self._insist, self._host.incarnation)
+
+    def _insist(self, incarnation: Incarnation) -> None:
+        if incarnation.alive:
+            self.kill()
+            self.start()
+
+    def close(self) -> None:
+        """End the process and its supervisor permanently."""
+        self._supervising.cancel()
+        self._host.program = None
+        self._host.crash()
+
+    async def _run(self) -> None:
+        """Run the application as `asyncio.run` does, and store how it ended."""
+        how = "it returned"
+        try:
+            await self._application()
+        except asyncio.CancelledError:
+            how = ""
+        except (Exception, SystemExit) as error:  # noqa: BLE001 - an application may raise anything
+            how, name = str(error), type(error).__name__
+            if name not in how:
+                how = f"{name}: {how}".rstrip(": ")
+        await _end_tasks(self._host.incarnation)
+        self._how = how
+        self._ended.set()
+
+    async def _supervise(self) -> None:
+        """Start the application again whenever it has ended."""
+        while True:
+            await self._ended.wait()
+            self._ended.clear()
+            if self._host.up:
+                self._host.crash()
+                self._recorder.ended("stopped", self._how)
+                await asyncio.sleep(RESTART_S)
+                self.start()
+
+
+async def _end_tasks(incarnation: Incarnation) -> None:
+    """Cancel the other tasks of a process, and wait for their end."""
+    left = [task for task in incarnation.pending_tasks() if task is not asyncio.current_task()]
+    for task in left:
+        task.cancel()
+    await asyncio.gather(*left, return_exceptions=True)

@@ -1,0 +1,1 @@
+"""Histories of clients, and the anomalies in them. Pure."""

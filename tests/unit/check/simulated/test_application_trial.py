@@ -1,0 +1,27 @@
+"""Which applications are refused before the first run."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.check.simulated.application_trial import check_importable
+
+
+@pytest.mark.parametrize(
+    ("application", "complaint"),
+    [
+        ("worker", "must look like module:function"),
+        ("no_such_module:main", "cannot import no_such_module"),
+        ("json:loads", "json:loads is not an async function"),
+        ("json:nothing", "json has no function 'nothing'"),
+    ],
+)
+def test_wrong_application_is_refused(application: str, complaint: str) -> None:
+    """The message names what is wrong."""
+    with pytest.raises(ValueError, match=complaint):
+        check_importable(application)
+
+
+def test_async_function_is_accepted() -> None:
+    """It need not be called `main`."""
+    check_importable("asyncio:sleep")

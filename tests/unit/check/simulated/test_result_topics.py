@@ -1,0 +1,44 @@
+"""The settings of result topics, and topics that fit the simulated cluster."""
+
+from __future__ import annotations
+
+from aiokafka.admin import NewTopic
+
+from minikafka.check.simulated.result_topics import (
+    created_settings,
+    durability_settings,
+    fitted_topic,
+)
+
+
+def test_only_settings_that_matter_are_kept() -> None:
+    """Brokers call the replication factor a default."""
+    configs = {
+        "default.replication.factor": "1",
+        "retention.ms": "5",
+        "min.insync.replicas": "1",
+    }
+    assert durability_settings(configs) == {
+        "replication.factor": "1",
+        "min.insync.replicas": "1",
+    }
+
+
+def test_settings_of_a_created_topic() -> None:
+    """The broker's default says nothing; an assignment has a replication factor."""
+    assert created_settings(NewTopic("a", 1, 3)) == {"replication.factor": "3"}
+    assert created_settings(NewTopic("a", -1, -1, {0: [1, 2]})) == {"replication.factor": "2"}
+    unclean = {"unclean.leader.election.enable": "True"}
+    assert created_settings(NewTopic("a", 1, 1, topic_configs=unclean)) == {
+        "replication.factor": "1",
+        "unclean.leader.election.enable": "true",
+    }
+
+
+def test_topic_fits_one_broker() -> None:
+    """Most simulated clusters have only one, which could never have two replicas in sync."""
+    topic = NewTopic("a", -1, -1, {0: [1, 2, 3], 1: [2, 3, 1]}, {"min.insync.replicas": "2"})
+    fitted = fitted_topic(topic, 1)
+    assert (fitted.num_partitions, fitted.replication_factor) == (2, 1)
+    assert fitted.topic_configs == {}
+    assert fitted_topic(topic, 4) is topic

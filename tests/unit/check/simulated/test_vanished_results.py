@@ -1,0 +1,88 @@
+"""The story of an acknowledged result that no consumer can read names the brokers."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from minikafka.base.ids import TopicPartition
+from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.application_run import Position, RunStep
+from minikafka.check.simulated.vanished_results import why_vanished, with_broker_steps
+from minikafka.sim.stories.cluster_recorder import ClusterStep
+
+INVOICES = TopicPartition("invoices", 0)
+ACKNOWLEDGED = RunStep(2.0, "acknowledged", ("order-1",), Position("invoices", 0, 4), number=1)
+CLUSTER = [
+    ClusterStep(0.5, "elected", 2, INVOICES, epoch=0),
+    ClusterStep(1.9, "stored", 2, INVOICES, start=4, end=5),
+    ClusterStep(2.5, "power", 3),
+    ClusterStep(3.0, "power", 2),
+    ClusterStep(11.0, "elected", 1, INVOICES, epoch=1),
+    ClusterStep(20.0, "elected", 2, INVOICES, epoch=2),
+]
+
+
+def test_result_is_lost_with_its_leader() -> None:
+    """Other brokers and later elections are no part of the story."""
+    committed = RunStep(2.1, "committed")
+    steps = with_broker_steps([ACKNOWLEDGED, committed], {}, CLUSTER)
+    assert steps[:2] == [ACKNOWLEDGED, committed]
+    assert [(step.at_s, step.text) for step in steps[2:]] == [
+        (3.0, "broker 2 lost power"),
+        (11.0, "broker 1 became the leader of invoices-0 without the result"),
+    ]
+    assert all(step.records == ("order-1",) for step in steps[2:])
+
+
+def test_result_that_is_in_the_log_has_no_broker_steps() -> None:
+    """A consumer can read it."""
+    results = {"order-1": [Position("invoices", 0, 4)]}
+    assert with_broker_steps([ACKNOWLEDGED], results, CLUSTER) == [ACKNOWLEDGED]
+
+
+def led(at_s: float, broker: int, *isr: int, **more: Any) -> ClusterStep:
+    """Return the election of a leader."""
+    return ClusterStep(at_s, "elected", broker, INVOICES, isr=isr, **more)
+
+
+def acknowledged(acks: str) -> ClusterStep:
+    """Return the leader's response to the producer."""
+    return ClusterStep(2.0, "acknowledged", 2, INVOICES, start=4, end=5, text=acks)
+
+
+@pytest.mark.parametrize(
+    ("acks", "elections", "in_sync_min", "cause"),
+    [
+        ("1", [led(0.5, 2, 2, 3, 4), led(9.0, 3, 3, 4)], 2, AnomalyCause.RESULT_VANISHED),
+        ("all", [led(0.5, 2, 2), led(9.0, 2, 2)], 1, AnomalyCause.ONE_REPLICA),
+        ("all", [led(0.5, 2, 2, 3, 4), led(9.0, 2, 2, unclean=True)], 1, AnomalyCause.ONE_IN_SYNC),
+        (
+            "all",
+            [led(0.5, 2, 2, 3, 4), led(9.0, 2, 2, unclean=True)],
+            2,
+            AnomalyCause.UNCLEAN_ELECTION,
+        ),
+        (
+            "all",
+            [led(0.5, 2, 2, 3, 4), led(9.0, 3, 3, unclean=True)],
+            1,
+            AnomalyCause.UNCLEAN_ELECTION,
+        ),
+    ],
+)  # fmt: skip
+def test_cause_follows_from_the_settings(
+    acks: str, elections: list[ClusterStep], in_sync_min: int, cause: AnomalyCause
+) -> None:
+    """Each has another cure."""
+    steps = sorted([*elections, acknowledged(acks)])
+    found = why_vanished([ACKNOWLEDGED], {}, steps, {"invoices": in_sync_min})
+    assert found == {"order-1": cause}
+
+
+def test_last_replica_in_sync_is_named() -> None:
+    """The reader sees why no other broker had the result."""
+    alone = ClusterStep(2.5, "isr", 2, INVOICES, isr=(2,))
+    steps = with_broker_steps([ACKNOWLEDGED], {}, sorted([*CLUSTER, alone]))
+    assert steps[1].text == "broker 2 lost power while only it was in sync with invoices-0"
