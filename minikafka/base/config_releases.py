@@ -26,12 +26,10 @@ _BEFORE_4_0 = {**FORMER_TOPIC_KEYS, **read_table("segment.bytes INT 1073741824 T
 
 # Topic configs by the first release that has them.
 _ADDED = {
-    "3.9": (
-        "compression.gzip.level", "compression.lz4.level", "compression.zstd.level",
-        "local.retention.bytes", "local.retention.ms", "message.timestamp.after.max.ms",
-        "message.timestamp.before.max.ms", "remote.log.copy.disable",
-        "remote.log.delete.on.disable", "remote.storage.enable",
-    ),
+    "3.0": ("local.retention.bytes", "local.retention.ms", "remote.storage.enable"),
+    "3.6": ("message.timestamp.after.max.ms", "message.timestamp.before.max.ms"),
+    "3.8": ("compression.gzip.level", "compression.lz4.level", "compression.zstd.level"),
+    "3.9": ("remote.log.copy.disable", "remote.log.delete.on.disable"),
     "4.2": ("max.decompressed.message.bytes",),
     "4.4": (
         "errors.deadletterqueue.group.enable", "remote.copy.lag.bytes", "remote.copy.lag.ms",

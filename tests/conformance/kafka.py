@@ -143,7 +143,7 @@ class ApacheKafka:
         brokers: number of nodes; each is broker and controller.
         config: further broker properties; they win over the defaults here.
         java_options: options of the JVM, heap and compiler.
-        version: the release, at least 3.9.
+        version: the release, at least 3.3. Before 3.9, the voters are fixed.
         first_id: id of the first node.
         racks: `broker.rack` of each node.
     """
@@ -212,12 +212,17 @@ class ApacheKafka:
         for node in self.node_ids:
             self._write_properties(node)
             tool = ["kafka.tools.StorageTool", "format", "-t", cluster_id]
-            tool += ["-c", str(self._properties(node)), "--initial-controllers", voters]
+            tool += ["-c", str(self._properties(node))]
+            tool += [] if self._has_fixed_voters else ["--initial-controllers", voters]
             self._run_tool(self._java(libs, tool))
         for node in self.node_ids:
             self._processes[node] = self._run_node(libs, node)
         for node in self.node_ids:
             self._wait_ready(node)
+
+    @property
+    def _has_fixed_voters(self) -> bool:
+        return self.version < "3.9"
 
     def _run_node(self, libs: Path, node: int) -> subprocess.Popen[bytes]:
         log = (self._dir / f"node-{node}.log").open("ab")
@@ -264,6 +269,11 @@ class ApacheKafka:
             "log.dirs": self._dir / f"data-{node}",
             "group.initial.rebalance.delay.ms": 0,
         }
+        if self._has_fixed_voters:
+            del config["controller.quorum.bootstrap.servers"]
+            config["controller.quorum.voters"] = ",".join(
+                f"{each}@127.0.0.1:{self._ports[each][1]}" for each in self.node_ids
+            )
         config |= dict.fromkeys(REPLICATED_INTERNAL_TOPICS, factor)
         config |= dict.fromkeys(IN_SYNC_INTERNAL_TOPICS, min(2, factor))
         if node in self.racks:

@@ -17,6 +17,15 @@ pytestmark = [pytest.mark.conformance, pytest.mark.time_limit(600)]
 
 PATCHES = {
     "2.8": "2.8.2",
+    "3.0": "3.0.2",
+    "3.1": "3.1.2",
+    "3.2": "3.2.3",
+    "3.3": "3.3.2",
+    "3.4": "3.4.1",
+    "3.5": "3.5.2",
+    "3.6": "3.6.2",
+    "3.7": "3.7.2",
+    "3.8": "3.8.1",
     "3.9": "3.9.2",
     "4.0": "4.0.2",
     "4.1": "4.1.2",
@@ -54,7 +63,7 @@ def test_release_lists_what_the_real_broker_lists(name: str) -> None:
     patch = PATCHES[name]
     real = (
         ZooKeeperKafka(java_options=FAST_START, version=patch)
-        if name == "2.8"
+        if name < "3.3"
         else ApacheKafka(java_options=FAST_START, version=patch)
     )
     with real as kafka:

@@ -27,7 +27,7 @@ ZOOKEEPER = 0
 
 
 class ZooKeeperKafka(ApacheKafka):
-    """One broker with ZooKeeper, for Apache Kafka 2.8; otherwise the same as `ApacheKafka`."""
+    """One broker with ZooKeeper, for Apache Kafka 2.8 to 3.2; otherwise the same as `ApacheKafka`."""
 
     def __init__(
         self,

@@ -13,6 +13,7 @@ from typing import Protocol
 
 from msgspec import Struct
 
+from minikafka.base.config import NEWEST_RELEASE
 from minikafka.base.seeds import Generator
 from minikafka.security.sasl.exchange import AuthenticationRefused, InvalidCredentials
 
@@ -77,6 +78,7 @@ class ScramExchange:
         find: returns the account for a name, or None; the second argument is True if the name is
             the id of a delegation token.
         chance: draws the nonce.
+        release: of Kafka, which decides how the nonce of the final message is compared.
     """
 
     def __init__(
@@ -84,7 +86,9 @@ class ScramExchange:
         mechanism: str,
         find: Callable[[str, bool], ScramAccount | None],
         chance: Generator,
+        release: str = NEWEST_RELEASE,
     ) -> None:
+        self._release = release
         self._hash = SCRAM_HASHES[mechanism]
         self._find = find
         self._chance = chance
@@ -122,11 +126,17 @@ class ScramExchange:
         self._messages = f"{message['bare']},{response}"
         return response.encode()
 
+    def _accepts_nonce(self, nonce: str) -> bool:
+        """Compare as the release does: librdkafka up to 2.6.0 sends its own nonce twice."""
+        if self._release >= "4.0":
+            return nonce == self._nonce
+        return self._release < "3.7" or nonce.endswith(self._nonce)
+
     def _final(self, text: str, account: ScramAccount) -> bytes:
         message = _FINAL.fullmatch(text)
         if message is None:
             raise InvalidCredentials("Invalid SCRAM client final message format")
-        if message["nonce"] != self._nonce:
+        if not self._accepts_nonce(message["nonce"]):
             raise InvalidCredentials("Invalid client nonce in the final client message.")
         signed = f"{self._messages},{message['bare']}".encode()
         signature = hmac.digest(account.keys.stored_key, signed, self._hash)

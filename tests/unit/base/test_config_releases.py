@@ -11,7 +11,10 @@ from minikafka.base.errors import KafkaError
 from minikafka.metadata.configs import check_topic_configs
 from minikafka.wire.releases import RELEASES
 
-COUNTS = {"2.8": 26, "3.9": 36, "4.0": 33, "4.1": 34, "4.2": 35, "4.3": 35, "4.4": 38}
+COUNTS = {
+    "2.8": 26, "3.0": 29, "3.1": 29, "3.2": 29, "3.3": 29, "3.4": 29, "3.5": 29, "3.6": 31,
+    "3.7": 31, "3.8": 34, "3.9": 36, "4.0": 33, "4.1": 34, "4.2": 35, "4.3": 35, "4.4": 38,
+}  # fmt: skip
 """How many `LogConfig` of each release defines; 4.1 added internal.segment.bytes."""
 
 
@@ -32,9 +35,10 @@ def test_newest_release_has_all() -> None:
 @pytest.mark.parametrize(
     ("name", "value", "releases"),
     [
-        ("message.format.version", "2.8-IV1", ["2.8", "3.9"]),
+        ("message.format.version", "2.8-IV1", [*RELEASES[:-5]]),
         ("errors.deadletterqueue.group.enable", "true", ["4.4"]),
-        ("segment.bytes", "1000", ["2.8", "3.9"]),
+        ("segment.bytes", "1000", [*RELEASES[:-5]]),
+        ("compression.zstd.level", "5", [*RELEASES[-7:]]),
         ("retention.ms", "5", [*RELEASES]),
     ],
 )

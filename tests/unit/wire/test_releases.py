@@ -28,12 +28,12 @@ def test_release_has_its_name_in_several_forms(given: str | float, name: str) ->
 
 
 @pytest.mark.parametrize(
-    "given", ["5.0", "3.5", "4", "", "latest", 4, 3.5, True, "3.9-rc1", "3.9\n4.0"]
+    "given", ["5.0", "3.10", "4", "", "latest", 4, 2.7, True, "3.9-rc1", "3.9\n4.0"]
 )
 def test_error_lists_the_releases(given: str | float) -> None:
     """A user sees what can be emulated."""
     with pytest.raises(
-        ValueError, match=r"^version must be 2\.8, 3\.9, .* or 4\.4, not "
+        ValueError, match=r"^version must be 2\.8, 3\.0, .* or 4\.4, not "
     ) as raised:
         release_name(given)
     assert str(raised.value).endswith(repr(given))
@@ -85,7 +85,8 @@ def test_features_of_a_new_cluster() -> None:
         name: {key: each.initial for key, each in get_release(name).features.items()}
         for name in RELEASES
     }
-    assert levels["2.8"] == {}
+    assert levels["2.8"] == levels["3.2"] == {}
+    assert levels["3.6"] == {"metadata.version": 14}
     assert levels["3.9"] == {"metadata.version": 21, "kraft.version": 1}
     assert levels["4.0"]["transaction.version"] == 2
     assert [levels[name].get("share.version") for name in RELEASES[-4:]] == [0, 1, 1, 2]

@@ -6,6 +6,7 @@ import hashlib
 import hmac
 import random
 from base64 import b64decode, b64encode
+from contextlib import suppress
 
 import pytest
 
@@ -123,3 +124,26 @@ def test_wrong_password() -> None:
     server.step(FIRST, 0)
     with pytest.raises(InvalidCredentials):
         server.step(f"{BARE_FINAL},p={PROOF}".encode(), 0)
+
+
+@pytest.mark.parametrize(
+    ("release", "accepted"), [("3.6", 3), ("3.7", 2), ("3.9", 2), ("4.0", 1), ("4.4", 1)]
+)
+def test_nonce_is_compared_as_in_the_release(release: str, accepted: int) -> None:
+    """The forms are the right nonce, that of librdkafka 2.6.0, and another one."""
+    credential, whole = keys(), BARE_FINAL.removeprefix("c=biws,r=")
+    salted = hashlib.pbkdf2_hmac("sha256", b"pencil", credential.salt, 4096)
+    client_key = hmac.digest(salted, b"Client Key", "sha256")
+    users = []
+    for nonce in (whole, f"rOprNGfwEbeRWgbNEkqO{whole}", "other"):
+        server = ScramExchange(
+            "SCRAM-SHA-256", lambda name, _: ScramAccount(name, credential), Nonce(), release
+        )
+        final = f"c=biws,r={nonce}".encode()
+        signed = b",".join([FIRST[3:], server.step(FIRST, 0), final])
+        mask = hmac.digest(credential.stored_key, signed, "sha256")
+        proof = bytes(a ^ b for a, b in zip(client_key, mask, strict=True))
+        with suppress(InvalidCredentials):
+            server.step(final + b",p=" + b64encode(proof), 0)
+        users.append(server.user)
+    assert users == ["user"] * accepted + [None] * (3 - accepted)
