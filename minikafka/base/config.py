@@ -21,6 +21,7 @@ from minikafka.base.config_keys import (
     ConfigType,
     ConfigValue,
     UpdateMode,
+    double_text,
 )
 from minikafka.base.config_own import OWN_KEYS
 from minikafka.base.config_releases import FORMER_TOPIC_KEYS, topic_keys
@@ -58,6 +59,8 @@ def _broker_value(name: str, text: str | None) -> ConfigValue:
 
 def config_text(value: str | int | float | bool) -> str:
     """Return a config value as Kafka writes it: `true`, not `True`."""
+    if isinstance(value, float):
+        return double_text(value)
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 

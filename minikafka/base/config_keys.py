@@ -6,6 +6,8 @@ Error messages are Kafka's own. Counterpart: org.apache.kafka.common.config.Conf
 
 from __future__ import annotations
 
+import math
+import re
 from collections.abc import Mapping
 from enum import Enum, IntEnum
 from types import MappingProxyType
@@ -21,6 +23,7 @@ __all__ = [
     "ConfigValue",
     "ConfigWarning",
     "UpdateMode",
+    "double_text",
     "read_table",
 ]
 
@@ -63,6 +66,28 @@ class UpdateMode(Enum):
 
 
 _BITS = {ConfigType.SHORT: 16, ConfigType.INT: 32, ConfigType.LONG: 64}
+_DOUBLE = (
+    r"([+-]?(?:NaN|Infinity))|([+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?)[fFdD]?"
+    r"|([+-]?0[xX](?:[0-9a-fA-F]+\.?[0-9a-fA-F]*|\.[0-9a-fA-F]+)[pP][+-]?[0-9]+)[fFdD]?"
+)
+"""The forms that Java's Double.parseDouble reads: a name, a decimal number or a hexadecimal one."""
+_DIGITS_MAX = 1000
+"""Bounds the time for reading a number."""
+
+
+def double_text(value: float) -> str:
+    """Return a number as Java's Double.toString writes it.
+
+    >>> [double_text(each) for each in (0.5, 1e7, 0.00012, float("inf"))]
+    ['0.5', '1.0E7', '1.2E-4', 'Infinity']
+    """
+    if not math.isfinite(value):
+        return "NaN" if math.isnan(value) else "Infinity" if value > 0 else "-Infinity"
+    if value == 0 or 1e-3 <= abs(value) < 1e7:
+        return repr(value)
+    shortest = next(text for n in range(1, 17) if float(text := f"{value:.{n}E}") == value)
+    digits, _, exponent = shortest.partition("E")
+    return f"{digits}E{int(exponent)}"
 
 
 class ConfigKey(Struct, frozen=True):
@@ -131,19 +156,25 @@ class ConfigKey(Struct, frozen=True):
                 raise self._refusal(given, "Expected value to be either true or false")
             return text.lower() == "true"
         if self.type is ConfigType.DOUBLE:
-            try:
-                return float(text)
-            except ValueError:
-                raise self._refusal(text, "Not a number of type DOUBLE") from None
+            return self._double(text)
         if self.type is ConfigType.LIST:
             return tuple(item.strip() for item in text.split(",")) if text else ()
         return text
+
+    def _double(self, text: str) -> float:
+        found = re.fullmatch(_DOUBLE, text) if len(text) <= _DIGITS_MAX else None
+        if found is None:
+            raise self._refusal(text, "Not a number of type DOUBLE")
+        try:
+            return float.fromhex(found[3]) if found[3] else float(found[1] or found[2])
+        except OverflowError:
+            return -math.inf if text.startswith("-") else math.inf
 
     def _integer(self, text: str) -> int:
         limit = 1 << (_BITS[self.type] - 1)
         digits = text[1:] if text[:1] in ("+", "-") else text
         # int() accepts underscores and spaces, Java's parser does not.
-        if digits.isdecimal() and -limit <= int(text) < limit:
+        if digits.isdecimal() and len(digits) <= _DIGITS_MAX and -limit <= int(text) < limit:
             return int(text)
         raise self._refusal(text, f"Not a number of type {self.type.name}")
 
@@ -211,6 +242,7 @@ class ConfigKey(Struct, frozen=True):
                 )
 
     def _refusal(self, value: object, reason: str) -> ConfigError:
+        value = double_text(value) if isinstance(value, float) else value
         return ConfigError(f"Invalid value {value} for configuration {self.name}: {reason}")
 
 

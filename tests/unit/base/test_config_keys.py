@@ -10,6 +10,7 @@ from minikafka.base.config_keys import (
     ConfigType,
     ConfigValue,
     UpdateMode,
+    double_text,
     read_table,
 )
 
@@ -109,3 +110,21 @@ def test_passwords_are_sensitive() -> None:
     assert [
         kind.name for kind in list(ConfigType)[1:] if _key(f"{kind.name} ~ R").sensitive
     ] == ["PASSWORD"]
+
+
+@pytest.mark.parametrize(
+    ("text", "shown"),
+    [("1e7", "1.0E7"), (".5d", "0.5"), ("0x1p-1", "0.5"), ("1e-4f", "1.0E-4"), ("NaN", "NaN")],
+)
+def test_doubles_are_read_and_written_as_in_java(text: str, shown: str) -> None:
+    """Java has suffixes, and another notation for large and small numbers."""
+    value = read_table("ratio DOUBLE 0 T")["ratio"].parse(text)
+    assert isinstance(value, float)
+    assert double_text(value) == shown
+
+
+@pytest.mark.parametrize("text", ["inf", "nan", "1_0", "0,5", "٣", "0x1", ""])
+def test_doubles_that_java_refuses(text: str) -> None:
+    """Python reads most of them."""
+    with pytest.raises(ConfigError, match="Not a number of type DOUBLE"):
+        read_table("ratio DOUBLE 0 T")["ratio"].parse(text)
