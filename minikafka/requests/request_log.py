@@ -11,6 +11,7 @@ from minikafka.base.arguments import checks_arguments
 from minikafka.base.errors import ErrorCode
 from minikafka.requests.fault_rule import FaultRule
 from minikafka.requests.fault_rules import ActiveFault
+from minikafka.requests.hidden_secrets import without_secrets
 from minikafka.requests.protocol_names import api_named
 from minikafka.requests.request_journal import RequestJournal
 from minikafka.requests.request_parts import parts_of
@@ -49,7 +50,8 @@ class RecordedRequest:
         client_id: the client's `client.id`; "" if it has none.
         broker: id of the broker that got the request.
         topics: names of the topics in the request; the id of a topic that no longer exists.
-        request: the decoded request. The records of a large Produce request are None.
+        request: the decoded request. The records of a large Produce request are None. Passwords,
+            tokens and keys are `[hidden]`, also in the response.
         response: the decoded response, without the records of a large Fetch response; None if the
             client got no response.
         errors: the different error codes in the response, without NONE.
@@ -69,18 +71,19 @@ class RecordedRequest:
     def request(self) -> Any:
         """Decode the request."""
         header, request = self._exchange.header, self._exchange.request
-        if not isinstance(request, memoryview):
-            return request
-        return decode_request(header.api_key, header.api_version, request, header.body_position)
+        if isinstance(request, memoryview):
+            key, version = header.api_key, header.api_version
+            request = decode_request(key, version, request, header.body_position)
+        return without_secrets(header.api_key, request)
 
     @cached_property
     def response(self) -> Any:
         """Decode the response."""
         header, response = self._exchange.header, self._exchange.response
-        if not isinstance(response, (bytes, bytearray, memoryview)):
-            return response or None
-        frame = memoryview(response)[LENGTH_BYTES:]
-        return decode_response(header.api_key, header.api_version, frame)[1]
+        if isinstance(response, (bytes, bytearray, memoryview)):
+            frame = memoryview(response)[LENGTH_BYTES:]
+            response = decode_response(header.api_key, header.api_version, frame)[1]
+        return without_secrets(header.api_key, response or None)
 
     @cached_property
     def topics(self) -> tuple[str, ...]:
