@@ -15,6 +15,7 @@ __all__ = ["AUTHORIZER_KEYS", "AuthorizerConfig", "authorizer_config"]
 
 _CLASS = "authorizer.class.name"
 _SUPER_USERS, _ALLOW = "super.users", "allow.everyone.if.no.acl.found"
+_BUILDER = "principal.builder.class"
 _STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 _WITH_ZOOKEEPER = "kafka.security.authorizer.AclAuthorizer"
 
@@ -44,6 +45,11 @@ def authorizer_config(given: Mapping[str, str]) -> AuthorizerConfig | None:
     if name not in (_STANDARD, _WITH_ZOOKEEPER):
         raise ConfigError(
             f"{_CLASS} must be {_STANDARD} or empty, not {name}: brokers run no Java classes"
+        )
+    builder = given.get(_BUILDER, "").strip()
+    if builder and not builder.endswith(".DefaultKafkaPrincipalBuilder"):
+        raise ConfigError(
+            f"{_BUILDER} must be left out, not {builder}: brokers run no Java classes"
         )
     users = frozenset(filter(None, map(str.strip, given.get(_SUPER_USERS, "").split(";"))))
     for user in sorted(users):

@@ -17,7 +17,7 @@ from minikafka.base.addresses import LISTENER_CONFIGS, ClientListener
 from minikafka.base.config_brokers import BROKER_KEYS
 from minikafka.base.config_keys import ConfigError
 
-__all__ = ["client_listeners", "controller_listener"]
+__all__ = ["client_listeners", "controller_listener", "has_secured_listener", "secured_link"]
 
 _LISTENERS, _ADVERTISED = "listeners", "advertised.listeners"
 _PROTOCOLS, _CONTROLLERS = "listener.security.protocol.map", "controller.listener.names"
@@ -91,10 +91,43 @@ def controller_listener(given: Mapping[str, str]) -> tuple[str, int] | None:
         ConfigError: the configs are malformed.
     """
     for_controllers = _items(given, _CONTROLLERS)
-    for end in _listeners(given) if _LISTENERS in given else ():
-        if end.name in for_controllers:
-            return end.host, end.port
-    return None
+    ends = {each.name: each for each in _listeners(given)} if _LISTENERS in given else {}
+    return next(
+        ((ends[name].host, ends[name].port) for name in for_controllers if name in ends), None
+    )
+
+
+def secured_link(given: Mapping[str, str], host: str) -> ClientListener | None:
+    """Return the first listener for controllers, at `host`, if it has TLS or SASL.
+
+    Raises:
+        ConfigError: the configs are malformed.
+    """
+    name = next(iter(_items(given, _CONTROLLERS)), "").upper()
+    protocol = _protocols(given).get(name) if name else "PLAINTEXT"
+    if protocol is None:
+        raise ConfigError(
+            f"Controller listener with name {name} defined in {_CONTROLLERS} not found in "
+            f"{_PROTOCOLS}"
+        )
+    return (
+        None
+        if protocol == "PLAINTEXT"
+        else ClientListener(host, 0, name=name, protocol=protocol)
+    )
+
+
+def has_secured_listener(given: Mapping[str, str]) -> bool:
+    """Return True if `listeners` has a listener for clients with TLS or SASL, or of unknown kind.
+
+    Raises:
+        ConfigError: `listener.security.protocol.map` is malformed.
+    """
+    protocols, for_controllers = _protocols(given), _items(given, _CONTROLLERS)
+    names = [item.partition(":")[0].upper() for item in _items(given, _LISTENERS)]
+    return _LISTENERS in given and any(
+        protocols.get(name) != "PLAINTEXT" for name in names if name not in for_controllers
+    )
 
 
 def _text(given: Mapping[str, str], name: str) -> str:

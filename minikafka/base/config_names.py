@@ -15,7 +15,12 @@ from minikafka.base.config_brokers import BROKER_KEYS
 from minikafka.base.config_own import OWN_KEYS
 from minikafka.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
 
-__all__ = ["nearest_broker_config", "nearest_topic_config", "unknown_configs"]
+__all__ = [
+    "is_broker_config",
+    "nearest_broker_config",
+    "nearest_topic_config",
+    "unknown_configs",
+]
 
 _LISTENER_PREFIX = "listener.name."
 # Configs of earlier releases. Some resemble a present config that means something else.
@@ -31,16 +36,17 @@ def unknown_configs(names: Iterable[str]) -> list[str]:
     """
     found = []
     for name in names:
-        if (
-            name in BROKER_KEYS
-            or name in OWN_KEYS
-            or name in AUTHORIZER_KEYS
-            or _is_of_a_listener(name)
-        ):
+        if is_broker_config(name) or name.startswith("config.providers."):
             continue
         near = nearest_broker_config(name)
         found.append(name if near is None else f"{name} (did you mean {near}?)")
     return found
+
+
+def is_broker_config(name: str) -> bool:
+    """Return True for a config of brokers, of one of their listeners, or of their authorizer."""
+    known = name in BROKER_KEYS or name in OWN_KEYS or name in AUTHORIZER_KEYS
+    return known or _is_of_a_listener(name)
 
 
 def nearest_broker_config(name: str) -> str | None:

@@ -4,9 +4,15 @@ from __future__ import annotations
 
 from minikafka.base.config_keys import read_table
 
-__all__ = ["OWN_KEYS"]
+__all__ = ["ALLOWED_URLS", "JAAS_FILE", "OWN_KEYS"]
 
-OWN_KEYS = read_table("""
+# System properties of Java. The command line takes them from KAFKA_OPTS.
+JAAS_FILE = "java.security.auth.login.config"
+ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls"
+
+OWN_KEYS = read_table(f"""
 log.memory.max.bytes LONG ~ R 0..
+{JAAS_FILE} STRING ~ R
+{ALLOWED_URLS} STRING ~ R
 """)
 """These configs by name. Tools do not list them, because Kafka's brokers lack them."""

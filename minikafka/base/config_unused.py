@@ -12,7 +12,7 @@ from types import MappingProxyType
 
 from minikafka.base.config_brokers import BROKER_KEYS
 
-__all__ = ["missing_part", "unused_configs"]
+__all__ = ["concerns_security", "missing_part", "unused_configs"]
 
 _PARTS: Mapping[str, str] = MappingProxyType(
     {
@@ -47,10 +47,10 @@ _PARTS: Mapping[str, str] = MappingProxyType(
             transaction.state.log.load.buffer.size
             """,
         "plugins written in Java": """
-            alter.config.policy.class.name client.quota.callback.class config.providers
+            alter.config.policy.class.name client.quota.callback.class
             create.topic.policy.class.name group.share.dlq.manager.class.name
             group.share.persister.class.name group.streams.topology.description.plugin.class
-            principal.builder.class security.providers
+            security.providers
             """,
         "metrics": "controller.performance.* kafka.metrics.* metric*",
         "compression of single formats": """
@@ -74,28 +74,40 @@ _SECURITY = frozenset(
     [
         "sasl.enabled.mechanisms",
         "sasl.jaas.config",
+        "sasl.mechanism.controller.protocol",
+        "sasl.oauthbearer.allow.unverified.audience",
+        "sasl.oauthbearer.allow.unverified.issuer",
         "sasl.oauthbearer.clock.skew.seconds",
         "sasl.oauthbearer.expected.audience",
         "sasl.oauthbearer.expected.issuer",
+        "sasl.oauthbearer.jwks.endpoint.refresh.ms",
         "sasl.oauthbearer.jwks.endpoint.url",
+        "sasl.oauthbearer.jwt.validator.class",
         "sasl.oauthbearer.scope.claim.name",
         "sasl.oauthbearer.sub.claim.name",
+        "sasl.server.callback.handler.class",
+        "sasl.server.max.receive.size",
+        "ssl.cipher.suites",
         "ssl.client.auth",
         "ssl.enabled.protocols",
+        "ssl.endpoint.identification.algorithm",
+        "ssl.engine.factory.class",
         "ssl.key.password",
+        "ssl.keymanager.algorithm",
         "ssl.keystore.certificate.chain",
         "ssl.keystore.key",
         "ssl.keystore.location",
         "ssl.keystore.password",
         "ssl.keystore.type",
         "ssl.principal.mapping.rules",
+        "ssl.trustmanager.algorithm",
         "ssl.truststore.certificates",
         "ssl.truststore.location",
         "ssl.truststore.password",
         "ssl.truststore.type",
     ]
 )
-"""Configs of the groups `sasl.` and `ssl.` that have an effect."""
+"""Configs of the groups `sasl.` and `ssl.` that have an effect, or whose value is checked."""
 
 _OF_LISTENER = r"listener\.name\.[^.]+\.(?:(?:plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\.)?(.+)"
 _PATTERNS = tuple(
@@ -103,6 +115,12 @@ _PATTERNS = tuple(
     for part, patterns in _PARTS.items()
     for pattern in patterns.split()
 )
+
+
+def concerns_security(names: Iterable[str]) -> bool:
+    """Return True if one of the configs may be for TLS, SASL or an authorizer."""
+    begins = ("ssl.", "sasl.", "listener.name.", "java.security.", "super.", "allow.everyone.")
+    return any(name.startswith(begins) for name in names)
 
 
 def unused_configs(names: Iterable[str]) -> list[str]:

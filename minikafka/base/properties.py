@@ -4,19 +4,41 @@ from __future__ import annotations
 
 import codecs
 
-__all__ = ["parse_properties"]
+__all__ = ["decoded_text", "parse_properties"]
 
 _BYTE_ORDER_MARKS = (
     (codecs.BOM_UTF8, "utf-8-sig"),
+    (codecs.BOM_UTF32_LE, "utf-32"),
+    (codecs.BOM_UTF32_BE, "utf-32"),
     (codecs.BOM_UTF16_LE, "utf-16"),
     (codecs.BOM_UTF16_BE, "utf-16"),
 )
 
 
-def parse_properties(data: bytes) -> dict[str, str]:
+def decoded_text(data: bytes) -> str:
+    """Return the text of a file in UTF-8, in Latin-1, or in the encoding of its byte-order mark.
+
+    Raises:
+        ValueError: the data is not text.
+    """
+    encoding = next((name for mark, name in _BYTE_ORDER_MARKS if data.startswith(mark)), None)
+    try:
+        text = data.decode(encoding or "utf-8")
+    except UnicodeDecodeError:
+        text = data.decode("latin-1").removeprefix(codecs.BOM_UTF8.decode("latin-1"))
+    if "\0" in text:
+        raise ValueError("it is not text")
+    # A file that was joined from several ones has a mark at the start of each part.
+    return text.replace("\n\ufeff", "\n")
+
+
+def parse_properties(data: bytes, *, trim: bool = True) -> dict[str, str]:
     r"""Return the settings in the format of java.util.Properties; the last one of a name wins.
 
     Java reads Latin-1. Files in UTF-8 and files with a byte-order mark are accepted, too.
+
+    Args:
+        trim: remove the spaces around values, as Kafka does with its configs.
 
     Raises:
         ValueError: the data is not text, or a `\u` escape is malformed.
@@ -26,15 +48,5 @@ def parse_properties(data: bytes) -> dict[str, str]:
     """
     from javaproperties import loads  # only if the option is given
 
-    encoding = next((name for mark, name in _BYTE_ORDER_MARKS if data.startswith(mark)), None)
-    if encoding is None:
-        try:
-            text = data.decode("utf-8")
-        except UnicodeDecodeError:
-            text = data.decode("latin-1")
-    else:
-        text = data.decode(encoding)
-    if "\0" in text:
-        raise ValueError("it is not text")
-    # Kafka trims values, too.
-    return {name: value.strip() for name, value in loads(text).items() if name}
+    found = loads(decoded_text(data))
+    return {name: value.strip() if trim else value for name, value in found.items() if name}

@@ -11,18 +11,29 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from minikafka.base.addresses import LISTENER_CONFIGS, ClientListener, address_text, check_host
+from minikafka.base.addresses import ClientListener, address_text, check_host
 from minikafka.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
-from minikafka.base.config_listeners import client_listeners, controller_listener
-from minikafka.cli.broker_settings import note_without_effect, read_properties, security_lines
+from minikafka.base.config_listeners import client_listeners, controller_listener, secured_link
+from minikafka.cli.broker_settings import (
+    access_lines,
+    broker_properties,
+    note_without_effect,
+    show_warnings,
+)
 from minikafka.cli.failures import CommandFailed, UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import parse_address, parse_pairs, parse_voters
 from minikafka.cli.running import collect_rarely, run_until_signal
+from minikafka.cluster.cluster_config import provided_config
 from minikafka.cluster.data_directory import DataDirectoryRefused
 from minikafka.cluster.importing.import_refused import ImportRefused
-from minikafka.cluster.listening.cluster_listeners import listener_at, security_protocol
-from minikafka.cluster.standalone import Address, StandaloneBroker, StandaloneOptions
+from minikafka.cluster.listening.cluster_listeners import listeners_at, security_protocol
+from minikafka.cluster.standalone import (
+    Address,
+    StandaloneBroker,
+    StandaloneOptions,
+    StandaloneSecurity,
+)
 from minikafka.wire.releases import release_name
 
 __all__ = ["BrokerArguments", "broker"]
@@ -77,20 +88,27 @@ def _options(typed: BrokerArguments) -> StandaloneOptions:
     if typed.cluster_id is not None and not typed.cluster_id.strip():
         raise ValueError("--cluster-id must not be empty")
     check_host("--advertised-host", typed.advertised_host or "")
-    config = read_properties(typed.properties) if typed.properties else {}
-    if typed.listen is not None:
-        config = {name: text for name, text in config.items() if name not in LISTENER_CONFIGS}
-    config |= parse_pairs("--set", typed.config)
+    config = broker_properties(
+        typed.properties,
+        parse_pairs("--set", typed.config),
+        has_address=typed.listen is not None,
+        has_security=typed.security is not None,
+    )
+    config = provided_config(config)
     node_id = _node_id(typed, config)
     broker_listen = typed.broker_listen
     directories = config.get("log.dirs") or config.get("log.dir") or ""
     data = typed.data or directories.split(",")[0].strip()
     note_without_effect(COMMAND, config)
     voters = _voters(typed, config, node_id)
+    configured = controller_listener(config)
+    if typed.listen is not None and configured == ("", 0):
+        # The option has replaced the addresses of the file.
+        configured = None
     return StandaloneOptions(
         node_id,
         voters,
-        broker_listen=controller_listener(config)
+        broker_listen=configured
         if broker_listen is None
         else parse_address("--broker-listen", broker_listen),
         data=Path(data) if data else None,
@@ -125,8 +143,12 @@ def _listeners(typed: BrokerArguments, config: Mapping[str, str]) -> tuple[Clien
     # A dedicated controller of Kafka has no listener for clients.
     port = 0 if "listeners" in config else PORT
     address = parse_address("--listen", typed.listen or f"{HOST}:{port}")
+    link = secured_link(config, address[0])
+    if link is not None and "listeners" in config and not found and typed.security is None:
+        # The listener that it gets here must not be a way around its TLS and SASL.
+        found = (link,)
     protocol = security_protocol(typed.security)
-    return (listener_at(address, found, typed.advertised_host, protocol),)
+    return listeners_at(*address, found, typed.advertised_host, protocol)
 
 
 def _voters(
@@ -161,31 +183,49 @@ def _bootstrap_servers(options: StandaloneOptions) -> list[Address]:
     return [parse_address(name, server) for server in text.split(",") if server.strip()]
 
 
-async def _serve(options: StandaloneOptions, servers: list[Address]) -> int:
-    if servers:
-        from minikafka.cluster.voters.voter_discovery import find_voters
+async def _with_voters(options: StandaloneOptions, servers: list[Address]) -> StandaloneOptions:
+    """Return the options with the voters that one of the servers names."""
+    from minikafka.cluster.voters.voter_discovery import find_voters
 
-        config = BrokerConfig.parse(options.node_id, options.config)
-        timeout_s = config.initial_broker_registration_timeout_ms / 1000
+    config = BrokerConfig.parse(options.node_id, options.config)
+    timeout_s = config.initial_broker_registration_timeout_ms / 1000
+    with contextlib.closing(StandaloneSecurity(options)) as security:
+        cluster = security.cluster
+        if (
+            cluster
+            and cluster.link
+            and cluster.has_made_keys(cluster.link)
+            and not options.cluster_id
+        ):
+            raise ConfigError(
+                "the controller listener has no keystore, and brokers share the certificates of "
+                "minikafka by their voters: give --voters, --cluster-id or ssl.keystore.location"
+            )
+        connect = () if security.opener is None else (security.opener.open,)
         try:
-            options = replace(options, voters=await find_voters(servers, timeout_s))
+            return replace(options, voters=await find_voters(servers, timeout_s, *connect))
         except TimeoutError as error:
             raise CommandFailed(COMMAND, str(error)) from error
+
+
+async def _serve(options: StandaloneOptions, servers: list[Address]) -> int:
     try:
+        options = await _with_voters(options, servers) if servers else options
         running = StandaloneBroker(options)
-    except ConfigError as error:
-        raise UsageFailed(COMMAND, str(error)) from error
     except (DataDirectoryRefused, ImportRefused) as error:
         raise CommandFailed(COMMAND, str(error)) from error
+    except (ValueError, ImportError) as error:
+        raise UsageFailed(COMMAND, str(error)) from error
     except OSError as error:
         message = f"cannot use the directory {options.data}: {error.strerror or error}"
         raise CommandFailed(COMMAND, message) from error
     try:
+        show_warnings(COMMAND, running.security.warnings)
         await _start(running)
         collect_rarely()
         _, *others = running.addresses.items()
         lines = [f"bootstrap.servers.{name}={address}\n" for name, address in others]
-        lines.append(security_lines(running.client_settings))
+        lines.append(access_lines(COMMAND, running.access))
         sys.stdout.write(f"bootstrap.servers={running.address}\n{''.join(lines)}")
         sys.stdout.flush()
         try:
@@ -205,8 +245,8 @@ async def _start(running: StandaloneBroker) -> None:
         raise CommandFailed(COMMAND, str(error)) from error
     except OSError as error:
         raise CommandFailed(COMMAND, _listen_failure(error)) from error
-    except ValueError as error:
-        # The voters form no valid quorum.
+    except (ValueError, ImportError) as error:
+        # The voters form no valid quorum, or a keystore or a key set cannot be read.
         raise UsageFailed(COMMAND, str(error)) from error
     note = asyncio.get_running_loop().call_later(PATIENCE_S, _note_waiting, running)
     try:

@@ -6,16 +6,31 @@ plugins and of other releases, so one line on stderr lists everything that has n
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Iterable, Mapping
 from pathlib import Path
+from typing import TYPE_CHECKING
 
+from minikafka.base.addresses import LISTENER_CONFIGS
+from minikafka.base.config_listeners import has_secured_listener
 from minikafka.base.config_names import unknown_configs
 from minikafka.base.config_unused import unused_configs
 from minikafka.base.properties import parse_properties
 from minikafka.cli.output import printable
+from minikafka.cluster.cluster_config import provided_config
 
-__all__ = ["note_without_effect", "read_properties", "security_lines"]
+if TYPE_CHECKING:
+    from minikafka.cluster.securing.client_settings import ClientAccess
+
+__all__ = [
+    "access_lines",
+    "broker_properties",
+    "note_without_effect",
+    "read_properties",
+    "security_lines",
+    "show_warnings",
+]
 
 
 def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
@@ -35,6 +50,57 @@ def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
         return parse_properties(data)
     except ValueError as error:
         raise ValueError(f"{option} {path} is no properties file: {error}") from error
+
+
+def broker_properties(
+    path: str | None, typed: Mapping[str, str], *, has_address: bool, has_security: bool
+) -> dict[str, str]:
+    """Return the configs in `KAFKA_OPTS`, in a file and in options; the last one wins.
+
+    Args:
+        has_address: True if an option replaces the addresses of the file's listeners.
+        has_security: True if an option replaces their protocols, too.
+
+    Raises:
+        ValueError: the file cannot be read, or a config is malformed.
+    """
+    config: dict[str, str] = {}
+    if "KAFKA_OPTS" in os.environ:
+        from minikafka.cluster.securing.java_options import java_configs
+
+        config = java_configs(os.environ)
+    config |= read_properties(path) if path else {}
+    if has_address:
+        needed = ("listeners", "listener.security.", "controller.listener.", "config.providers")
+        both = {
+            name: text for name, text in (config | {**typed}).items() if name.startswith(needed)
+        }
+        found = {} if has_security or "listeners" in typed else provided_config(both)
+        keeps = has_secured_listener(found)
+        dropped = LISTENER_CONFIGS[:2] if keeps else LISTENER_CONFIGS
+        config = {name: text for name, text in config.items() if name not in dropped}
+        if keeps:
+            names = (each.partition(":")[0].strip() for each in found["listeners"].split(","))
+            config["listeners"] = ",".join(f"{name}://:0" for name in names if name)
+    return config | {**typed}
+
+
+def show_warnings(command: str, lines: Iterable[str]) -> None:
+    """Write each warning as one line."""
+    for line in lines:
+        sys.stderr.write(f"{command}: {printable(line)}\n")
+
+
+def access_lines(command: str, access: ClientAccess) -> str:
+    """Return the security settings of a Java client as lines of a properties file.
+
+    If a client needs more to log in, write a line about that.
+    """
+    from minikafka.cluster.securing.client_settings import client_settings
+
+    if access.lacks:
+        show_warnings(command, [f"to log in, a client must add {' and '.join(access.lacks)}"])
+    return security_lines(client_settings("java", access))
 
 
 def security_lines(settings: Mapping[str, str]) -> str:

@@ -17,6 +17,7 @@ from minikafka.base.config_keys import ConfigWarning
 from minikafka.base.config_unused import unused_configs
 from minikafka.base.errors import KafkaError
 from minikafka.cli.failures import CommandFailed, UsageFailed
+from minikafka.cli.output import printable
 from minikafka.cli.parsing import TopicSpec, parse_pairs, parse_topic
 from minikafka.cli.running import collect_rarely, run_until_signal
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
@@ -72,18 +73,26 @@ def up(options: UpOptions) -> int:
         users = parse_pairs("--user", options.users, "NAME=PASSWORD")
         if users and not (options.security or listens):
             raise ValueError("--user needs a listener with SASL: add --security sasl_plaintext")
-        cluster = AsyncCluster(
-            options.brokers,
-            config,
-            host=options.host or (None if listens else HOST),
-            port=PORT if options.port is None and not listens else options.port,
-            seed=options.seed,
-            advertised_host=options.advertised_host,
-            version=options.version,
-            import_from=options.import_from or None,
-            security=options.security,
-            users=users or None,
-        )
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always", ConfigWarning)
+            # `_config` has listed the unknown configs.
+            warnings.filterwarnings("ignore", "Kafka does not know", ConfigWarning)
+            cluster = AsyncCluster(
+                options.brokers,
+                config,
+                host=options.host or (None if listens else HOST),
+                port=PORT
+                if options.port is None and (options.host or not listens)
+                else options.port,
+                seed=options.seed,
+                advertised_host=options.advertised_host,
+                version=options.version,
+                import_from=options.import_from or None,
+                security=options.security,
+                users=users or None,
+            )
+        for each in caught:
+            sys.stderr.write(f"{COMMAND}: {printable(str(each.message))}\n")
         server = _http_server(cluster, options)
     except ImportRefused as error:
         raise CommandFailed(COMMAND, str(error)) from error
@@ -96,18 +105,17 @@ def _config(options: UpOptions) -> dict[str, str]:
     """Return the configs of the file and of the options, and list those that have no effect."""
     typed = parse_pairs("--config", options.config)
     plain = all(name in BROKER_KEYS and name not in LISTENER_CONFIGS for name in typed)
-    if plain and not options.properties and not unused_configs(typed):
+    is_given = options.properties or "KAFKA_OPTS" in os.environ
+    if plain and not is_given and not unused_configs(typed):
         return typed
-    from minikafka.cli.broker_settings import note_without_effect, read_properties
+    from minikafka.cli.broker_settings import broker_properties, note_without_effect
 
-    config = read_properties(options.properties) if options.properties else {}
-    if options.host is not None or options.port is not None:
-        config = {name: text for name, text in config.items() if name not in LISTENER_CONFIGS}
-    ignored = [name for name in _OF_ONE_PROCESS if name in config]
-    config |= typed
+    has_address = options.host is not None or options.port is not None
+    config = broker_properties(
+        options.properties, typed, has_address=has_address, has_security=bool(options.security)
+    )
+    ignored = [name for name in _OF_ONE_PROCESS if name in config and name not in typed]
     note_without_effect(COMMAND, config, ignored)
-    # The line above replaces the warning of `AsyncCluster`.
-    warnings.simplefilter("ignore", ConfigWarning)
     return config
 
 
@@ -151,7 +159,7 @@ async def _serve(
 async def _start(cluster: AsyncCluster, options: UpOptions, listeners: str | None) -> None:
     try:
         await cluster.start()
-    except ConfigError as error:
+    except (ConfigError, ImportError) as error:
         raise UsageFailed(COMMAND, str(error)) from error
     except TimeoutError as error:
         raise CommandFailed(COMMAND, f"a broker did not start in time: {error}") from error
@@ -163,12 +171,12 @@ async def _start(cluster: AsyncCluster, options: UpOptions, listeners: str | Non
 
 def _client_lines(cluster: AsyncCluster) -> str:
     """Return the addresses of further listeners, and the security settings of the first one."""
-    from minikafka.cli.broker_settings import security_lines
+    from minikafka.cli.broker_settings import access_lines
 
     return "".join(
         f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
         for name in cluster.listeners[1:]
-    ) + security_lines(cluster.client_settings("java"))
+    ) + access_lines(COMMAND, cluster._access())
 
 
 def _http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer | None:
@@ -252,7 +260,7 @@ async def _create(cluster: AsyncCluster, spec: TopicSpec) -> None:
 
 def _listen_failure(error: OSError, options: UpOptions, listeners: str | None) -> str:
     host, port = options.host or HOST, PORT if options.port is None else options.port
-    if listeners:
+    if listeners and options.host is None and options.port is None:
         return f"cannot listen on {listeners}: {error.strerror}; --port 0 picks free ports"
     if error.errno != errno.EADDRINUSE:
         return f"cannot listen on {host}: {error.strerror or error}"

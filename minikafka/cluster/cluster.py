@@ -26,7 +26,7 @@ from minikafka.base.seeds import Seeds, random_id
 from minikafka.cluster import cluster_topics, moving
 from minikafka.cluster.calls import CLIENT_ID
 from minikafka.cluster.client_metrics import MeasuredClients
-from minikafka.cluster.cluster_config import shared_config
+from minikafka.cluster.cluster_config import shared_config, warn_about
 from minikafka.cluster.faults import Breakable, CheckedLinks
 from minikafka.cluster.hosting import Hosting, LocalHosting
 from minikafka.cluster.importing.importing_cluster import ImportingCluster, ImportSource
@@ -94,7 +94,8 @@ class AsyncCluster(
         host: address on which the brokers listen; "" or "::" for all interfaces, IPv4 and IPv6.
             The default is the one in `listeners`, or 127.0.0.1.
         port: broker i listens on port + i - 1; 0 picks free ports. The default is the one in
-            `listeners`, or 0. With `host` or `port`, brokers have one listener only.
+            `listeners`, or 0. With `host` or `port`, brokers have one listener only, unless a
+            listener has TLS or SASL.
         racks: `broker.rack` of each broker, in order of the ids.
         seed: makes ids and random choices repeatable. Without it, every cluster has new ids.
         transport: how brokers reach each other: "memory" passes objects, "tcp" uses sockets.
@@ -110,7 +111,8 @@ class AsyncCluster(
             no retention limits.
         security: "ssl", "sasl_plaintext" or "sasl_ssl": the protocol of the listener for clients.
             The cluster makes certificates; `client_settings` has the settings for clients.
-        users: passwords by name, for SASL. The default is {"app": "secret"}.
+        users: passwords by name, for SASL. The default is {"app": "secret"}, unless the configs
+            name users. With security="ssl", each name gets a certificate instead.
         schema_registry: start a schema registry, too; see `schema_registry_url`. A number is its
             port; True picks a free one.
 
@@ -163,6 +165,7 @@ class AsyncCluster(
         }
         found = listeners_of(self._configs[1], brokers, host, port, advertised_host, security)
         self._listeners = self._secured(found, config, users)
+        warn_about(self._security_warnings)
         self._replication_factor_given = "default.replication.factor" in config
         self._nodes: dict[int, Node] = {}
         self._view = ClusterView(self._nodes, self._are_connected)
@@ -180,6 +183,7 @@ class AsyncCluster(
         """Start all brokers and wait until each of them accepts clients.
 
         Raises:
+            ConfigError: a keystore or a key set cannot be read.
             OSError: a port is in use. No broker is left running.
             RuntimeError: the cluster was started before; create a new one.
             TimeoutError: a broker did not register within 30 seconds.
@@ -190,7 +194,7 @@ class AsyncCluster(
             loop = asyncio.get_running_loop()
             time = SteadyTime(loop)
             self._hosting = LocalHosting(
-                Network(loop, self._transport, time=time),
+                Network(loop, self._transport, time=time, opener=self._link_opener()),
                 LoopClock(time.time, wall_ms),
                 self._seeds,
             )
@@ -341,7 +345,7 @@ class AsyncCluster(
         listeners = self._bound_listeners.get(broker, place.listeners)
         if isinstance(self._hosting, LocalHosting):
             listeners = self._reserved_ports.reserve(listeners)
-        return Node(
+        return self._new_node(
             broker,
             self._configs[broker],
             cluster_id=self._cluster_id,

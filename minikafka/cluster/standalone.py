@@ -10,15 +10,20 @@ from __future__ import annotations
 import asyncio
 import hashlib
 import socket
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeAlias
 from uuid import UUID
 
-from minikafka.base.addresses import EVERY_INTERFACE, ClientListener
+from msgspec.structs import replace
+
+from minikafka.base.addresses import EVERY_INTERFACE, ClientListener, address_text
 from minikafka.base.clock import LoopClock
 from minikafka.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
+from minikafka.base.config_listeners import secured_link
+from minikafka.base.config_unused import concerns_security
 from minikafka.base.ids import ZERO_ID, short_id
 from minikafka.base.seeds import Seeds, random_id
 from minikafka.cluster.data_directory import DataDirectory, DataDirectoryRefused
@@ -34,12 +39,22 @@ from minikafka.quorum.voters import static_voters
 from minikafka.wire.releases import get_release
 
 if TYPE_CHECKING:
+    from minikafka.cluster.securing.broker_links import LinkOpener
+    from minikafka.cluster.securing.client_settings import ClientAccess
     from minikafka.cluster.securing.cluster_security import ClusterSecurity
+    from minikafka.cluster.securing.run_certificates import SharedCertificates
 
-__all__ = ["Address", "StandaloneBroker", "StandaloneOptions", "cluster_id_of"]
+__all__ = [
+    "Address",
+    "StandaloneBroker",
+    "StandaloneOptions",
+    "StandaloneSecurity",
+    "cluster_id_of",
+]
 
 Address: TypeAlias = tuple[str, int]
 _ID_BYTES = 16
+_AUTHORITY = "certificate-authority.pem"
 
 LOG_MEMORY_MAX_BYTES = 128 << 20
 """The default of log.memory.max.bytes for a broker with a data directory."""
@@ -82,12 +97,94 @@ def cluster_id_of(voters: Mapping[int, Address]) -> str:
     return short_id(UUID(bytes=digest))
 
 
+def _broker_address(options: StandaloneOptions) -> tuple[Address, Address]:
+    """Return where a broker listens for other brokers, and the address that they get."""
+    own = options.voters.get(options.node_id)
+    host = options.listeners[0].host if options.listeners else options.listen[0]
+    bound = options.broker_listen or own or (host, 0)
+    return bound, own or (socket.gethostname() if bound[0] in EVERY_INTERFACE else bound[0], 0)
+
+
+class StandaloneSecurity:
+    """TLS and SASL of a broker's process; `close` removes the keys that it has made.
+
+    Attributes:
+        cluster: None if all listeners are plaintext.
+        opener: of connections to other brokers; None if they are plaintext.
+        warnings: one line for each thing that protects less than it seems to.
+
+    Raises:
+        ConfigError: a config is invalid, or cannot be enforced.
+    """
+
+    def __init__(self, options: StandaloneOptions) -> None:
+        self.cluster: ClusterSecurity | None = None
+        self.opener: LinkOpener | None = None
+        self.warnings: list[str] = []
+        self._certificates: SharedCertificates | None = None
+        bound, advertised = _broker_address(options)
+        link = secured_link(options.config, bound[0])
+        is_open = [each.protocol == "PLAINTEXT" for each in options.listeners] or [True]
+        if link is None and all(is_open) and options.users:
+            raise ConfigError(
+                "--user needs a listener with SASL: add --security sasl_plaintext"
+            )
+        if link is None and (not any(is_open) or options.config.get("authorizer.class.name")):
+            self.warnings.append(
+                f"the controller listener {address_text(*bound)} has no TLS and SASL, and a client "
+                "there can read and change everything; give it SASL_SSL with "
+                "controller.listener.names and listener.security.protocol.map"
+            )
+        if link is None and all(is_open) and not concerns_security(options.config):
+            return
+        try:
+            self._secure(options, link and replace(link, advertised_host=advertised[0]))
+        except BaseException as error:
+            self.close()
+            if isinstance(error, OSError):
+                message = f"cannot keep certificates in {error.filename}: {error.strerror}"
+                raise ConfigError(message) from error
+            raise
+
+    def _secure(self, options: StandaloneOptions, link: ClientListener | None) -> None:
+        from minikafka.cluster.securing.broker_links import LinkOpener
+        from minikafka.cluster.securing.cluster_security import ClusterSecurity
+        from minikafka.cluster.securing.run_certificates import SharedCertificates
+
+        # All brokers of a cluster have the same voters, and so the same authority.
+        name = options.cluster_id or cluster_id_of(options.voters)
+        self._certificates = SharedCertificates(
+            name, options.data and options.data / _AUTHORITY
+        )
+        self.cluster = ClusterSecurity(
+            options.listeners,
+            options.config,
+            options.users,
+            self._certificates.open,
+            link=link,
+            release=options.release,
+        )
+        self.warnings += self.cluster.warnings
+        self.opener = None if link is None else LinkOpener(self.cluster)
+
+    def keep_authority(self) -> None:
+        """Store the certificate authority in the data directory, if the broker has both."""
+        if self._certificates is not None:
+            self._certificates.keep()
+
+    def close(self) -> None:
+        """Remove the keys, as far as no other broker needs them."""
+        if self._certificates is not None:
+            self._certificates.close()
+
+
 class StandaloneBroker:
     """One broker in a process of its own; create it in a running event loop.
 
     Attributes:
         failed: raises the error if the data directory fails. The broker writes nothing after
             that, and the process should end at once.
+        security: of its listeners.
 
     Raises:
         ConfigError: Kafka rejects the value of a config.
@@ -99,9 +196,17 @@ class StandaloneBroker:
         loop = asyncio.get_running_loop()
         self.options = options
         self.failed: asyncio.Future[None] = loop.create_future()
-        self._security = self._secured()
-        needed = {} if self._security is None else self._security.configs
-        given = {**get_release(options.release).config, **needed, **options.config}
+        self.security = StandaloneSecurity(options)
+        try:
+            self._node = self._make_node(loop)
+        except BaseException:
+            self.security.close()
+            raise
+
+    def _make_node(self, loop: asyncio.AbstractEventLoop) -> Node:
+        options, security = self.options, self.security.cluster
+        needed = {} if security is None else security.configs
+        given = {**get_release(options.release).config, **options.config, **needed}
         config = BrokerConfig.parse(options.node_id, given, options.release)
         # Each start needs a new incarnation id, so the seed cannot be chosen.
         seeds = Seeds(fresh_seed())
@@ -120,7 +225,12 @@ class StandaloneBroker:
             storage = FailStopStorage(self._directory.storage, self._on_failure)
         if options.import_from and not storage.list(""):
             self._import(storage, config, cluster_id)
-        self._node = Node(
+        new_node: Callable[..., Node] = Node
+        if security is not None:
+            from minikafka.cluster.securing.secured_node import SecuredNode
+
+            new_node = partial(SecuredNode, security)
+        return new_node(
             options.node_id,
             config,
             cluster_id=cluster_id,
@@ -142,37 +252,17 @@ class StandaloneBroker:
                 self._directory.close()
             raise
 
-    def _secured(self) -> ClusterSecurity | None:
-        """Return what the listeners need for TLS and SASL, or None if all are plaintext."""
-        options = self.options
-        if all(each.protocol == "PLAINTEXT" for each in options.listeners):
-            if options.users:
-                raise ConfigError(
-                    "--user needs a listener with SASL: add --security sasl_plaintext"
-                )
-            return None
-        from minikafka.cluster.securing.cluster_security import ClusterSecurity
-        from minikafka.cluster.securing.run_certificates import shared_certificates
-
-        # All brokers of a cluster have the same voters, and so the same authority.
-        name = options.cluster_id or cluster_id_of(options.voters)
-        return ClusterSecurity(
-            options.listeners, options.config, options.users, lambda: shared_certificates(name)
-        )
-
     def _place(
         self, loop: asyncio.AbstractEventLoop, storage: Storage, config: BrokerConfig
     ) -> Place:
         options = self.options
         memory = config.log_memory_max_bytes
         listeners = options.listeners or (ClientListener(*options.listen),)
-        own = options.voters.get(options.node_id)
-        broker_host, broker_port = options.broker_listen or own or (listeners[0].host, 0)
-        everywhere = broker_host in EVERY_INTERFACE
-        address = own or (socket.gethostname() if everywhere else broker_host, 0)
+        (broker_host, broker_port), address = _broker_address(options)
+        opener = None if self.security.opener is None else self.security.opener.stream
         return Place(
             listeners=listeners,
-            network=Network(loop, "tcp", dict(options.voters)),
+            network=Network(loop, "tcp", dict(options.voters), opener=opener),
             storage=storage,
             clock=LoopClock(loop.time, wall_ms),
             broker_host=broker_host,
@@ -196,14 +286,21 @@ class StandaloneBroker:
         return self._node.addresses
 
     @property
-    def client_settings(self) -> dict[str, str]:
-        """The settings of a Java client of the first listener; valid after `start`."""
-        if self._security is None:
-            return {}
-        from minikafka.cluster.securing.client_settings import client_settings
+    def access(self) -> ClientAccess:
+        """How a client reaches the first listener; valid after `ready`."""
+        from minikafka.cluster.securing.client_settings import ClientAccess
 
-        listener = self._node.listeners[0]
-        return client_settings("java", self._security.access(listener, self.address))
+        if self.security.cluster is None:
+            return ClientAccess(self.address)
+        from minikafka.cluster.securing.scram_users import has_other_password
+
+        listener = next(each for each in self._node.listeners if each.is_advertised)
+        access = self.security.cluster.access(listener, self.address)
+        image = self._node.broker.image
+        if access.user and has_other_password(image, access.mechanism, *access.user):
+            lacks = f"the password of {access.user[0]} that the cluster has stored"
+            return replace(access, user=None, lacks=(*access.lacks, lacks))
+        return access
 
     @property
     def node(self) -> Node:
@@ -234,12 +331,13 @@ class StandaloneBroker:
             await self._node.ready(asyncio.get_running_loop().time() + timeout_s)
         except TimeoutError as error:
             raise TimeoutError(f"not registered within {timeout_s:g} s{self.why}") from error
+        self.security.keep_authority()
         await self._create_users()
 
     async def _create_users(self) -> None:
         """Store the credentials of users who have none yet."""
         known = {user for user, _ in self._node.broker.image.scram_credentials}
-        users = {} if self._security is None else self._security.users
+        users = {} if self.security.cluster is None else self.security.cluster.scram_users
         missing = {user: password for user, password in users.items() if user not in known}
         if missing:
             from minikafka.cluster.securing.scram_users import create_scram_users
@@ -258,6 +356,7 @@ class StandaloneBroker:
         try:
             await self._node.stop()
         finally:
+            self.security.close()
             if self._directory is not None:
                 self._directory.close()
             if self.failed.done():

@@ -8,12 +8,15 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Iterable
-from typing import Literal, TypeAlias
+from typing import TYPE_CHECKING, Literal, TypeAlias
 
 from minikafka.base.clock import TimeSource
 from minikafka.net.channel import Channel, MemoryChannel, ObjectHandler
 from minikafka.net.links import Endpoint, LinkTable
 from minikafka.net.turns import Turns
+
+if TYPE_CHECKING:
+    from minikafka.net.tcp_channel import Opener
 
 __all__ = ["Network", "Transport"]
 
@@ -27,6 +30,7 @@ class Network:
         transport: how brokers of this process communicate.
         addresses: where brokers listen to each other; networks of the same cluster share it.
         time: for timeouts and delays; the default is the loop.
+        opener: opens connections with TLS or SASL to other brokers; None is plaintext.
     """
 
     def __init__(
@@ -35,7 +39,9 @@ class Network:
         transport: Transport = "memory",
         addresses: dict[int, tuple[str, int]] | None = None,
         time: TimeSource | None = None,
+        opener: Opener | None = None,
     ) -> None:
+        self._opener = opener
         self.time: TimeSource = time or loop
         self.turns = Turns(loop, time)
         self.links = LinkTable(self.turns)
@@ -97,6 +103,7 @@ class Network:
             self.time,
             timeout_ms,
             lambda: self._address(target),
+            self._opener,
         )
 
     @property

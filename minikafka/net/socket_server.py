@@ -54,6 +54,7 @@ class Server:
         on_made: called with each connection that has been opened.
 
     Attributes:
+        handler: as above.
         port: the port that is bound, after `start`.
     """
 
@@ -67,7 +68,7 @@ class Server:
         protection: Protection | None = None,
         on_made: Callable[[Connection], None] | None = None,
     ) -> None:
-        self._handler = handler
+        self.handler = handler
         self._on_made = on_made
         self._on_lost = on_lost
         self._protection = protection
@@ -82,6 +83,10 @@ class Server:
         self._held = False
         self._mistakes: set[tuple[str, str]] = set()  # reported already
         self.port = 0
+
+    def protect(self, handler: FrameHandler, protection: Protection) -> None:
+        """Replace the handler and the protection, before `start`."""
+        self.handler, self._protection = handler, protection
 
     @property
     def connections(self) -> tuple[Connection, ...]:
@@ -116,7 +121,7 @@ class Server:
 
         def accept() -> asyncio.BaseProtocol:
             connection = Connection(
-                self._handler,
+                self.handler,
                 next(self._numbers),
                 self._frame_bytes_max,
                 self._turns,

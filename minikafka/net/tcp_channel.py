@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from struct import Struct
+from typing import TypeAlias
 
 from minikafka.base.clock import TimeSource
 from minikafka.net.channel import Channel, PendingRequest
@@ -13,7 +14,10 @@ from minikafka.net.links import Endpoint, LinkTable
 from minikafka.wire.codec import decode_response, encode_request
 from minikafka.wire.framing import FrameError
 
-__all__ = ["TcpChannel"]
+__all__ = ["Opener", "TcpChannel"]
+
+Opener: TypeAlias = Callable[[str, int], Awaitable[asyncio.StreamWriter]]
+"""Returns a connection to a host and a port that is ready for requests, or raises OSError."""
 
 LENGTH = Struct(">i")
 RESPONSE_BYTES_MAX = 1 << 30
@@ -32,9 +36,13 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         time: TimeSource,
         timeout_ms: int,
         address: Callable[[], tuple[str, int] | None],
+        opener: Opener | None = None,
     ) -> None:
         super().__init__(source, target, links, time, timeout_ms)
         self._address = address
+        self._opener = opener
+        # Kept, because a stream closes its transport when it is freed.
+        self._stream: asyncio.StreamWriter | None = None
         self._transport: asyncio.WriteTransport | None = None
         self._connecting: asyncio.Task[None] | None = None
         self._outbox: list[bytes | bytearray | memoryview] = []
@@ -86,9 +94,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         try:
             if address is None:
                 raise OSError("address unknown")
-            transport, _ = await asyncio.get_running_loop().create_connection(
-                lambda: self, *address
-            )
+            transport = await self._open(*address)
         except OSError as error:
             if incarnation == self._incarnation:
                 self._connecting = None
@@ -105,6 +111,14 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         self._transport = transport
         outbox, self._outbox = self._outbox, []
         transport.writelines(outbox)
+
+    async def _open(self, host: str, port: int) -> asyncio.WriteTransport:
+        if self._opener is None:
+            loop = asyncio.get_running_loop()
+            return (await loop.create_connection(lambda: self, host, port))[0]
+        self._stream = await self._opener(host, port)
+        self._stream.transport.set_protocol(self)
+        return self._stream.transport
 
     def connection_lost(self, exc: Exception | None) -> None:
         if self._transport is not None:

@@ -12,7 +12,10 @@ from collections.abc import Mapping, Sequence
 from minikafka.base.config import BROKER_KEYS, ConfigError
 from minikafka.base.config_keys import ConfigValue
 
-__all__ = ["ListenerConfigs"]
+__all__ = ["MECHANISMS", "ListenerConfigs"]
+
+MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER")
+"""The SASL mechanisms that minikafka has."""
 
 
 class ListenerConfigs:
@@ -27,14 +30,22 @@ class ListenerConfigs:
         self._prefix = f"listener.name.{name.lower()}."
         self._layers = layers
 
+    def own_name(self, name: str, mechanism: str | None = None) -> str:
+        """Return the name of a config for this listener only, and for one SASL mechanism."""
+        between = "" if mechanism is None else f"{mechanism.lower()}."
+        return f"{self._prefix}{between}{name}"
+
+    def is_set(self, name: str) -> bool:
+        """Return True if a config is set for this listener or for all."""
+        return any(name in layer or self.own_name(name) in layer for layer in self._layers)
+
     def own_text(self, name: str, mechanism: str | None = None) -> str | None:
         """Return the text of a config that is set for this listener only, or None.
 
         Args:
             mechanism: a SASL mechanism that the config is for.
         """
-        between = "" if mechanism is None else f"{mechanism.lower()}."
-        full = f"{self._prefix}{between}{name}"
+        full = self.own_name(name, mechanism)
         return next((layer[full] for layer in self._layers if full in layer), None)
 
     def text(self, name: str, mechanism: str | None = None) -> str | None:
@@ -61,9 +72,9 @@ class ListenerConfigs:
             raise ConfigError(f"{name} must be a whole number, not {value!r}")
         return value
 
-    def items(self, name: str) -> tuple[str, ...]:
+    def items(self, name: str, mechanism: str | None = None) -> tuple[str, ...]:
         """Return the value of a config that is a list."""
-        value = self.value(name)
+        value = self.value(name, mechanism)
         return value if isinstance(value, tuple) else ()
 
     def client_auth(self, protocol: str) -> str:
@@ -74,4 +85,4 @@ class ListenerConfigs:
         """
         name = "ssl.client.auth"
         found = self.own_text(name) if protocol == "SASL_SSL" else self.text(name)
-        return (found or "none").lower()
+        return (found or "none").strip().lower()

@@ -13,7 +13,7 @@ from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cli.broker_settings import security_lines
 from minikafka.cluster.remote import secure_connection
-from minikafka.cluster.remote.secure_connection import ClientLogin, open_secure_connection
+from minikafka.cluster.securing.secure_connection import ClientLogin, open_secure_connection
 from minikafka.security.sasl.client_tokens import ClientTokens, plain_tokens
 from minikafka.wire.versions import ApiKey
 from tests.support.tls_files import TlsFiles
@@ -159,7 +159,8 @@ def test_mechanism_that_the_broker_lacks(run: Run) -> None:
     """The error lists those of the broker."""
     config = {"sasl.enabled.mechanisms": "SCRAM-SHA-512"}
     with Cluster(1, config, security="sasl_plaintext") as cluster:
-        code, _, err = run(cluster.client_settings("java"), "topics", "list")
+        settings = cluster.client_settings("java", mechanism="PLAIN")
+        code, _, err = run(settings, "topics", "list")
     assert code == 1
     assert "set sasl.mechanism to one that " in err
     assert err.endswith(" has: SCRAM-SHA-512")

@@ -15,7 +15,7 @@ from minikafka.base.addresses import LISTENER_CONFIGS, ClientListener
 from minikafka.base.arguments import one_of
 from minikafka.base.config import BrokerConfig
 
-__all__ = ["ClusterListeners", "listener_at", "listeners_of", "security_protocol"]
+__all__ = ["ClusterListeners", "listeners_at", "listeners_of", "security_protocol"]
 
 _PORT_MAX = 65_535
 _PROTOCOLS = ("plaintext", "ssl", "sasl_plaintext", "sasl_ssl")
@@ -70,8 +70,8 @@ def listeners_of(
     """Return the listeners of a cluster.
 
     Args:
-        config: the listeners are those of `listeners`, unless `host` or `port` is given.
-            `advertised.listeners` applies in any case.
+        config: the listeners are those of `listeners`, unless `host` or `port` is given; see
+            `listeners_at`. `advertised.listeners` applies in any case.
         host: address of the only listener; the default is 127.0.0.1.
         port: port of the only listener of broker 1; the default is a free one.
         advertised_host: replaces the hosts in `advertised.listeners`.
@@ -94,33 +94,45 @@ def listeners_of(
 
         listeners = client_listeners(config.explicit, advertised_host)
     if not listeners or "listeners" not in config.explicit or (host, port) != (None, None):
-        address = "127.0.0.1" if host is None else host, port or 0
-        listeners = (listener_at(address, listeners, advertised_host, protocol),)
+        listeners = listeners_at(host, port, listeners, advertised_host, protocol)
     found = ClusterListeners(listeners, _step(listeners, brokers))
     _check_ports(found, brokers)
     return found
 
 
-def listener_at(
-    address: tuple[str, int],
+def listeners_at(
+    host: str | None,
+    port: int | None,
     configured: tuple[ClientListener, ...],
     advertised_host: str | None,
     protocol: str = "PLAINTEXT",
-) -> ClientListener:
-    """Return the only listener of a broker whose address comes from an option.
+) -> tuple[ClientListener, ...]:
+    """Return the listeners of a broker whose address comes from an option.
+
+    The broker has one listener. But if a configured one has TLS or SASL, all of them stay: the
+    first one gets the port, and the others get free ports.
 
     Args:
+        host: None is 127.0.0.1.
+        port: None is a free port.
         configured: the first one has the name and the address that clients get.
         advertised_host: host that clients get if nothing is configured.
         protocol: security of the listener if nothing is configured, and its name.
     """
-    host, port = address
+    host = "127.0.0.1" if host is None else host
     first = next((each for each in configured if each.is_advertised), None)
     if first is None:
-        return ClientListener(host, port, advertised_host, name=protocol, protocol=protocol)
-    if protocol == "PLAINTEXT":
-        return replace(first, host=host, port=port)
-    return replace(first, host=host, port=port, protocol=protocol)
+        return (
+            ClientListener(host, port or 0, advertised_host, name=protocol, protocol=protocol),
+        )
+    moved = replace(first, host=host, port=port or 0)
+    if protocol != "PLAINTEXT":
+        return (replace(moved, protocol=protocol),)
+    if all(each.protocol == "PLAINTEXT" for each in configured):
+        return (moved,)
+    return tuple(
+        moved if each is first else replace(each, host=host, port=0) for each in configured
+    )
 
 
 def _step(listeners: tuple[ClientListener, ...], brokers: int) -> int:

@@ -7,18 +7,29 @@ around them (KIP-43).
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Callable, Mapping
 from functools import partial
 from types import MappingProxyType
 
-from minikafka.base.errors import ErrorCode, KafkaError
+from minikafka.base.config import BrokerConfig, ConfigError
 from minikafka.base.java_hash import java_hash
 from minikafka.base.seeds import Generator
 from minikafka.broker.broker import Broker
+from minikafka.cluster.listening.bearer_token_rules import key_set_url, token_rules
+from minikafka.cluster.listening.provider_keys import ProviderKeys
 from minikafka.net.connection import LENGTH, Connection, FrameHandler, Slot
-from minikafka.security.listener_configs import ListenerConfigs
+from minikafka.security.listener_configs import MECHANISMS, ListenerConfigs
+from minikafka.security.sasl.bearer_tokens import (
+    BearerUser,
+    TokenRejected,
+    TokenRules,
+    check_signed,
+    check_unsecured,
+)
 from minikafka.security.sasl.exchange import AuthenticationRefused, SaslExchange
-from minikafka.security.sasl.login_modules import plain_passwords
+from minikafka.security.sasl.login_modules import login_module
+from minikafka.security.sasl.oauth_exchange import OauthExchange
 from minikafka.security.sasl.plain_exchange import PlainExchange
 from minikafka.security.sasl.sasl_session import SaslRequest, SaslSession
 from minikafka.security.sasl.scram_exchange import (
@@ -30,6 +41,8 @@ from minikafka.wire.versions import SERVED, ApiKey
 
 __all__ = ["SaslListener"]
 
+logger = logging.getLogger(__name__)
+
 _REQUESTS: Mapping[int, SaslRequest] = MappingProxyType(
     {
         ApiKey.API_VERSIONS: SaslRequest.API_VERSIONS,
@@ -39,7 +52,7 @@ _REQUESTS: Mapping[int, SaslRequest] = MappingProxyType(
 )
 _SALT_LENGTH = 16
 _JAAS = "sasl.jaas.config"
-_MECHANISMS = ("PLAIN", *SCRAM_MECHANISMS, "OAUTHBEARER")
+_SIZE_MAX = "sasl.server.max.receive.size"
 
 
 def _java_order(text: str) -> int:
@@ -56,6 +69,8 @@ class SaslListener:
         broker: returns the running broker.
         handler: receives the requests that are allowed.
         chance: draws nonces.
+        link_users: for the listener for brokers, the passwords of SCRAM by name: brokers log in
+            before they have the metadata. None for other listeners.
     """
 
     def __init__(
@@ -64,11 +79,35 @@ class SaslListener:
         broker: Callable[[], Broker],
         handler: FrameHandler,
         chance: Generator,
+        link_users: Mapping[str, str] | None = None,
     ) -> None:
+        self._link_users = link_users
+        self._keys: ProviderKeys | None = None
+        self._passwords: Mapping[str, str] = {}
+        self._rules: TokenRules | None = None
         self._configs = configs
         self._broker = broker
         self._handler = handler
         self._chance = chance
+
+    async def load_keys(self, listener: str, config: BrokerConfig) -> None:
+        """Read the key set, if there is one, before the broker starts.
+
+        Raises:
+            ConfigError: it cannot be read.
+        """
+        configs = ListenerConfigs(listener, (config.explicit,))
+        url = key_set_url(configs)
+        if url is not None and "OAUTHBEARER" in configs.items("sasl.enabled.mechanisms"):
+            self._keys = ProviderKeys(url, configs, self._broker)
+            await self._keys.load()
+
+    def begin(self) -> None:
+        """Read the users, and keep the key set current while the broker runs."""
+        for mechanism in self.mechanisms():
+            self._read_logins(mechanism)
+        if self._keys is not None:
+            self._broker().work.spawn(self._keys.keep_current())
 
     # the frames
 
@@ -77,6 +116,9 @@ class SaslListener:
         session, broker = connection.session, self._broker()
         assert isinstance(session, SaslSession)
         now_ms = broker.clock.monotonic_ms()
+        if not session.is_complete and len(frame) > self._configs().whole(_SIZE_MAX):
+            self._refuse(slot, f"it sent {len(frame)} bytes before its login; see {_SIZE_MAX}")
+            return
         if session.takes_raw_tokens:
             self._on_token(bytes(frame), session, slot)
             return
@@ -119,28 +161,61 @@ class SaslListener:
     def mechanisms(self) -> tuple[str, ...]:
         """Return the names of the enabled mechanisms that minikafka has."""
         enabled = self._configs().items("sasl.enabled.mechanisms")
-        return tuple(sorted((each for each in enabled if each in _MECHANISMS), key=_java_order))
+        return tuple(sorted((each for each in enabled if each in MECHANISMS), key=_java_order))
 
     def session_ms_max(self, mechanism: str) -> int:
         """Return for how long a client is authenticated; 0 if there is no limit."""
+        if self._link_users is not None:
+            # The logins of brokers do not change while they run.
+            return 0
         return self._configs().whole("connections.max.reauth.ms", mechanism)
 
     def exchange(self, mechanism: str) -> SaslExchange:
         """Return a new exchange of an enabled mechanism."""
+        self._read_logins(mechanism)
         if mechanism == "PLAIN":
-            return PlainExchange(plain_passwords(self._configs().own_text(_JAAS, mechanism)))
-        if mechanism in SCRAM_MECHANISMS:
-            number = SCRAM_MECHANISMS[mechanism]
-            return ScramExchange(mechanism, partial(self._scram_account, number), self._chance)
+            return PlainExchange(self._passwords)
         if mechanism == "OAUTHBEARER":
-            from minikafka.cluster.listening.bearer_token_rules import token_check
-            from minikafka.security.sasl.oauth_exchange import OauthExchange
+            return OauthExchange(self._bearer)
+        find = partial(self._scram_account, SCRAM_MECHANISMS[mechanism])
+        return ScramExchange(mechanism, find, self._chance, self._broker().config.release)
 
-            return OauthExchange(token_check(self._configs()))
-        raise KafkaError(ErrorCode.UNSUPPORTED_SASL_MECHANISM)
+    def _read_logins(self, mechanism: str) -> None:
+        """Apply the present configs; keep the former ones if a change has made them invalid."""
+        configs = self._configs()
+        try:
+            if mechanism == "PLAIN":
+                text = configs.own_text(_JAAS, mechanism)
+                self._passwords = {} if text is None else login_module(text).passwords
+            elif mechanism == "OAUTHBEARER":
+                is_ready = self._keys is not None or key_set_url(configs) is None
+                release = self._broker().config.release
+                self._rules = token_rules(configs, release) if is_ready else None
+        except ConfigError as error:
+            logger.warning("%s keeps its former logins: %s", mechanism, error)
+
+    def _bearer(self, token: str, wall_ms: int) -> BearerUser:
+        try:
+            if self._rules is None:
+                raise TokenRejected("OAUTHBEARER was not enabled when the broker started")
+            if self._keys is None:
+                return check_unsecured(token, self._rules, wall_ms)
+            return check_signed(token, self._rules, wall_ms, self._keys.check)
+        except TokenRejected as error:
+            # The client gets no reason.
+            logger.info("rejected an OAuth token: %s", error)
+            raise
 
     def _scram_account(self, mechanism: int, name: str, is_token: bool) -> ScramAccount | None:
         image = self._broker().image
+        if self._link_users and name in self._link_users and not is_token:
+            from minikafka.metadata.scram_credentials import scram_credential
+
+            salt, password = (
+                self._chance.randbytes(_SALT_LENGTH),
+                self._link_users[name].encode(),
+            )
+            return ScramAccount(name, scram_credential(mechanism, password, salt))
         if is_token:
             from minikafka.metadata.delegation_tokens import token_account
 

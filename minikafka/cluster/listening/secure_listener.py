@@ -5,16 +5,18 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
-from collections.abc import Callable
+import re
+from collections.abc import Callable, Mapping
 from functools import partial
 from typing import TYPE_CHECKING
 
 from minikafka.base.addresses import ClientListener
-from minikafka.base.config import ConfigError
+from minikafka.base.config import BrokerConfig, ConfigError
 from minikafka.base.principal import Principal
 from minikafka.base.seeds import Generator
 from minikafka.broker.broker import Broker
-from minikafka.net.connection import Connection, FrameHandler
+from minikafka.net.connection import Connection, FrameHandler, Slot
+from minikafka.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.security.listener_configs import ListenerConfigs
 from minikafka.security.sasl.sasl_session import SaslSession
 from minikafka.security.session import Session
@@ -37,10 +39,33 @@ _OF_TLS = (
     "ssl.truststore.location",
     "ssl.truststore.password",
     "ssl.truststore.certificates",
+    "ssl.cipher.suites",
     "ssl.client.auth",
     "ssl.enabled.protocols",
 )
 _FILES = ("ssl.keystore.location", "ssl.truststore.location")
+_PLACEHOLDER = re.compile(r"\$\{[^}:]*+:[^}]*+\}")
+_OF_BROKERS = (Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+
+
+class _BrokersOnly:
+    """Passes on the requests of users who may act as a broker, and those of the login."""
+
+    def __init__(self, broker: Callable[[], Broker], handler: FrameHandler) -> None:
+        self._broker, self._handler = broker, handler
+
+    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+        session, authorizer = connection.session, self._broker().authorizer
+        logs_in = isinstance(session, SaslSession) and not session.is_complete
+        user = session.principal
+        if (
+            logs_in
+            or authorizer is None
+            or authorizer.allows(user, connection.peer_host, *_OF_BROKERS)
+        ):
+            self._handler.on_frame(frame, connection, slot)
+        else:
+            slot.refuse(f"{user} lacks ClusterAction; add the users of brokers to super.users")
 
 
 class SecureListener:
@@ -53,6 +78,7 @@ class SecureListener:
         broker: returns the running broker.
         handler: receives the requests of authenticated clients.
         chance: draws nonces of SASL.
+        link_users: for the listener for brokers, the passwords of SCRAM by name; otherwise None.
 
     Attributes:
         handler: receives all frames of the listener.
@@ -66,14 +92,20 @@ class SecureListener:
         broker: Callable[[], Broker],
         handler: FrameHandler,
         chance: Generator,
+        link_users: Mapping[str, str] | None = None,
     ) -> None:
+        if link_users is not None:
+            handler = _BrokersOnly(broker, handler)
+        self._ignored: list[str] = []
         self._listener = listener
         self._broker = broker
         self._sasl: SaslListener | None = None
         if listener.protocol.startswith("SASL_"):
             from minikafka.cluster.listening.sasl_listener import SaslListener
 
-            self._sasl = SaslListener(lambda: self._configs, broker, handler, chance)
+            self._sasl = SaslListener(
+                lambda: self._configs, broker, handler, chance, link_users
+            )
         self.handler: FrameHandler = self._sasl or handler
         self._has_tls = listener.protocol in ("SSL", "SASL_SSL")
         self._context: ssl.SSLContext | None = None
@@ -85,16 +117,31 @@ class SecureListener:
         image = self._broker().image
         static = image.static_config
         dynamic = image.broker_overrides(static.node_id)
-        return ListenerConfigs(self._listener.name, (dynamic, static.explicit))
+        # DIVERGENCE(config-providers): the text of a placeholder must not become a password.
+        ignored = [name for name, text in dynamic.items() if _PLACEHOLDER.search(text)]
+        if ignored and ignored != self._ignored:
+            logger.warning(
+                "config providers fill in static configs only; ignored: %s", ", ".join(ignored)
+            )
+        self._ignored = ignored
+        usable = {name: text for name, text in dynamic.items() if name not in ignored}
+        return ListenerConfigs(self._listener.name, (usable, static.explicit))
+
+    async def load_keys(self, config: BrokerConfig) -> None:
+        """Read the keys of an OAuth provider; see `SaslListener.load_keys`."""
+        if self._sasl is not None:
+            await self._sasl.load_keys(self._listener.name, config)
 
     def check(self) -> None:
-        """Read the certificates, before the first client connects.
+        """Read the certificates and the users, before the first client connects.
 
         Raises:
-            ConfigError: they cannot be used.
+            ConfigError: the certificates cannot be used.
         """
         if self._has_tls:
             self._tls_context()
+        if self._sasl is not None:
+            self._sasl.begin()
 
     def protect(self, connection: Connection) -> asyncio.BaseProtocol:
         """Return the protocol for the socket of a new connection."""
@@ -134,7 +181,16 @@ class SecureListener:
         return self._context
 
     def _identify(self, connection: Connection, tls: ssl.SSLObject) -> None:
-        """Set the user of a connection whose client has a certificate."""
+        """Check the result of a handshake, and set the user if the client has a certificate."""
+        from minikafka.net.tls.server_context import has_expired, suite_is_enabled
+
+        suite = (tls.cipher() or ("",))[0]
+        if not suite_is_enabled(suite, self._configs):
+            connection.refuse(f"TLS failed: ssl.cipher.suites does not have {suite}")
+            return
+        if has_expired(tls, self._broker().clock.wall_ms()):
+            connection.refuse("TLS failed: its certificate has expired by the cluster's clock")
+            return
         certificate = tls.getpeercert(binary_form=True)
         if certificate is None or self._listener.protocol != "SSL":
             return

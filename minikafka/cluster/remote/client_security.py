@@ -7,6 +7,7 @@ CommonClientConfigs, SaslConfigs, SslConfigs, ChannelBuilders.
 
 from __future__ import annotations
 
+import os
 import ssl
 from collections.abc import Mapping
 from pathlib import Path
@@ -15,13 +16,25 @@ from typing import Any
 from msgspec.structs import replace
 
 from minikafka.base.config import ConfigError
+from minikafka.base.config_own import JAAS_FILE
 from minikafka.cluster.client_connection import ClientConnection
-from minikafka.cluster.remote.secure_connection import ClientLogin, open_secure_connection
-from minikafka.cluster.timing.seed_and_clock import fresh_seed
-from minikafka.security.listener_configs import ListenerConfigs
-from minikafka.security.sasl.client_tokens import ClientTokens, plain_tokens, scram_tokens
-from minikafka.security.sasl.login_modules import LoginModule, login_module
-from minikafka.security.sasl.scram_exchange import SCRAM_MECHANISMS
+from minikafka.cluster.securing.config_providers import with_provided
+from minikafka.cluster.securing.java_options import java_configs, read_jaas_file
+from minikafka.cluster.securing.secure_connection import (
+    ClientLogin,
+    open_secure_connection,
+    password_login,
+)
+from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.security.listener_configs import MECHANISMS, ListenerConfigs
+from minikafka.security.sasl.bearer_tokens import unsecured_token
+from minikafka.security.sasl.client_tokens import oauth_tokens
+from minikafka.security.sasl.login_modules import (
+    SCRAM_MODULE,
+    LoginModule,
+    login_module,
+    module_name,
+)
 
 __all__ = ["ClientSecurity"]
 
@@ -32,10 +45,9 @@ _PROTOCOLS = {
     "SASL_SSL": "its log may have the reason",
 }
 """The hint for the user if a broker closes the connection, by protocol."""
-_MECHANISMS = ("PLAIN", *SCRAM_MECHANISMS)
-_PACKAGE = "org.apache.kafka.common.security."
-_PLAIN_MODULE = _PACKAGE + "plain.PlainLoginModule"
-_SCRAM_MODULE = _PACKAGE + "scram.ScramLoginModule"
+_READ = ("bootstrap.servers", "security.protocol", "sasl.", "ssl.")
+_OAUTH = "OAUTHBEARER"
+_SUBJECT, _LIFETIME = "unsecuredLoginStringClaim_sub", "unsecuredLoginLifetimeSeconds"
 
 
 class ClientSecurity:
@@ -46,6 +58,7 @@ class ClientSecurity:
 
     Attributes:
         hint: advice for the user if a broker closes the connection.
+        settings: the given ones, with the values of their config providers.
 
     Raises:
         ConfigError: a setting is missing or invalid, or a store cannot be read.
@@ -53,16 +66,18 @@ class ClientSecurity:
     """
 
     def __init__(self, settings: Mapping[str, str]) -> None:
+        settings = with_provided(settings, os.environ, lambda name: name.startswith(_READ))
         protocol = settings.get("security.protocol", "PLAINTEXT").strip().upper()
         if protocol not in _PROTOCOLS:
             known = ", ".join(_PROTOCOLS)
             raise ConfigError(f"security.protocol must be one of {known}, not {protocol!r}")
         self.hint = _PROTOCOLS[protocol]
-        self._protocol, self._settings = protocol, settings
+        self._protocol, self.settings = protocol, settings
         self._context: ssl.SSLContext | None = None
         self._login: ClientLogin | None = None
+        self._user: tuple[str, str] | None = None
         if protocol.startswith("SASL_"):
-            self._login = _login(settings)
+            self._login, self._user = _login(settings)
         if protocol.endswith("SSL"):
             from minikafka.net.tls.client_context import client_context
 
@@ -83,7 +98,7 @@ class ClientSecurity:
             ValueError: a store is not in the format PEM, which most libraries need.
         """
         if client == "java":
-            return {**self._settings, "bootstrap.servers": servers}
+            return {**self.settings, "bootstrap.servers": servers}
         from minikafka.cluster.securing.client_settings import ClientAccess, client_settings
 
         access = ClientAccess(servers, self._protocol)
@@ -91,16 +106,12 @@ class ClientSecurity:
             trusted, own = self._pem_file("ssl.truststore"), self._pem_file("ssl.keystore")
             access = replace(access, ca_file=trusted, client_file=own)
         if self._login is not None:
-            options = login_module(self._settings["sasl.jaas.config"]).options
-            user = options["username"], options["password"]
-            access = replace(access, mechanism=self._login.mechanism, user=user)
+            access = replace(access, mechanism=self._login.mechanism, user=self._user)
         return client_settings(client, access)
 
     def _pem_file(self, store: str) -> Path | None:
-        location = self._settings.get(f"{store}.location")
-        has_text = any(
-            self._settings.get(f"{store}.{name}") for name in ("certificates", "key")
-        )
+        location = self.settings.get(f"{store}.location")
+        has_text = any(self.settings.get(f"{store}.{name}") for name in ("certificates", "key"))
         if not location and not has_text:
             return None
         data = Path(location).read_bytes() if location else b""
@@ -111,35 +122,58 @@ class ClientSecurity:
         return Path(location or "").absolute()
 
 
-def _login(settings: Mapping[str, str]) -> ClientLogin:
-    known = ", ".join(_MECHANISMS)
+def _login(settings: Mapping[str, str]) -> tuple[ClientLogin, tuple[str, str]]:
+    """Return the login, and its name and password."""
+    known = ", ".join(MECHANISMS)
     given = settings.get("sasl.mechanism")
     if not given:
         message = "without it, Kafka's clients use GSSAPI (Kerberos), which minikafka lacks"
         raise ConfigError(f"set sasl.mechanism to one of {known}; {message}")
-    mechanism = given.upper()
-    if mechanism not in _MECHANISMS:
+    mechanism = given.strip().upper()
+    if mechanism not in MECHANISMS:
         raise ConfigError(f"sasl.mechanism must be one of {known}, not {given!r}")
-    needed = _PLAIN_MODULE if mechanism == "PLAIN" else _SCRAM_MODULE
-    text = settings.get("sasl.jaas.config")
-    if not text:
-        example = f'{needed} required username="NAME" password="PASSWORD";'
-        raise ConfigError(f"set sasl.jaas.config to the user's name and password: {example}")
-    module = login_module(text)
+    needed = module_name(mechanism)
+    module = _module(settings, needed)
     # As in Kafka, the module of SCRAM also works for PLAIN.
-    if module.name not in (needed, _SCRAM_MODULE):
+    if module.name != needed and (mechanism, module.name) != ("PLAIN", SCRAM_MODULE):
         raise ConfigError(
             f"sasl.jaas.config must begin with {needed} for {mechanism}, not {module.name}"
         )
+    if mechanism == _OAUTH:
+        return _unsigned_login(module), (module.options[_SUBJECT], "")
     for name in ("username", "password"):
         if not module.options.get(name):
             raise ConfigError(f'sasl.jaas.config has no {name}; add {name}="..." before the ;')
-    return ClientLogin(mechanism, lambda: _tokens(mechanism, module))
-
-
-def _tokens(mechanism: str, module: LoginModule) -> ClientTokens:
-    user, password = module.options["username"], module.options["password"]
-    if mechanism == "PLAIN":
-        return plain_tokens(user, password)
+    user = module.options["username"], module.options["password"]
     by_token = module.options.get("tokenauth", "").lower() == "true"
-    return scram_tokens(mechanism, user, password, fresh_seed(), by_token=by_token)
+    return password_login(mechanism, *user, by_token=by_token), user
+
+
+def _module(settings: Mapping[str, str], needed: str) -> LoginModule:
+    """Return the module in `sasl.jaas.config`, or else in the JAAS file of `KAFKA_OPTS`."""
+    text = settings.get("sasl.jaas.config")
+    if text:
+        return login_module(text)
+    location = java_configs(os.environ).get(JAAS_FILE)
+    modules = [] if location is None else read_jaas_file(location).get("KafkaClient", [])
+    if not modules:
+        example = f'{needed} required username="NAME" password="PASSWORD";'
+        cause = "" if location is None else f"{location} has no section KafkaClient; "
+        raise ConfigError(
+            f"{cause}set sasl.jaas.config to the user's name and password: {example}"
+        )
+    return next((each for each in modules if each.name == needed), modules[0])
+
+
+def _unsigned_login(module: LoginModule) -> ClientLogin:
+    lifetime_s = module.options.get(_LIFETIME, "3600")
+    is_plain = module.options.keys() - {_LIFETIME} == {_SUBJECT}
+    if not is_plain or not (lifetime_s.isdecimal() and len(lifetime_s) < 12):
+        raise ConfigError(
+            f"minikafka sends only unsigned tokens with {_OAUTH}: sasl.jaas.config must have "
+            f'{_SUBJECT}="NAME", and may have {_LIFETIME}="SECONDS"'
+        )
+    user, lifetime_ms = module.options[_SUBJECT], int(lifetime_s) * 1000
+    return ClientLogin(
+        _OAUTH, lambda: oauth_tokens(unsecured_token(user, wall_ms() + lifetime_ms))
+    )

@@ -11,11 +11,12 @@ from msgspec import Struct
 from minikafka.base.arguments import one_of
 from minikafka.cluster.timing.seed_and_clock import wall_ms
 from minikafka.security.sasl.bearer_tokens import unsecured_token
+from minikafka.security.sasl.login_modules import LoginModule, module_name
 
 __all__ = ["ClientAccess", "ClientLibrary", "client_settings"]
 
 _OAUTH = "OAUTHBEARER"
-_TOKEN_MS = 3_600_000
+_TOKEN_S = 3600
 
 ClientLibrary: TypeAlias = Literal[
     "aiokafka", "confluent-kafka", "kafka-python", "java", "kafkajs"
@@ -31,7 +32,9 @@ class ClientAccess(Struct, frozen=True):
         ca_file: certificate of the authority that the client trusts; None is the system's.
         client_file: key and certificate of the client, if the brokers ask for one.
         mechanism: of SASL.
-        user: name and password.
+        user: name and password; None if the client must add its login.
+        clock: returns the time of the brokers, in ms since 1970.
+        lacks: the things that the client must add before it can log in.
     """
 
     servers: str
@@ -40,6 +43,18 @@ class ClientAccess(Struct, frozen=True):
     client_file: Path | None = None
     mechanism: str = "PLAIN"
     user: tuple[str, str] | None = None
+    clock: Callable[[], int] = wall_ms
+    lacks: tuple[str, ...] = ()
+
+    @property
+    def lead_s(self) -> int:
+        """How far the clock of the brokers was advanced."""
+        return max(0, round((self.clock() - wall_ms()) / 1000))
+
+    @property
+    def has_sasl(self) -> bool:
+        """True if the client logs in with SASL."""
+        return self.protocol.startswith("SASL_")
 
     @property
     def has_tls(self) -> bool:
@@ -56,9 +71,14 @@ def client_settings(client: str, access: ClientAccess) -> dict[str, Any]:
     return _SETTINGS[one_of("client", client, tuple(_SETTINGS))](access)
 
 
-def _token(user: str) -> str:
-    """Return an OAuth token for tests, which is valid for an hour."""
-    return unsecured_token(user, wall_ms() + _TOKEN_MS)
+def _token(user: str, access: ClientAccess) -> str:
+    """Return an OAuth token for tests, which is valid for an hour of the brokers' clock."""
+    return unsecured_token(user, access.clock() + _TOKEN_S * 1000)
+
+
+def _lifetime_s(access: ClientAccess) -> int:
+    """Return the lifetime of tokens that a client makes with its own clock."""
+    return min(access.lead_s + _TOKEN_S, 2**31 - 1)
 
 
 def _python(access: ClientAccess) -> dict[str, Any]:
@@ -66,7 +86,7 @@ def _python(access: ClientAccess) -> dict[str, Any]:
     found: dict[str, Any] = {"bootstrap_servers": access.servers}
     if access.protocol != "PLAINTEXT":
         found["security_protocol"] = access.protocol
-    if access.user is not None:
+    if access.has_sasl:
         found["sasl_mechanism"] = access.mechanism
     if access.user is not None and access.mechanism != _OAUTH:
         found["sasl_plain_username"], found["sasl_plain_password"] = access.user
@@ -89,7 +109,7 @@ def _aiokafka(access: ClientAccess) -> dict[str, Any]:
 
         class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # it has no types
             async def token(self) -> str:
-                return _token(user)
+                return _token(user, access)
 
         found["sasl_oauth_token_provider"] = Tokens()
     return found
@@ -111,7 +131,7 @@ def _kafka_python(access: ClientAccess) -> dict[str, Any]:
 
         class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # it has no types
             def token(self) -> str:
-                return _token(user)
+                return _token(user, access)
 
         found["sasl_oauth_token_provider"] = Tokens()
     return found
@@ -126,12 +146,13 @@ def _librdkafka(access: ClientAccess) -> dict[str, Any]:
     if access.has_tls and access.client_file is not None:
         found["ssl.certificate.location"] = str(access.client_file)
         found["ssl.key.location"] = str(access.client_file)
-    if access.user is not None and access.mechanism == _OAUTH:
-        found["sasl.mechanism"] = _OAUTH
-        found["enable.sasl.oauthbearer.unsecure.jwt"] = True
-        found["sasl.oauthbearer.config"] = f"principal={access.user[0]}"
-    elif access.user is not None:
+    if access.has_sasl:
         found["sasl.mechanism"] = access.mechanism
+    if access.user is not None and access.mechanism == _OAUTH:
+        lifetime = f" lifeSeconds={_lifetime_s(access)}" if access.lead_s else ""
+        found["enable.sasl.oauthbearer.unsecure.jwt"] = True
+        found["sasl.oauthbearer.config"] = f"principal={access.user[0]}{lifetime}"
+    elif access.user is not None:
         found["sasl.username"], found["sasl.password"] = access.user
     return found
 
@@ -146,26 +167,15 @@ def _java(access: ClientAccess) -> dict[str, Any]:
     if access.has_tls and access.client_file is not None:
         found["ssl.keystore.type"] = "PEM"
         found["ssl.keystore.location"] = str(access.client_file)
-    if access.user is not None:
-        module = (
-            "scram.ScramLoginModule"
-            if "SCRAM" in access.mechanism
-            else "plain.PlainLoginModule"
-        )
-        user, password = (
-            text.replace("\\", "\\\\").replace('"', '\\"') for text in access.user
-        )
+    if access.has_sasl:
         found["sasl.mechanism"] = access.mechanism
+    if access.user is not None:
+        options = dict(zip(("username", "password"), access.user, strict=True))
         if access.mechanism == _OAUTH:
-            found["sasl.jaas.config"] = (
-                "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
-                f'unsecuredLoginStringClaim_sub="{user}";'
-            )
-            return found
-        found["sasl.jaas.config"] = (
-            f"org.apache.kafka.common.security.{module} required "
-            f'username="{user}" password="{password}";'
-        )
+            options = {"unsecuredLoginStringClaim_sub": access.user[0]}
+        if access.mechanism == _OAUTH and access.lead_s:
+            options["unsecuredLoginLifetimeSeconds"] = str(_lifetime_s(access))
+        found["sasl.jaas.config"] = LoginModule(module_name(access.mechanism), options).text
     return found
 
 

@@ -8,14 +8,26 @@ from collections.abc import Mapping
 from minikafka.base.seeds import Generator
 from minikafka.cluster.calls import call
 from minikafka.cluster.observe import ClusterView
+from minikafka.metadata.image import MetadataImage
+from minikafka.metadata.scram_credentials import scram_credential
+from minikafka.security.sasl.scram_exchange import SCRAM_MECHANISMS
 from minikafka.wire.shapes import build_request
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["create_scram_users"]
+__all__ = ["create_scram_users", "has_other_password"]
 
 _HASHES = {1: "sha256", 2: "sha512"}
 _ITERATIONS = 4096
 _SALT_BYTES = 16
+
+
+def has_other_password(image: MetadataImage, mechanism: str, user: str, password: str) -> bool:
+    """Return True if the cluster has a credential of the user that is not for this password."""
+    number = SCRAM_MECHANISMS.get(mechanism, 0)
+    stored = image.scram_credentials.get((user, number))
+    if stored is None:
+        return False
+    return stored != scram_credential(number, password.encode(), stored.salt, stored.iterations)
 
 
 async def create_scram_users(

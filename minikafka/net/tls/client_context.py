@@ -31,8 +31,6 @@ def client_context(configs: ListenerConfigs) -> ssl.SSLContext:
             f"{_ENDPOINT} must be https, or empty to accept every host name, not {algorithm!r}"
         )
     context.check_hostname = algorithm != ""
-    # As Java, trust each certificate in the store, not only those of authorities.
-    context.verify_flags |= ssl.VerifyFlags.VERIFY_X509_PARTIAL_CHAIN
     load_trusted(context, read_truststore(configs), ssl.Purpose.SERVER_AUTH)
     keystore = read_keystore(configs)
     if keystore is not None:

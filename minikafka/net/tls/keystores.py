@@ -6,25 +6,24 @@ Counterpart: org.apache.kafka.common.security.ssl.DefaultSslEngineFactory; KIP-6
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
 from minikafka.base.config import ConfigError
+from minikafka.base.properties import decoded_text
 from minikafka.security.extra import require_cryptography
 from minikafka.security.listener_configs import ListenerConfigs
+from minikafka.security.tls.pem_blocks import pem_blocks
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.serialization.pkcs12 import PKCS12KeyAndCertificates
 
 __all__ = ["KeyStore", "read_keystore", "read_truststore"]
 
-_JKS = b"\xfe\xed\xfe\xed"
-_PEM = b"-----BEGIN"
-_PEM_BLOCK = re.compile(r"(-----BEGIN [^-]+-----)([^-]+)(-----END [^-]+-----)")
-_LINE = 64
+_JKS = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
+_CERTIFICATES = ("CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE")
 
 
 class KeyStore(Struct, frozen=True):
@@ -53,17 +52,29 @@ def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
         raise ConfigError(
             "SSL certificate chain is specified, but private key is not specified"
         )
-    if key and chain:
-        return KeyStore(_with_lines(key + chain).encode(), key_password)
     location = configs.text("ssl.keystore.location")
+    if key and location:
+        raise ConfigError("Both SSL key store location and separate private key are specified.")
+    if key and chain:
+        pem = _keys(key, "ssl.keystore.key") + _certificates(
+            chain, "ssl.keystore.certificate.chain"
+        )
+        return KeyStore(pem.encode(), key_password)
     if not location:
         return None
     data = _read("ssl.keystore.location", location)
-    if _PEM in data:
-        return KeyStore(data, key_password)
+    text = _pem_text(data)
+    if text is not None:
+        pem = _keys(text, location) + _certificates(text, location)
+        return KeyStore(pem.encode(), key_password)
     found = _pkcs12(location, data, configs, "ssl.keystore.password")
     if found.key is None or found.cert is None:
         raise ConfigError(f"{location} has no private key with a certificate")
+    if key_password and key_password != configs.text("ssl.keystore.password"):
+        raise ConfigError(
+            f"ssl.key.password does not decrypt the key in {location}, which has the password of "
+            "the store; leave ssl.key.password out"
+        )
     from cryptography.hazmat.primitives.serialization import (
         Encoding,
         NoEncryption,
@@ -83,37 +94,65 @@ def read_truststore(configs: ListenerConfigs) -> str | None:
         ConfigError: the store cannot be read.
     """
     text = configs.text("ssl.truststore.certificates")
-    if text:
-        return _with_lines(text)
     location = configs.text("ssl.truststore.location")
+    if text and location:
+        raise ConfigError(
+            "Both SSL trust store location and separate trust certificates are specified."
+        )
+    if text:
+        return _trusted(text, "ssl.truststore.certificates")
     if not location:
         return None
     data = _read("ssl.truststore.location", location)
-    if _PEM in data:
-        return data.decode("latin-1")
+    text = _pem_text(data)
+    if text is not None:
+        return _trusted(text, location)
+    found = _pkcs12(location, data, configs, "ssl.truststore.password")
     from cryptography.hazmat.primitives.serialization import Encoding
 
-    found = _pkcs12(location, data, configs, "ssl.truststore.password")
     certificates = [*([found.cert] if found.cert else []), *found.additional_certs]
     return b"".join(
         each.certificate.public_bytes(Encoding.PEM) for each in certificates
     ).decode()
 
 
-def _with_lines(text: str) -> str:
-    """Return PEM with line breaks, which the value of a config may lack."""
+def _pem_text(data: bytes) -> str | None:
+    """Return the text of a file in the format PEM; None for other files."""
+    try:
+        text = decoded_text(data)
+    except ValueError:
+        return None
+    return text if "-BEGIN" in text or "-END" in text else None
 
-    def block(match: re.Match[str]) -> str:
-        data = "".join(match[2].split())
-        lines = [data[start : start + _LINE] for start in range(0, len(data), _LINE)]
-        return "\n".join([match[1], *lines, match[3], ""])
 
-    return "".join(block(match) for match in _PEM_BLOCK.finditer(text))
+def _keys(text: str, source: str) -> str:
+    keys = [
+        each.text for each in pem_blocks(text, source) if each.label.endswith("PRIVATE KEY")
+    ]
+    if len(keys) > 1:
+        raise ConfigError(f"{source}: Expected one private key, but found {len(keys)}")
+    return "".join(keys)
+
+
+def _certificates(text: str, source: str) -> str:
+    return "".join(
+        each.text for each in pem_blocks(text, source) if each.label in _CERTIFICATES
+    )
+
+
+def _trusted(text: str, source: str) -> str:
+    found = _certificates(text, source)
+    if not found:
+        raise ConfigError(
+            f"the truststore cannot be used: {source} has no block -----BEGIN CERTIFICATE-----"
+        )
+    # OpenSSL reads no such block from memory, and ignores the data after the certificate.
+    return found.replace("TRUSTED CERTIFICATE", "CERTIFICATE")
 
 
 def _read(name: str, location: str) -> bytes:
     try:
-        return Path(location).read_bytes()
+        return Path(location.strip()).read_bytes()
     except OSError as error:
         raise ConfigError(f"cannot read {name}={location}: {error.strerror}") from error
 

@@ -6,6 +6,7 @@ Counterparts: SslFactory, DefaultSslEngineFactory.
 from __future__ import annotations
 
 import os
+import re
 import ssl
 import tempfile
 
@@ -13,13 +14,22 @@ from minikafka.base.config import ConfigError
 from minikafka.net.tls.keystores import KeyStore, read_keystore, read_truststore
 from minikafka.security.listener_configs import ListenerConfigs
 
-__all__ = ["limit_versions", "load_key", "load_trusted", "server_context"]
+__all__ = [
+    "has_expired",
+    "limit_versions",
+    "load_key",
+    "load_trusted",
+    "server_context",
+    "suite_is_enabled",
+]
 
 _VERSIONS = {
-    "TLSv1.1": ssl.TLSVersion.TLSv1_1,
     "TLSv1.2": ssl.TLSVersion.TLSv1_2,
     "TLSv1.3": ssl.TLSVersion.TLSv1_3,
 }
+_SUITES = "ssl.cipher.suites"
+_PREFERRED_SUITE = "TLS_AES_256_GCM_SHA384"
+"""OpenSSL chooses it for TLS 1.3, and the module ssl cannot change that."""
 _CLIENT_AUTH = {
     "none": ssl.CERT_NONE,
     "requested": ssl.CERT_OPTIONAL,
@@ -35,6 +45,7 @@ def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     limit_versions(context, configs)
+    _limit_suites(context, configs.items(_SUITES))
     keystore = read_keystore(configs)
     if keystore is None:
         raise ConfigError(
@@ -43,10 +54,59 @@ def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
         )
     load_key(context, keystore)
     wanted = _CLIENT_AUTH[configs.client_auth(protocol)]
-    if wanted is not ssl.CERT_NONE:
-        load_trusted(context, read_truststore(configs), ssl.Purpose.CLIENT_AUTH)
-        context.verify_mode = wanted
+    trusted = read_truststore(configs)
+    if wanted is not ssl.CERT_NONE or trusted is not None:
+        load_trusted(context, trusted, ssl.Purpose.CLIENT_AUTH)
+    context.verify_mode = wanted
     return context
+
+
+def has_expired(tls: ssl.SSLObject, wall_ms: int) -> bool:
+    """Return True if the client's certificate has expired. OpenSSL checks the real time only."""
+    end = (tls.getpeercert() or {}).get("notAfter")
+    return isinstance(end, str) and wall_ms // 1000 > ssl.cert_time_to_seconds(end)
+
+
+def suite_is_enabled(name: str, configs: ListenerConfigs) -> bool:
+    """Return True if `ssl.cipher.suites` allows the suite that OpenSSL has this name for."""
+    suites = configs.items(_SUITES)
+    return not suites or name in map(_openssl_name, suites)
+
+
+def _limit_suites(context: ssl.SSLContext, suites: tuple[str, ...]) -> None:
+    """Offer these suites only. `suite_is_enabled` checks those of TLS 1.3 after the handshake."""
+    if not suites:
+        return
+    older = [_openssl_name(each) for each in suites if "_WITH_" in each]
+    newer = [each for each in suites if "_WITH_" not in each]
+    if newer and _PREFERRED_SUITE not in newer:
+        raise ConfigError(
+            f"{_SUITES} must have {_PREFERRED_SUITE} if it has suites of TLS 1.3, because "
+            "OpenSSL chooses that one; add it, or name suites of TLS 1.2 only"
+        )
+    if not newer:
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+    try:
+        context.set_ciphers(":".join(older))
+    except ssl.SSLError:
+        context.minimum_version = ssl.TLSVersion.TLSv1_3
+    if context.minimum_version > context.maximum_version:
+        raise ConfigError(
+            f"{_SUITES} has no suite that OpenSSL offers for ssl.enabled.protocols; add for "
+            "example TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"
+        )
+
+
+def _openssl_name(suite: str) -> str:
+    """Return OpenSSL's name of a suite.
+
+    >>> _openssl_name("TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256")
+    'ECDHE-RSA-AES128-SHA256'
+    """
+    if "_WITH_" not in suite:
+        return suite
+    name = re.sub(r"^TLS_(RSA_WITH_)?|WITH_|CBC_|(?<=POLY1305)_SHA256", "", suite)
+    return name.replace("AES_", "AES").replace("_", "-")
 
 
 def limit_versions(context: ssl.SSLContext, configs: ListenerConfigs) -> None:
@@ -76,8 +136,12 @@ def load_key(context: ssl.SSLContext, keystore: KeyStore) -> None:
             file.write(keystore.pem)
         context.load_cert_chain(name, password=keystore.password or "")
     except (ssl.SSLError, ValueError) as error:
-        mismatch = "KEY_VALUES_MISMATCH" in str(error)
-        problem = error if mismatch else _missing_part(keystore.pem) or error
+        problem = _missing_part(keystore.pem) or str(error)
+        if "MISMATCH" in str(error) or "NO_CERTIFICATE_ASSIGNED" in str(error):
+            problem = (
+                "its key does not fit its first certificate (KEY_VALUES_MISMATCH); the "
+                "certificate of the key must come before those of the authorities"
+            )
         raise ConfigError(f"the keystore cannot be used: {problem}") from error
     finally:
         os.unlink(name)
@@ -102,6 +166,8 @@ def load_trusted(
     Raises:
         ConfigError: the text has no certificates.
     """
+    # As Java, trust each certificate in the store, not only those of root authorities.
+    context.verify_flags |= ssl.VerifyFlags.VERIFY_X509_PARTIAL_CHAIN
     if certificates is None:
         context.load_default_certs(purpose)
         return

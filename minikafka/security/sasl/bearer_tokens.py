@@ -1,12 +1,11 @@
 """Reads and checks OAuth tokens: JSON web tokens, signed or not.
 
 A broker accepts tokens without a signature, unless it has a key set. Counterparts:
-OAuthBearerUnsecuredValidatorCallbackHandler, OAuthBearerValidatorCallbackHandler; KIP-255, KIP-768.
+OAuthBearerUnsecuredValidatorCallbackHandler, BrokerJwtValidator; KIP-255, KIP-768.
 """
 
 from __future__ import annotations
 
-import binascii
 import json
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from collections.abc import Callable, Collection, Sequence
@@ -19,8 +18,10 @@ __all__ = [
     "SignatureCheck",
     "TokenRejected",
     "TokenRules",
+    "UnknownKey",
     "check_signed",
     "check_unsecured",
+    "decoded",
     "unsecured_token",
 ]
 
@@ -28,6 +29,8 @@ SignatureCheck: TypeAlias = Callable[[dict[str, Any], bytes, bytes], None]
 """Raises TokenRejected if the signature is invalid: (header, signed data, signature)."""
 
 _PARTS = 3
+_SECONDS_MAX = (2**63 - 1) // 1000
+"""Java has times as 64 bits of milliseconds."""
 
 
 class TokenRejected(Exception):
@@ -36,6 +39,10 @@ class TokenRejected(Exception):
     def __init__(self, reason: str, scope: str | None = None) -> None:
         super().__init__(reason)
         self.scope = scope
+
+
+class UnknownKey(TokenRejected):
+    """The key set has no key for a token; its provider may have a newer set."""
 
 
 class BearerUser(Struct, frozen=True):
@@ -51,17 +58,18 @@ class TokenRules(Struct, frozen=True):
     Args:
         user_claim: the claim with the name of the user.
         scope_claim: the claim with the scope, a text or a list.
-        scope: each of these must be in the scope of the token.
+        scope: each of these must be in the scope of a token without a signature.
         skew_ms: how far the clocks of brokers and issuers may differ.
-        audience: the token must be for one of these, if there are any.
-        issuer: the required issuer of the token, or None.
+        audience: a signed token must be for one of these. If there are none, the token must name
+            no audience. None accepts every token.
+        issuer: the required issuer of a signed token, or None.
     """
 
     user_claim: str = "sub"
     scope_claim: str = "scope"
     scope: Sequence[str] = ()
     skew_ms: int = 0
-    audience: Collection[str] = ()
+    audience: Collection[str] | None = ()
     issuer: str | None = None
 
 
@@ -78,10 +86,22 @@ def check_unsecured(token: str, rules: TokenRules, wall_ms: int) -> BearerUser:
     Raises:
         TokenRejected: the token is malformed, signed, expired or incomplete.
     """
-    header, claims, _, signature = _parsed(token)
+    header, claims, _, signature = _parsed(token, dict)
     if header.get("alg") != "none" or signature:
         raise TokenRejected("Unsecured JWS must have 'none' for an algorithm")
-    return _user(claims, rules, wall_ms)
+    user = BearerUser(_name(claims, rules), _expires_ms(claims, rules, wall_ms))
+    issued_ms = _time_ms(claims, "iat")
+    if issued_ms is not None and issued_ms > wall_ms + rules.skew_ms:
+        raise TokenRejected("the token is not valid yet")
+    if issued_ms is not None and user.expires_ms <= issued_ms:
+        raise TokenRejected("the token expires before it was issued")
+    scope = claims.get(rules.scope_claim)
+    if type(scope) in (int, float):
+        raise TokenRejected(f"The '{rules.scope_claim}' claim was not of type List")
+    granted = [each.strip() for each in _listed(scope) if isinstance(each, str)]
+    if any(each not in granted for each in rules.scope):
+        raise TokenRejected("the scope is too small", f"[{', '.join(rules.scope)}]")
+    return user
 
 
 def check_signed(
@@ -92,57 +112,97 @@ def check_signed(
     Raises:
         TokenRejected: the signature is wrong, or the token is malformed, expired or incomplete.
     """
-    header, claims, signed, signature = _parsed(token)
+    header, claims, signed, signature = _parsed(token, _without_repeats)
     check_signature(header, signed, signature)
-    if "iat" not in claims:
+    _check_parties(claims, rules)
+    # Signed tokens count whole seconds.
+    expires_ms = _expires_ms(claims, rules, wall_ms) // 1000 * 1000
+    issued_ms, starts_ms = _time_ms(claims, "iat"), _time_ms(claims, "nbf")
+    if issued_ms is None or issued_ms < 0:
         raise TokenRejected("Required claim missing: iat")
-    found = claims.get("aud")
-    audience = found if isinstance(found, list) else [found]
-    if rules.audience and not set(rules.audience).intersection(map(str, audience)):
-        raise TokenRejected("the token is for another audience")
-    if rules.issuer is not None and claims.get("iss") != rules.issuer:
-        raise TokenRejected("the token is from another issuer")
-    return _user(claims, rules, wall_ms)
+    if expires_ms >= _SECONDS_MAX * 1000:
+        raise TokenRejected("the expiration time is out of range")
+    if starts_ms is not None and starts_ms > wall_ms + rules.skew_ms:
+        raise TokenRejected("the token is not valid yet")
+    if expires_ms < max(issued_ms, starts_ms or 0) // 1000 * 1000:
+        raise TokenRejected("the token expires before it is valid")
+    scope = claims.get(rules.scope_claim)
+    items = _listed(scope) if isinstance(scope, str | list) else []
+    if len({each.strip() for each in items if isinstance(each, str)} - {""}) < len(items):
+        raise TokenRejected("the scope must have different texts that are not empty")
+    return BearerUser(_name(claims, rules).strip(), expires_ms)
 
 
-def _parsed(token: str) -> tuple[dict[str, Any], dict[str, Any], bytes, bytes]:
+def decoded(text: str) -> bytes:
+    """Return the data of Base64 for URLs, which has no padding.
+
+    Raises:
+        ValueError: the text is malformed.
+    """
+    return urlsafe_b64decode(text + "=" * (-len(text) % 4))
+
+
+def _parsed(
+    token: str, to_object: Callable[[list[tuple[str, Any]]], dict[str, Any]]
+) -> tuple[dict[str, Any], dict[str, Any], bytes, bytes]:
     """Return the header, the claims, the signed data and the signature."""
     parts = token.split(".")
     if len(parts) != _PARTS:
         raise TokenRejected("a token must have three parts with dots between them")
     try:
-        header, claims = json.loads(_decoded(parts[0])), json.loads(_decoded(parts[1]))
-        signature = _decoded(parts[2])
-    except (binascii.Error, ValueError) as error:
+        header, claims = (
+            json.loads(decoded(each).decode(), object_pairs_hook=to_object, parse_constant=int)
+            for each in parts[:2]
+        )
+        signature = decoded(parts[2])
+    except (ValueError, RecursionError) as error:
         raise TokenRejected("malformed JSON or Base64") from error
     if not isinstance(header, dict) or not isinstance(claims, dict):
         raise TokenRejected("header and claims must be JSON objects")
     return header, claims, f"{parts[0]}.{parts[1]}".encode(), signature
 
 
-def _decoded(part: str) -> bytes:
-    return urlsafe_b64decode(part + "=" * (-len(part) % 4))
+def _without_repeats(members: list[tuple[str, Any]]) -> dict[str, Any]:
+    found = dict(members)
+    if len(found) < len(members):
+        raise TokenRejected("a name occurs twice in the token")
+    return found
 
 
-def _user(claims: dict[str, Any], rules: TokenRules, wall_ms: int) -> BearerUser:
+def _listed(value: object) -> list[Any]:
+    return value if isinstance(value, list) else [] if value is None else [value]
+
+
+def _check_parties(claims: dict[str, Any], rules: TokenRules) -> None:
+    """Check the audience and the issuer."""
+    for name in ("iss", "sub", "jti"):
+        if not isinstance(claims.get(name), str | None):
+            raise TokenRejected(f"The '{name}' claim was not of type String")
+    if rules.issuer is not None and claims.get("iss") != rules.issuer:
+        raise TokenRejected("the token is from another issuer")
+    if rules.audience is None or (not rules.audience and claims.get("aud") is None):
+        return
+    audience = _listed(claims.get("aud"))
+    is_text = all(isinstance(each, str) for each in audience)
+    if not is_text or not any(each in rules.audience for each in audience):
+        raise TokenRejected("the token is for another audience")
+
+
+def _name(claims: dict[str, Any], rules: TokenRules) -> str:
     user = claims.get(rules.user_claim)
     if not isinstance(user, str) or not user.strip():
         raise TokenRejected(f"No principal name in JWT claim: {rules.user_claim}")
-    expires_ms, issued_ms = _time_ms(claims, "exp"), _time_ms(claims, "iat")
+    # As in Java, half of a surrogate pair becomes a question mark.
+    return user.encode(errors="replace").decode()
+
+
+def _expires_ms(claims: dict[str, Any], rules: TokenRules, wall_ms: int) -> int:
+    expires_ms = _time_ms(claims, "exp")
     if expires_ms is None:
         raise TokenRejected("No expiration time in JWT")
-    starts_ms = [each for each in (issued_ms, _time_ms(claims, "nbf")) if each is not None]
-    if any(each > wall_ms + rules.skew_ms for each in starts_ms):
-        raise TokenRejected("the token is not valid yet")
     if wall_ms - rules.skew_ms >= expires_ms:
         raise TokenRejected("the token has expired")
-    if issued_ms is not None and expires_ms <= issued_ms:
-        raise TokenRejected("the token expires before it was issued")
-    scope = claims.get(rules.scope_claim) or ()
-    granted = [scope] if isinstance(scope, str) else list(scope)
-    if any(each not in granted for each in rules.scope):
-        raise TokenRejected("the scope is too small", f"[{', '.join(rules.scope)}]")
-    return BearerUser(user, expires_ms)
+    return expires_ms
 
 
 def _time_ms(claims: dict[str, Any], name: str) -> int | None:
@@ -151,4 +211,4 @@ def _time_ms(claims: dict[str, Any], name: str) -> int | None:
         return None
     if isinstance(value, bool) or not isinstance(value, int | float):
         raise TokenRejected(f"The '{name}' claim was not of type Number")
-    return round(value * 1000)
+    return round(max(-_SECONDS_MAX, min(value, _SECONDS_MAX)) * 1000)

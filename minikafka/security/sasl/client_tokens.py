@@ -1,4 +1,4 @@
-"""The tokens that a client sends to log in with PLAIN (RFC 4616) and SCRAM (RFC 5802).
+"""The tokens that a client sends to log in with PLAIN, SCRAM and OAUTHBEARER.
 
 Counterparts: PlainLoginModule, ScramSaslClient.
 """
@@ -13,7 +13,13 @@ from typing import TypeAlias
 
 from minikafka.security.sasl.scram_exchange import SCRAM_HASHES
 
-__all__ = ["BrokerWithoutPassword", "ClientTokens", "plain_tokens", "scram_tokens"]
+__all__ = [
+    "BrokerWithoutPassword",
+    "ClientTokens",
+    "oauth_tokens",
+    "plain_tokens",
+    "scram_tokens",
+]
 
 ClientTokens: TypeAlias = Generator[bytes, bytes, None]
 """A generator that yields the client's tokens and receives the broker's tokens."""
@@ -33,6 +39,12 @@ def plain_tokens(user: str, password: str) -> ClientTokens:
     b'\x00app\x00secret'
     """
     yield f"\0{user}\0{password}".encode()
+
+
+def oauth_tokens(token: str) -> ClientTokens:
+    """Send a token, and acknowledge it if the broker rejects the token (RFC 7628)."""
+    if (yield f"n,,\x01auth=Bearer {token}\x01\x01".encode()):
+        yield b"\x01"
 
 
 def scram_tokens(

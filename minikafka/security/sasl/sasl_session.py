@@ -23,6 +23,8 @@ __all__ = ["SaslRequest", "SaslService", "SaslSession"]
 
 _REAUTHENTICATION_MS_MIN = 1000
 """A client can authenticate again at most once in this time."""
+_SESSION_MS_MAX = 100 * 365 * 86_400_000
+"""Clients count the lifetime of a session in 64 bits of nanoseconds."""
 
 
 class SaslRequest(Enum):
@@ -206,6 +208,6 @@ class SaslSession(Session):
         if not limits:
             self._ends_ms = None
             return 0
-        lifetime_ms = max(0, min(limits))
+        lifetime_ms = max(0, min(*limits, _SESSION_MS_MAX))
         self._ends_ms = now_ms + lifetime_ms
         return lifetime_ms

@@ -95,14 +95,15 @@ class CertificateAuthority:
             subject, self._certificate.subject, key.public_key(), valid_for
         ).add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
         alternatives = [_general_name(host) for host in dict.fromkeys(hosts)]
-        purpose = ExtendedKeyUsageOID.CLIENT_AUTH
+        purposes = [ExtendedKeyUsageOID.CLIENT_AUTH]
         if alternatives:
             builder = builder.add_extension(
                 x509.SubjectAlternativeName(alternatives), critical=False
             )
-            purpose = ExtendedKeyUsageOID.SERVER_AUTH
+            # A broker is also a client of other brokers.
+            purposes.append(ExtendedKeyUsageOID.SERVER_AUTH)
         certificate = builder.add_extension(
-            x509.ExtendedKeyUsage([purpose]), critical=False
+            x509.ExtendedKeyUsage(purposes), critical=False
         ).sign(self._key, hashes.SHA256())
         return _private_pem(key) + certificate.public_bytes(Encoding.PEM)
 

@@ -14,11 +14,12 @@ from msgspec import Struct
 from minikafka.base.config import ConfigError
 from minikafka.security.extra import require_cryptography
 
-__all__ = ["NoMatchingRule", "distinguished_name", "mapped_name"]
+__all__ = ["NoMatchingRule", "check_rules", "distinguished_name", "mapped_name"]
 
 _RULE = r"(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|(?:.*?)"
 _SPLITTER = re.compile(rf"\s*(?P<rule>{_RULE})\s*(?:,\s*|$)")
 _PARSER = re.compile(_RULE)
+_CONFIG = "ssl.principal.mapping.rules"
 _REFERENCE = re.compile(r"\\(?P<literal>.)|\$(?P<group>[0-9]+)")
 # As in RFC 2253. Java writes other attributes as their object id and the encoded value.
 _NAMED = frozenset(
@@ -80,12 +81,31 @@ def _rules(text: str) -> tuple[_Rule, ...]:
         match = _PARSER.match(rule)
         if match is None or match.end() != len(rule):
             end = 0 if match is None else match.end()
-            raise ConfigError(f"Invalid rule: `{rule}`, unmatched substring: `{rule[end:]}`")
+            problem = f"Invalid rule: `{rule}`, unmatched substring: `{rule[end:]}`"
+            raise ConfigError(f"{problem}; {_CONFIG} must look like RULE:PATTERN/NAME/,DEFAULT")
         if match[1] is not None:
             found.append(_Rule(None))
         elif match[2] is not None:
-            found.append(_Rule(match[2], match[3], match[4]))
+            found.append(_Rule(_pattern(match[2]), match[3], match[4]))
     return tuple(found)
+
+
+def _pattern(text: str) -> str:
+    """Return a regular expression of Java in the syntax of Python."""
+    pattern = re.sub(r"(?<!\\)\(\?<(?=[A-Za-z])", "(?P<", text)
+    try:
+        # Java's \w and \d are ASCII.
+        return re.compile(f"(?a){pattern}").pattern
+    except (re.error, RecursionError, OverflowError) as error:
+        raise ConfigError(
+            f"{_CONFIG} has the pattern `{text}`, which Python cannot read: "
+            f"{getattr(error, 'msg', error)}; write it without constructs that only Java has"
+        ) from error
+
+
+def check_rules(rules: str) -> None:
+    """Raise ConfigError if the text of `ssl.principal.mapping.rules` is malformed."""
+    _rules(rules)
 
 
 def mapped_name(name: str, rules: str) -> str:

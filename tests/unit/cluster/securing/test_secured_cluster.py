@@ -34,8 +34,9 @@ def test_settings_of_each_client() -> None:
         assert {"ssl.keystore.location", "ssl.truststore.location"} <= set(
             cluster.client_settings("java")
         )
-        with pytest.raises(ValueError, match="has no users, because it has no SASL"):
-            cluster.client_settings("java", user="app")
+    refusal = pytest.raises(ValueError, match="has no users, because it has no SASL")
+    with Cluster(1, security="ssl") as cluster, refusal:
+        cluster.client_settings("java", user="app")
 
 
 def test_settings_of_users() -> None:

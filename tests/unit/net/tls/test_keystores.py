@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import textwrap
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -13,6 +15,7 @@ from cryptography.hazmat.primitives.serialization import (
 )
 
 from minikafka.base.config import ConfigError
+from minikafka.net.tls.keystores import KeyStore, read_keystore, read_truststore
 from minikafka.net.tls.server_context import server_context
 from minikafka.security.listener_configs import ListenerConfigs
 from tests.support.tls_files import TlsFiles
@@ -60,6 +63,12 @@ def test_pkcs12(tmp_path: Path) -> None:
     )
     with pytest.raises(ConfigError, match=r"^cannot open .*broker\.jks"):
         opened(ssl_keystore_location=str(store), ssl_keystore_password="wrong")
+    with pytest.raises(ConfigError, match=r"^ssl\.key\.password does not decrypt"):
+        opened(
+            ssl_keystore_location=str(store),
+            ssl_keystore_password="secret",
+            ssl_key_password="x",
+        )
 
 
 @pytest.mark.parametrize(
@@ -67,7 +76,7 @@ def test_pkcs12(tmp_path: Path) -> None:
     [
         (None, "cannot read ssl.keystore.location=.*: No such file"),
         (b"\xfe\xed\xfe\xed\0\0", "Java's old format JKS; convert it with keytool"),
-        (b"-----BEGIN X-----", "the keystore cannot be used"),
+        (b"-----BEGIN X-----", "store has a X without its BEGIN or END line"),
         (b"", "cannot open"),
     ],
 )
@@ -86,3 +95,51 @@ def test_missing_keystore_and_unknown_versions() -> None:
         opened()
     with pytest.raises(ConfigError, match=r"^ssl\.enabled\.protocols must have one of"):
         opened(ssl_enabled_protocols="SSLv3")
+
+
+FORMS: dict[str, Callable[[str], bytes]] = {
+    "comments": lambda text: text.replace("-----BEGIN", "# Müller CA\n-----BEGIN").encode(),
+    "mark of UTF-8": lambda text: text.encode("utf-8-sig"),
+    "UTF-16": lambda text: text.replace("\n", "\r\n").encode("utf-16"),
+    "joined": lambda text: text.replace("-\n-", "--").strip().encode(),
+    "indented": lambda text: textwrap.indent(text, "    ").encode(),
+    "one line": lambda text: text.replace("\n", " ").encode(),
+    "escaped": lambda text: text.replace("\n", "\\n").encode(),
+}
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_pem_as_people_paste_it(tmp_path: Path, form: str) -> None:
+    """Each form has the same key and the same certificates."""
+    files, other = TlsFiles(tmp_path), TlsFiles(tmp_path, "other")
+    path = tmp_path / "store"
+    configs = ListenerConfigs(
+        "SSL", ({"ssl.keystore.location": str(path), "ssl.truststore.location": str(path)},)
+    )
+    own = Path(files.issue("broker", "localhost")).read_text()
+    path.write_bytes(FORMS[form](own))
+    assert read_keystore(configs) == KeyStore(own.encode(), None)
+    trusted = files.ca_file.read_text() + other.ca_file.read_text()
+    path.write_bytes(FORMS[form](trusted))
+    assert read_truststore(configs) == trusted
+
+
+def test_damaged_or_ambiguous_stores(tmp_path: Path) -> None:
+    """No certificate is left out in silence."""
+    files = TlsFiles(tmp_path)
+    key, text = files.issue("broker", "localhost"), files.ca_file.read_text()
+    for trusted, cause in (
+        (text + text[:200], "without its BEGIN or END line"),
+        (text[:100] + "…" + text[100:], "not Base64"),
+        ("none", "has no block"),
+    ):
+        with pytest.raises(ConfigError, match=cause):
+            opened(ssl_keystore_location=key, ssl_truststore_certificates=trusted)
+    with pytest.raises(ConfigError, match="Both SSL trust store location and"):
+        opened(
+            ssl_keystore_location=key,
+            ssl_truststore_location=key,
+            ssl_truststore_certificates=text,
+        )
+    with pytest.raises(ConfigError, match="must come before those of the authorities"):
+        opened(ssl_keystore_key=Path(key).read_text(), ssl_keystore_certificate_chain=text)

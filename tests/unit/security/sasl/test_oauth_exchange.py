@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import json
 from base64 import urlsafe_b64encode
+from contextlib import nullcontext, suppress
+from functools import partial
 
 import pytest
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
+from hypothesis import given, settings
+from hypothesis import strategies as st
 
 from minikafka.base.config import ConfigError
 from minikafka.security.sasl.bearer_tokens import (
     TokenRejected,
     TokenRules,
+    UnknownKey,
     check_signed,
     check_unsecured,
 )
@@ -48,7 +53,7 @@ def key_set() -> bytes:
     return json.dumps({"keys": keys}).encode()
 
 
-def token(claims: dict[str, object], algorithm: str = "none", kid: str = "r") -> str:
+def token(claims: dict[str, object], algorithm: str = "none", kid: str | None = "r") -> str:
     """Return a token, signed with the key of the algorithm."""
     header = json.dumps({"alg": algorithm, "kid": kid}).encode()
     signed = f"{coded(header)}.{coded(json.dumps(claims).encode())}"
@@ -160,3 +165,70 @@ def test_signed_token_needs_a_key_set() -> None:
         check_unsecured(token(GOOD, "RS256"), TokenRules(), NOW_MS)
     with pytest.raises(ConfigError, match="key set is malformed"):
         signature_check(b"[]")
+
+
+@pytest.mark.parametrize(
+    ("claims", "is_accepted"),
+    [
+        ({"iat": NOW_S + 30}, True),
+        ({"scope": 1}, True),
+        ({"sub": " bob "}, True),
+        ({"iat": NOW_S + 61}, False),
+        ({"iat": -1}, False),
+        ({"nbf": NOW_S + 30}, False),
+        ({"exp": 1e30}, False),
+        ({"scope": ["a", "a"]}, False),
+        ({"jti": 1}, False),
+        ({"aud": "any"}, False),
+    ],
+)
+def test_claims_of_signed_tokens(claims: dict[str, object], is_accepted: bool) -> None:
+    """The verdicts are those of Kafka 4.4. Without an expected audience, a token must name none."""
+    signed, check = token(GOOD | claims, "RS256"), signature_check(key_set())
+    with nullcontext() if is_accepted else pytest.raises(TokenRejected):
+        assert check_signed(signed, TokenRules(), NOW_MS, check).name == "bob"
+
+
+def test_choice_of_the_key() -> None:
+    """A token needs no `kid`. Unknown keys and those for encryption are left out."""
+    of_rsa, of_ec = json.loads(key_set())["keys"]
+    unknown = [{"kty": "EC", "crv": "BP-256", "x": "AQ", "y": "AQ"}, {"kty": "oct"}, {}, 1]
+    signed = token(GOOD, "RS256", None)
+    check = signature_check(json.dumps({"keys": [*unknown, of_ec, of_rsa]}))
+    assert check_signed(signed, TokenRules(), NOW_MS, check).name == "bob"
+    for change in ({"use": "enc"}, {"key_ops": ["encrypt"]}):
+        check = signature_check(json.dumps({"keys": [of_ec, of_rsa | change]}))
+        with pytest.raises(UnknownKey):
+            check_signed(signed, TokenRules(), NOW_MS, check)
+
+
+JSON = st.recursive(
+    st.none()
+    | st.booleans()
+    | st.floats()
+    | st.integers(-(10**400), 10**400)
+    | st.text(max_size=3),
+    lambda inner: st.lists(inner, max_size=2) | st.dictionaries(st.just("a"), inner),
+    max_leaves=3,
+)
+CLAIMS = st.sampled_from(["sub", "exp", "iat", "nbf", "aud", "iss", "scope"])
+
+
+@settings(derandomize=True, max_examples=200, deadline=None)
+@given(st.dictionaries(CLAIMS, JSON, max_size=2))
+def test_any_claims_are_accepted_or_rejected(changed: dict[str, object]) -> None:
+    """No other exception reaches the broker, and an accepted token has a time that Java has."""
+    text = token(GOOD | changed)
+    for check in (check_unsecured, partial(check_signed, check_signature=lambda *_: None)):
+        with suppress(TokenRejected):
+            assert NOW_MS <= check(text, TokenRules(), NOW_MS).expires_ms < 2**63
+
+
+@settings(derandomize=True, max_examples=200, deadline=None)
+@given(st.integers(0, 150), st.binary(min_size=1, max_size=3))
+def test_any_damaged_message_logs_in_or_is_refused(position: int, data: bytes) -> None:
+    """No other exception reaches the broker."""
+    message, server = first(token(GOOD)), exchange()
+    with suppress(InvalidCredentials, AuthenticationRefused):
+        answer = server.step(message[:position] + data + message[position:], NOW_MS)
+        assert (answer == b"") == (server.user is not None)

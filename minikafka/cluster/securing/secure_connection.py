@@ -15,12 +15,18 @@ from msgspec import Struct
 from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.client_connection import ClientConnection, open_streams
 from minikafka.cluster.connection_lost import ConnectionClosed, ConnectionLost, TlsRefused
-from minikafka.cluster.remote.tls_failures import tls_failure
-from minikafka.security.sasl.client_tokens import BrokerWithoutPassword, ClientTokens
+from minikafka.cluster.securing.tls_failures import tls_failure
+from minikafka.cluster.timing.seed_and_clock import fresh_seed
+from minikafka.security.sasl.client_tokens import (
+    BrokerWithoutPassword,
+    ClientTokens,
+    plain_tokens,
+    scram_tokens,
+)
 from minikafka.wire.shapes import Shape, build_request, optional, to_ms
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["ClientLogin", "SecureConnection", "open_secure_connection"]
+__all__ = ["ClientLogin", "SecureConnection", "open_secure_connection", "password_login"]
 
 _GOODBYE_S = 1.0
 """How long `close` waits until the broker has ended TLS, too."""
@@ -38,6 +44,18 @@ class ClientLogin(Struct, frozen=True):
 
     mechanism: str
     tokens: Callable[[], ClientTokens]
+
+
+def password_login(
+    mechanism: str, user: str, password: str, *, by_token: bool = False
+) -> ClientLogin:
+    """Return a login with PLAIN or SCRAM; see `scram_tokens`."""
+    if mechanism == "PLAIN":
+        return ClientLogin(mechanism, lambda: plain_tokens(user, password))
+    return ClientLogin(
+        mechanism,
+        lambda: scram_tokens(mechanism, user, password, fresh_seed(), by_token=by_token),
+    )
 
 
 async def open_secure_connection(
@@ -102,6 +120,11 @@ class SecureConnection(ClientConnection):
         super().__init__(name, reader, writer, client_id, timeout_s)
         self._login = login
         self._renew_at_s: float | None = None
+
+    @property
+    def stream(self) -> asyncio.StreamWriter:
+        """The socket, for a caller that sends all further requests itself."""
+        return self._writer
 
     async def _agree_on_versions(self) -> None:
         await super()._agree_on_versions()

@@ -1,0 +1,63 @@
+"""An OAuth provider for tests: its keys, and the tokens that it signs."""
+
+from __future__ import annotations
+
+import json
+import time
+from base64 import urlsafe_b64encode
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from tests.conformance.raw_client import ConnectionClosedError, RawClient
+
+__all__ = ["EXPECTED", "Provider", "accepts_password", "accepts_token"]
+
+EXPECTED = {
+    "sasl.oauthbearer.expected.audience": "kafka",
+    "sasl.oauthbearer.expected.issuer": "idp",
+}
+"""The configs that fit the tokens."""
+
+
+def _coded(data: bytes) -> str:
+    return urlsafe_b64encode(data).decode().rstrip("=")
+
+
+class Provider:
+    """Has one key with the id `kid`."""
+
+    def __init__(self, kid: str = "one") -> None:
+        self._key, self._kid = Ed25519PrivateKey.generate(), kid
+        x = _coded(self._key.public_key().public_bytes_raw())
+        self.key_set = json.dumps(
+            {"keys": [{"kty": "OKP", "crv": "Ed25519", "kid": kid, "x": x}]}
+        )
+
+    def token(self, **changed: object) -> str:
+        """Return a token of the user `shop` that is valid for a day."""
+        now = int(time.time())
+        claims = {"sub": "shop", "aud": "kafka", "iss": "idp", "iat": now, "exp": now + 86_400}
+        parts = ({"alg": "EdDSA", "kid": self._kid}, claims | changed)
+        signed = ".".join(_coded(json.dumps(each).encode()) for each in parts)
+        return f"{signed}.{_coded(self._key.sign(signed.encode()))}"
+
+
+def _accepts(servers: str, mechanism: str, message: str) -> bool:
+    with RawClient.to(servers) as client:
+        try:
+            if client.send(17, 1, mechanism=mechanism).error_code != 0:
+                return False
+            answer = client.send(36, 2, auth_bytes=message.encode())
+        except ConnectionClosedError:
+            return False
+    return bool(answer.error_code == 0 and not answer.auth_bytes)
+
+
+def accepts_token(servers: str, token: str) -> bool:
+    """Return True if the first broker accepts an OAuth token."""
+    return _accepts(servers, "OAUTHBEARER", f"n,,\x01auth=Bearer {token}\x01\x01")
+
+
+def accepts_password(servers: str, user: str, password: str) -> bool:
+    """Return True if the first broker accepts a login with PLAIN."""
+    return _accepts(servers, "PLAIN", f"\0{user}\0{password}")
