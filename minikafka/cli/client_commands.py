@@ -91,6 +91,7 @@ class Target(Struct, frozen=True):
                 security = ClientSecurity(settings)
             except MissingExtra as error:
                 raise ValueError(str(error)) from error
+            settings = security.settings
         servers = self.bootstrap_servers
         if servers is None:
             servers = settings.get("bootstrap.servers", DEFAULT_SERVERS)
@@ -276,9 +277,13 @@ async def _send_lines(
     headers: tuple[tuple[str, bytes | None], ...],
     note: Callable[[int, int], None],
 ) -> None:
-    rest = b""
+    rest, is_first = b"", True
 
     async def send(lines: list[bytes]) -> None:
+        nonlocal is_first
+        if is_first and lines:
+            # Tools of Windows begin a file with a byte-order mark, which is no part of a record.
+            lines, is_first = [lines[0].removeprefix(b"\xef\xbb\xbf"), *lines[1:]], False
         records = [record_of_line(line, separator, headers) for line in lines]
         for batch in batches(records):
             # The time of this machine, as with every producer.

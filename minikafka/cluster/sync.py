@@ -308,7 +308,7 @@ class Cluster(
         client: ClientLibrary,
         *,
         user: str | None = None,
-        mechanism: str = "PLAIN",
+        mechanism: str | None = None,
         listener: str | None = None,
     ) -> dict[str, Any]:
         """Return the settings with which a client connects; see `AsyncCluster.client_settings`."""

@@ -85,7 +85,7 @@ def decode(body: bytes, media: Media) -> Any:
     """
     try:
         if media == "json":
-            return json.loads(body.decode("utf-8"), parse_constant=_no_constant)
+            return json.loads(body.decode("utf-8-sig"), parse_constant=_no_constant)
         return msgpack.decode(body)
     except RecursionError:
         reason = "it is nested too deeply"

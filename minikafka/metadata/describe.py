@@ -18,6 +18,7 @@ from minikafka.base.config import (
     ConfigType,
     ConfigValue,
     UpdateMode,
+    config_text,
 )
 from minikafka.base.config_brokers import DYNAMIC_KEYS
 from minikafka.base.config_client_metrics import CLIENT_METRICS_KEYS
@@ -247,4 +248,4 @@ def _shown(key: ConfigKey, text: str | None) -> str | None:
         return str(value).lower()
     if isinstance(value, tuple):
         return ",".join(value)
-    return str(value)
+    return config_text(value) if isinstance(value, float) else str(value)

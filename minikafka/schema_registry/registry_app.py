@@ -458,7 +458,7 @@ async def _body(request: web.Request, kind: type[T]) -> T:
     data = await request.read()
     if not data:
         raise RegistryError(422, "the request needs a body")
-    return msgspec.json.decode(data, type=kind)
+    return msgspec.json.decode(data.removeprefix(b"\xef\xbb\xbf"), type=kind)
 
 
 def _subject_of(request: web.Request) -> str:

@@ -7,7 +7,7 @@ for the quorum (KIP-853).
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
 from minikafka.base.errors import KafkaError
@@ -19,6 +19,7 @@ from minikafka.wire.versions import ApiKey
 __all__ = ["find_voters"]
 
 _Address: TypeAlias = tuple[str, int]
+_Open: TypeAlias = Callable[[str, int, str, float], Awaitable[ClientConnection]]
 _REQUEST_TIMEOUT_S = 5.0
 _PAUSE_S = 0.1
 _QUORUM: Shape = {
@@ -28,7 +29,9 @@ _QUORUM: Shape = {
 }
 
 
-async def find_voters(servers: Sequence[_Address], timeout_s: float) -> dict[int, _Address]:
+async def find_voters(
+    servers: Sequence[_Address], timeout_s: float, connect: _Open = ClientConnection.open
+) -> dict[int, _Address]:
     """Return the address of each voter by id; ask until one of the servers responds.
 
     Raises:
@@ -40,7 +43,7 @@ async def find_voters(servers: Sequence[_Address], timeout_s: float) -> dict[int
             while True:
                 for server in servers:
                     try:
-                        voters = await _voters_at(server)
+                        voters = await _voters_at(server, connect)
                     except (ConnectionLost, KafkaError) as error:
                         reason = str(error)
                     else:
@@ -51,8 +54,8 @@ async def find_voters(servers: Sequence[_Address], timeout_s: float) -> dict[int
         raise TimeoutError(f"no controller found within {timeout_s:g} s: {reason}") from None
 
 
-async def _voters_at(server: _Address) -> dict[int, _Address]:
-    connection = await ClientConnection.open(*server, "minikafka", _REQUEST_TIMEOUT_S)
+async def _voters_at(server: _Address, connect: _Open) -> dict[int, _Address]:
+    connection = await connect(*server, "minikafka", _REQUEST_TIMEOUT_S)
     try:
         answer = await connection.ask(ApiKey.DESCRIBE_QUORUM, _QUORUM)
     finally:

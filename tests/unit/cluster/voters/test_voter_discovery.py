@@ -20,7 +20,7 @@ async def test_servers_are_asked_until_one_knows_the_voters(
     answers = [KafkaError(ErrorCode.NOT_CONTROLLER), {}, KafkaError(ErrorCode.NOT_CONTROLLER)]
     asked = []
 
-    async def answer(server: tuple[str, int]) -> dict[int, tuple[str, int]]:
+    async def answer(server: tuple[str, int], connect: object) -> dict[int, tuple[str, int]]:
         asked.append(server)
         found = answers.pop(0) if answers else VOTERS
         if isinstance(found, KafkaError):
