@@ -6,8 +6,11 @@ import traceback
 from collections.abc import Iterator
 from types import TracebackType
 
+from minikafka.base.errors import KafkaError
 from minikafka.base.ids import BrokerId, Offset, TopicPartition
+from minikafka.log.partition_log import PartitionLog
 from minikafka.records.record_parser import decode_records
+from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
@@ -53,7 +56,7 @@ class FailedRun:
             status = simulation.cluster.status()
         except Exception as error:  # noqa: BLE001 - the failure itself must be shown anyway
             status = f"the state of the cluster is unknown: {error!r}"
-        self.details = f"{status}\ntasks that wait:\n{simulation.loop.pending()}"
+        self.details = printable(f"{status}\ntasks that wait:\n{simulation.loop.pending()}")
 
     def sentence(self, error: BaseException) -> str:
         """Return what went wrong, in one line."""
@@ -66,13 +69,13 @@ class FailedRun:
     def text(self, error: BaseException) -> str:
         """Return the sentence of an error, or its traceback, and then the story."""
         heading = self.sentence(error) if isinstance(error, Violation) else _described(error)
-        return "\n".join([heading, "", *self.story(error)]).rstrip()
+        return printable("\n".join([heading, "", *self.story(error)]).rstrip())
 
     def story(self, error: BaseException) -> list[str]:
         """Return what led to an error, oldest line first."""
         if not isinstance(error, Violation):
             return self._story_of_scenario(error)
-        ending = [f"{error.name}: {error.text.splitlines()[0]}"]
+        ending = [printable(f"{error.name}: {error.text}").partition("\n")[0]]
         if error.name not in _STANDSTILLS:
             return self._story(error.subject, ending)
         return self._story(error.subject, [*self._reasons(), *ending], stands_still=True)
@@ -124,18 +127,28 @@ class FailedRun:
             if expected.name != str(partition) or expected.internal:
                 continue
             for log in [chain.log for chain in expected.chains.values()]:
-                if log.log_start_offset <= offset < log.log_end_offset:
-                    found = log.read(offset, 1, log.log_end_offset, at_least_one=True).batches
-                    for each in () if found[0].is_control else decode_records(found[0]):
-                        if each.offset == offset:
-                            yield bytes(each.value or b"")
+                yield from _value_in(log, offset)
+
+
+def _value_in(log: PartitionLog, offset: Offset) -> list[bytes]:
+    """Return the value at an offset; nothing if the log lacks it or cannot read it."""
+    if not log.log_start_offset <= offset < log.log_end_offset:
+        return []
+    try:
+        found = log.read(offset, 1, log.log_end_offset, at_least_one=True).batches
+        records = [
+            each for batch in found if not batch.is_control for each in decode_records(batch)
+        ]
+    except KafkaError:
+        return []
+    return [bytes(each.value or b"") for each in records if each.offset == offset]
 
 
 def error_sentence(error: BaseException) -> str:
     """Return what went wrong, in one line."""
     if isinstance(error, Violation):
-        return verdict_sentence(error.name, error.text, error.subject)
-    first = next(iter(str(error).splitlines()), "")
+        return printable(verdict_sentence(error.name, error.text, error.subject))
+    first = printable(str(error)).partition("\n")[0]
     return f"{type(error).__name__}: {first}" if first else type(error).__name__
 
 

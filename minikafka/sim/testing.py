@@ -18,6 +18,7 @@ from typing import Any, SupportsIndex
 
 from minikafka.base.arguments import checks_arguments
 from minikafka.base.config_keys import ConfigInput
+from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.replay import Replay, replay
 from minikafka.sim.runner.seed_runner import run_seeds
@@ -152,7 +153,7 @@ class SimTest:
     def _message(self, report: Report, again: Replay, test_id: str | None) -> str:
         where = test_id or f"{self._file()}::{self.scenario.__qualname__}"
         lines = [
-            f"seed {report.seed}: {report.verdict}",
+            f"seed {report.seed}: {printable(report.verdict)}",
             f"replay with: pytest {shlex.quote(where)} --sim-seed={report.seed}",
             f"versions: {report.versions_line() or f'python {sys.version.split()[0]}'}",
             again.line(),

@@ -11,6 +11,8 @@ from collections.abc import Callable
 from struct import Struct
 from typing import NamedTuple
 
+from minikafka.sim.engine.printable_text import printable
+
 __all__ = ["Trace", "TraceEvent", "first_difference"]
 
 _HEAD = Struct(">QI")
@@ -58,6 +60,8 @@ class Trace:
     def record(self, at_ns: int, kind: str, text: str, data: bytes = b"") -> None:
         """Add one event."""
         self.count += 1
+        if not text.isprintable():
+            text = printable(text)
         self._update(_HEAD.pack(at_ns, len(data)) + f"{kind} {text}".encode())
         if data:
             self._update(data)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Sequence
 from html import escape
 from importlib.resources import files
 from typing import Any
 
 from minikafka.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
+from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 from minikafka.sim.stories.step_words import step_words
 from minikafka.sim.stories.story import lost_record
@@ -48,14 +50,15 @@ def run_picture(
         "steps": _rows(shown, kinds, partitions),
     }
     page = files("minikafka.sim").joinpath("picture", "picture.html").read_text("utf-8")
-    page = page.replace("{{title}}", escape(title))
-    for name, file in (("{{style}}", "picture.css"), ("{{script}}", "picture.js")):
-        text = files("minikafka.picture").joinpath(file).read_text("utf-8")
-        page = page.replace(name, text)
-    # "<" could end the element that holds the data.
-    return page.replace(
-        "{{data}}", json.dumps(model, separators=(",", ":")).replace("<", "\\u003c")
-    )
+    parts = {
+        "title": escape(printable(title)),
+        "style": files("minikafka.picture").joinpath("picture.css").read_text("utf-8"),
+        "script": files("minikafka.picture").joinpath("picture.js").read_text("utf-8"),
+        # "<" could end the element that holds the data.
+        "data": json.dumps(model, separators=(",", ":")).replace("<", "\\u003c"),
+    }
+    # In one pass, because a title may have the name of another part.
+    return re.sub(r"\{\{(title|style|script|data)\}\}", lambda found: parts[found[1]], page)
 
 
 def _rows(

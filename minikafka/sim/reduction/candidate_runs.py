@@ -129,7 +129,7 @@ class CandidateRuns:
         if number is None:
             number = self._known[source] = self._made
             self._made += 1
-            (self._folder / f"{number}.py").write_text(source)
+            (self._folder / f"{number}.py").write_text(source, "utf-8")
             self._numbers.waiting.append(number)
         return number
 

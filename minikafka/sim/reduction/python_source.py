@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import MISSING, fields, is_dataclass
 from typing import NamedTuple, TypeAlias
@@ -50,8 +51,6 @@ def _source(value: object) -> _Source:
     if isinstance(value, SourceCall):
         named = [(f"{name}=", _source(each)) for name, each in value.options.items()]
         return _Group(f"{value.function}(", [*_parts(value.args), *named], ")")
-    if isinstance(value, str):
-        return json.dumps(value, ensure_ascii=False)
     if isinstance(value, tuple):
         return _Group("(", _parts(value), ")")
     if isinstance(value, list):
@@ -67,6 +66,16 @@ def _source(value: object) -> _Source:
             or field.default is MISSING
         }
         return _source(SourceCall(type(value).__name__, (), given))
+    return _literal(value)
+
+
+def _literal(value: object) -> str:
+    if isinstance(value, str):
+        return (
+            json.dumps(value, ensure_ascii=False) if value.isprintable() else repr(str(value))
+        )
+    if isinstance(value, float) and not math.isfinite(value):
+        return f'float("{value}")'
     return repr(value)
 
 

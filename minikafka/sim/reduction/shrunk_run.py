@@ -68,5 +68,8 @@ def _shrunk(
         return f"not shrunk: {problem}"
     if write_to is None:
         return found.text()
-    Path(write_to).write_text(found.test.source(), encoding="utf-8")
+    try:
+        Path(write_to).write_text(found.test.source(), encoding="utf-8")
+    except OSError as error:
+        return f"{found.text()}\ncannot write {write_to}: {error.strerror or error}"
     return f"{found.text()}\nwritten as a test: pytest {shlex.quote(write_to)}"

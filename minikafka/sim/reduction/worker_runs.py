@@ -45,7 +45,7 @@ def run_recorded(
     with recording(whole=whole) as faults:
         report = Job(**job).run(seed, trace_file)
     plain = [(fault.kind, [tuple(step) for step in fault.steps]) for fault in faults]
-    Path(output).write_text(repr(plain))
+    Path(output).write_text(ascii(plain))
     return report
 
 

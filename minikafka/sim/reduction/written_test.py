@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from textwrap import wrap
 from typing import Any
 
+from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.reduction.python_source import (
     WIDTH,
     SourceCall,
@@ -81,11 +82,12 @@ class WrittenTest:
 
     def _about(self) -> Iterator[str]:
         """Yield the docstring: the failure, and further paragraphs."""
-        text = self.why.replace("\\", "/").replace('"', "'")
-        first, *others = f"Seed {self.seed} fails: {text}".split("\n\n")
+        first, *others = f"Seed {self.seed} fails: {printable(self.why)}".split("\n\n")
         lines = wrap(first, WIDTH - 3)[:_ABOUT_LINES]
         for other in others:
             lines += ["", *wrap(other, WIDTH)]
+        # After the wrapping, which could split an escape.
+        lines = [line.replace("\\", "\\\\").replace('"', "'") for line in lines]
         yield f'"""{lines[0]}' + ("" if lines[1:] else '"""')
         if lines[1:]:
             yield from lines[1:]

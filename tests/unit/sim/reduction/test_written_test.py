@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import ast
+
 from minikafka.sim.reduction.recorded_faults import Fault, FaultCall
 from minikafka.sim.reduction.written_test import WrittenTest
 
@@ -50,3 +52,13 @@ def test_long_reason_is_wrapped_and_cut() -> None:
     assert max(map(len, lines)) <= 88
     assert "from minikafka.sim.trial_clients import run_clients" in lines
     assert lines[-1] == "    await run_clients(s, seconds=3)"
+
+
+def test_any_text_gives_valid_source() -> None:
+    """A failure may quote the bytes of a record, and a config may have any character."""
+    for width in range(70, 90):
+        text = "x" * width + '\x00 """ \\N \udc80 \r \x1b[2J \\'
+        test = WrittenTest(1, {"config": {"a": text}}, (), scenario=("m", "f"), why=text)
+        tree = ast.parse(test.source().encode())
+        assert "\\x00" in (ast.get_docstring(tree) or "").replace("\n", "")
+        assert text in [node.value for node in ast.walk(tree) if isinstance(node, ast.Constant)]
