@@ -1,7 +1,8 @@
 """Validates the records of a produce request before the leader appends them.
 
 Reads only the batch header, unless the topic is compacted, or limits old timestamps or the
-decompressed size of records. The log checks sequence numbers and transactions. Counterparts:
+decompressed size of records, or the header's timestamps are doubtful. The log checks sequence
+numbers and transactions. Counterparts:
 ProduceRequest.validateRecords, UnifiedLog.analyzeAndValidateRecords and LogValidator, in that
 order; the first error is returned. KIP-98, KIP-110, KIP-467, KIP-937.
 """
@@ -77,9 +78,8 @@ def validate_produced(
             Kafka would find the error while it appends.
     """
     batch = _sent_batch(records, api_version, max_message_bytes)
-    attributes = batch.attributes
+    attributes, count = batch.attributes, batch.record_count
     codec = attributes & CODEC_MASK
-    count = batch.record_count
     if (
         count <= 0
         or count != batch.last_offset + 1
@@ -92,16 +92,14 @@ def validate_produced(
     if codec and max_decompressed_message_bytes < _ARRAY_BYTES_MAX:
         _check_sizes(batch, max_decompressed_message_bytes)
     latest_ms = now_timestamp_ms + timestamp_after_max_ms
-    if (
-        compacted
-        or attributes & LOG_APPEND_TIME_BIT
-        or batch.max_timestamp_ms > latest_ms
-        or timestamp_before_max_ms != _LONG_MAX
-    ):
+    # librdkafka writes 0 for records without a timestamp, and other producers leave -1.
+    is_doubtful = not 0 < batch.max_timestamp_ms <= latest_ms or (
+        batch.max_timestamp_ms != batch.base_timestamp_ms and _contradicts_first(batch)
+    )
+    has_limit = timestamp_before_max_ms != _LONG_MAX
+    if compacted or attributes & LOG_APPEND_TIME_BIT or is_doubtful or has_limit:
         bounds = (now_timestamp_ms - timestamp_before_max_ms, latest_ms)
         _check_records(batch, None if log_append_time else bounds, compacted, partition)
-        if attributes & LOG_APPEND_TIME_BIT:
-            _clear_append_time(batch)
     return batch
 
 
@@ -171,12 +169,20 @@ def _check_sizes(batch: Batch, size_max: int) -> None:
         raise RecordsRefused(ErrorCode.INVALID_RECORD, message)
 
 
-def _clear_append_time(batch: Batch) -> None:
-    """Set the timestamp type to CreateTime, because the topic has CreateTime."""
-    attributes = batch.attributes & ~LOG_APPEND_TIME_BIT
-    batch.attributes = attributes
-    latest_ms = max(record.timestamp_ms for record in decode_records(batch))
-    stamp_times(batch, latest_ms, log_append_time=False)
+def _contradicts_first(batch: Batch) -> bool:
+    """Return True if the largest timestamp cannot differ from the first one in this way."""
+    return batch.record_count == 1 or batch.max_timestamp_ms < batch.base_timestamp_ms
+
+
+def _correct_times(batch: Batch, records: list[DecodedRecord]) -> None:
+    """Set the largest timestamp of the records, and the timestamp type CreateTime."""
+    has_append_time = batch.uses_log_append_time
+    if has_append_time:
+        batch.attributes &= ~LOG_APPEND_TIME_BIT
+        records = decode_records(batch)
+    latest_ms = max(NO_TIMESTAMP, *(record.timestamp_ms for record in records))
+    if has_append_time or latest_ms != batch.max_timestamp_ms:
+        stamp_times(batch, latest_ms, log_append_time=False)
 
 
 def _check_records(
@@ -185,9 +191,13 @@ def _check_records(
     compacted: bool,
     partition: TopicPartition | None,
 ) -> None:
-    """Check each record; `bounds` are the earliest and latest valid timestamp, None for any."""
+    """Check each record, and correct the header.
+
+    Args:
+        bounds: the earliest and the latest valid timestamp; None for any.
+    """
     # DIVERGENCE(producer-headers-trusted): Kafka reads the records of every batch, rejects
-    # malformed ones and computes the maximum timestamp; here the header is trusted.
+    # malformed ones and computes the maximum timestamp; here a plausible header is trusted.
     errors: list[RecordError] = []
     code = ErrorCode.INVALID_RECORD
     try:
@@ -203,6 +213,7 @@ def _check_records(
             errors.append(RecordError(index, message))
             code = ErrorCode.INVALID_TIMESTAMP
     if not errors:
+        _correct_times(batch, records)
         return
     if code is ErrorCode.INVALID_TIMESTAMP:
         raise RecordsRefused(code, f"{_REJECTED} due to invalid timestamp", errors)
@@ -219,7 +230,7 @@ def _timestamp_error(
 ) -> str | None:
     timestamp_ms = record.timestamp_ms
     if bounds is None or timestamp_ms == NO_TIMESTAMP:
-        # For a topic with CreateTime, `validate_produced` clears the bit afterwards.
+        # For a topic with CreateTime, `_correct_times` clears the bit afterwards.
         return (
             "Producer should not set timestamp type to LogAppendTime"
             if append_time_bit

@@ -46,6 +46,21 @@ def _patched(position: int, data: bytes, *timestamps_ms: int) -> bytes:
     return bytes(buffer)
 
 
+@pytest.mark.parametrize(
+    ("in_header", "timestamps_ms"),
+    [(0, (-1, -1)), (-1, (5, 9)), (4, (5, 9)), (7, (5,)), (10**12, (5, 9))],
+)
+def test_doubtful_max_timestamp_is_computed_from_the_records(
+    in_header: int, timestamps_ms: tuple[int, ...]
+) -> None:
+    """Retention deletes by this field, and librdkafka writes 0 for records without a timestamp."""
+    batch = _validate(
+        bytearray(_patched(35, in_header.to_bytes(8, signed=True), *timestamps_ms))
+    )
+    check_crc(batch)
+    assert Batch(batch.view).max_timestamp_ms == batch.max_timestamp_ms == max(timestamps_ms)
+
+
 def test_a_good_batch_is_returned_over_the_same_bytes() -> None:
     """Nothing is copied on the way in."""
     sent = batch_of(1, 2).view
