@@ -38,7 +38,7 @@ from minikafka.broker.replicas.log_cleaner import LogCleaner
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices, Channels, MetadataView
 from minikafka.log.clean_shutdown import write_clean_shutdown
-from minikafka.log.log_memory import UNREAD_BYTES_MAX, LogMemory
+from minikafka.log.log_memory import UNREAD_BYTES_MAX, DamagedRecords, LogMemory
 from minikafka.log.log_observer import LogObserver
 from minikafka.log.storage import MemoryStorage, Storage
 from minikafka.log.stored_logs import StoredLogs
@@ -54,6 +54,7 @@ if TYPE_CHECKING:
     from minikafka.broker.client_telemetry import ClientTelemetry
     from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
     from minikafka.broker.replicas.log_flusher import LogFlusher
+    from minikafka.broker.replicas.log_repair import LogRepair
     from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher
     from minikafka.broker.shares.persister import Persister
     from minikafka.broker.shares.share_group_state import ShareGroupState
@@ -261,6 +262,8 @@ class Broker:
             stored_logs=self._stored_logs,
             log_memory=self._log_memory,
         )
+        if self._log_memory is not None:
+            self._log_memory.on_damage = self._on_damage
         self._publisher = MetadataPublisher(self.replicas.apply, self._broker_epoch)
         self.cleaner = LogCleaner(self.services, self.replicas)
         self.fetch_sessions = FetchSessionCache(
@@ -315,6 +318,16 @@ class Broker:
         return LogFlusher(self.services, self.replicas, first_ms)
 
     @cached_property
+    def repair(self) -> LogRepair:
+        """Verifies the files of logs, and copies damaged records from other replicas."""
+        from minikafka.broker.replicas.log_repair import LogRepair  # only for stored logs
+
+        return LogRepair(self.services, self.replicas, self._storage, self._note_change)
+
+    def _on_damage(self, damage: DamagedRecords) -> None:
+        self.repair.on_damage(damage)
+
+    @cached_property
     def verifier(self) -> TransactionVerifier:
         """Asks coordinators whether a transaction includes a partition."""
         from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
@@ -354,6 +367,8 @@ class Broker:
             self.shares.on_disconnect(connection_id)
 
     def _on_role(self, partition: Partition) -> None:
+        if partition.log.unverified_below or partition.log.holes:
+            self.repair.watch(partition)
         self._fetchers.on_role(partition)
         self.groups.on_role(partition)
         self.share_state.on_role(partition)

@@ -22,6 +22,8 @@ class Partition:
         moved: True if the replica was deleted here because other brokers host the partition
             now.
         internal: True for the metadata log, which brokers follow and clients never see.
+        is_held: True if the log was opened with holes, and the leader has not responded to the
+            request for a copy. The replica does not follow until then, so it cannot join the ISR.
         records_lost: how many offsets below the high watermark this replica has truncated to
             follow a leader without them, which only an unclean election can cause.
         high_watermark_moved: wakes the fetches of consumers and produce requests with acks=all;
@@ -33,6 +35,7 @@ class Partition:
         "follower",
         "high_watermark_moved",
         "internal",
+        "is_held",
         "leader",
         "log",
         "log_end_moved",
@@ -58,6 +61,7 @@ class Partition:
         self.deleted = False
         self.moved = False
         self.internal = internal
+        self.is_held = bool(log.holes)
         self.records_lost = 0
         self.log_end_moved = Condition(self)
         self.high_watermark_moved = Condition(self)

@@ -7,12 +7,22 @@ from __future__ import annotations
 
 from minikafka.log.storage import Storage
 
-__all__ = ["METADATA_FIX", "DamagedFile", "read_checkpoint", "write_checkpoint"]
+__all__ = [
+    "DAMAGED_METADATA",
+    "METADATA_FIX",
+    "DamagedFile",
+    "read_checkpoint",
+    "write_checkpoint",
+]
 
 _TEMPORARY_SUFFIX = ".tmp"
+DAMAGED_METADATA = "metadata.damaged"
+"""If a user has moved the metadata log here, the broker copies it from the other voters."""
+# Not an empty data directory: the broker may be the next leader of a partition, and its followers
+# would delete their records.
 METADATA_FIX = (
-    "Restore the directory from a backup. If the other voters are intact, start this broker "
-    "with an empty data directory instead: it copies everything from them."
+    "Restore it from a backup. If the other voters are intact, run this in the data directory "
+    f"instead, and the broker copies the metadata from them: mv __cluster_metadata-0 {DAMAGED_METADATA}"
 )
 """The advice to the user if a file of the metadata quorum is damaged."""
 

@@ -13,9 +13,10 @@ from collections.abc import Mapping
 import msgspec
 from msgspec import Struct
 
-from minikafka.base.ids import Offset
+from minikafka.base.ids import LeaderEpoch, Offset, TopicId
 from minikafka.log.checkpoint import write_checkpoint
 from minikafka.log.storage import Storage
+from minikafka.records.crc import crc32c
 
 __all__ = [
     "UNKNOWN_EPOCH",
@@ -33,12 +34,22 @@ _VERSION = 0
 
 
 class LogExtent(Struct, frozen=True):
-    """The offsets and the size of a log at shutdown, and the checksum of its last batch."""
+    """The offsets and the size of a log at shutdown, and the checksum of its last batch.
+
+    Records of earlier releases lack the fields that have a default.
+
+    Attributes:
+        segments: base offset, end offset and size of each.
+    """
 
     high_watermark: Offset
     log_end_offset: Offset
     size: int
     checksum: int
+    topic_id: TopicId | None = None
+    log_start_offset: Offset = 0
+    epochs: tuple[tuple[LeaderEpoch, Offset], ...] = ()
+    segments: tuple[tuple[Offset, Offset, int], ...] = ()
 
 
 class CleanShutdown(msgspec.Struct, frozen=True, rename="camel"):
@@ -47,13 +58,14 @@ class CleanShutdown(msgspec.Struct, frozen=True, rename="camel"):
     version: int
     broker_epoch: int
     logs: Mapping[str, LogExtent] = {}
+    checksum: int | None = None
 
 
 def write_clean_shutdown(
     storage: Storage, broker_epoch: int, logs: Mapping[str, LogExtent]
 ) -> None:
     """Record a clean shutdown with this broker epoch and these logs. Flush the logs first."""
-    record = CleanShutdown(_VERSION, broker_epoch, logs)
+    record = CleanShutdown(_VERSION, broker_epoch, logs, _checksum(broker_epoch, logs))
     write_checkpoint(storage, _FILE, msgspec.json.encode(record).decode())
 
 
@@ -64,7 +76,12 @@ def read_clean_shutdown(storage: Storage) -> CleanShutdown | None:
         record = msgspec.json.decode(data, type=CleanShutdown)
     except (msgspec.MsgspecError, UnicodeDecodeError):
         return None
-    return record if record.version == _VERSION else None
+    is_whole = record.checksum in (None, _checksum(record.broker_epoch, record.logs))
+    return record if record.version == _VERSION and is_whole else None
+
+
+def _checksum(broker_epoch: int, logs: Mapping[str, LogExtent]) -> int:
+    return crc32c(memoryview(msgspec.json.encode((broker_epoch, logs))))
 
 
 def forget_clean_shutdown(storage: Storage) -> None:

@@ -60,7 +60,7 @@ def backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
     for segment in segments[:-1]:
         young = (
             config.min_compaction_lag_ms > 0
-            and segment.max_timestamp_ms > now_timestamp_ms - config.min_compaction_lag_ms
+            and segment.latest_ms > now_timestamp_ms - config.min_compaction_lag_ms
         )
         if young or segment.next_offset > log.last_stable_offset:
             break

@@ -11,17 +11,18 @@ from uuid import UUID
 
 from minikafka.base.ids import TopicId
 from minikafka.log.checkpoint import DamagedFile, read_checkpoint, write_checkpoint
+from minikafka.log.damage.own_files import delete_log
 from minikafka.log.files.directory_labels import (
     decode_partition_metadata,
     encode_partition_metadata,
 )
 from minikafka.log.files.unreadable_file import UnreadableFile
-from minikafka.log.recovery import restore_fix
 from minikafka.log.storage import Storage
 
-__all__ = ["claim_directory", "claimed_by", "is_claim", "read_topic_id"]
+__all__ = ["claim_directory", "claimed_by", "is_same_topic", "read_topic_id"]
 
 _FILE = "partition.metadata"
+_RESERVED_BITS = 64  # ids such as that of the metadata log are small numbers
 _OLD_FORMAT = r"version: 0\ntopic_id: ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})"
 
 
@@ -33,9 +34,8 @@ def claim_directory(storage: Storage, log_name: str, topic_id: TopicId) -> None:
     """
     name = f"{log_name}/{_FILE}"
     found = claimed_by(storage, log_name)
-    if found not in (None, topic_id):
-        for left in storage.list(f"{log_name}/"):
-            storage.delete(left)
+    if not is_same_topic(found, topic_id):
+        delete_log(storage, log_name)
     text = encode_partition_metadata(topic_id)
     if read_checkpoint(storage, name) != text:
         write_checkpoint(storage, name, text)
@@ -54,7 +54,10 @@ def claimed_by(storage: Storage, log_name: str) -> TopicId | None:
     try:
         return read_topic_id(text, name)
     except UnreadableFile as error:
-        raise DamagedFile(name, error.reason, restore_fix(log_name)) from error
+        fix = (
+            "Restore it, or delete it: then the log belongs to the present topic of this name."
+        )
+        raise DamagedFile(name, error.reason, fix) from error
 
 
 def read_topic_id(text: str, name: str) -> TopicId:
@@ -67,6 +70,14 @@ def read_topic_id(text: str, name: str) -> TopicId:
     return decode_partition_metadata(text, name) if old is None else UUID(old[1])
 
 
-def is_claim(file_name: str) -> bool:
-    """Return True if a file, named without its directory, marks the log of a partition."""
-    return file_name == _FILE
+def is_same_topic(claimed: TopicId | None, topic_id: TopicId) -> bool:
+    """Return True if a directory with the id `claimed` can belong to the topic.
+
+    Topic ids are random. So an id that differs in one character is damaged, and not the id of an
+    earlier topic.
+    """
+    if claimed is None or claimed == topic_id:
+        return True
+    texts = encode_partition_metadata(claimed), encode_partition_metadata(topic_id)
+    is_random = topic_id.int.bit_length() > _RESERVED_BITS
+    return is_random and sum(one != other for one, other in zip(*texts, strict=True)) == 1

@@ -43,10 +43,6 @@ class FailStopStorage:
         except OSError as error:
             raise self._fail(error) from error
 
-    def fail(self, error: OSError) -> KafkaError:
-        """Refuse every later call, because a file has other data than was written to it."""
-        return KafkaError(ErrorCode.KAFKA_STORAGE_ERROR) if self._failed else self._fail(error)
-
     def read(self, name: str, position: int, size: int) -> list[memoryview]:
         """See `Storage`."""
         pieces: list[memoryview] = self._try(self._storage.read, name, position, size)

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 from minikafka.base.errors import KafkaError
 from minikafka.log.storage import Storage
-from minikafka.records.batch import PREFIX_BYTES, Batch, batch_size
+from minikafka.records.batch import PREFIX_BYTES, Batch, batch_size, check_crc
 
-__all__ = ["framed_batches"]
+__all__ = ["checked_batches", "framed_batches"]
 
 _PART_BYTES = 4 << 20
 
@@ -41,10 +41,22 @@ def framed_batches(
                 found += size
                 rest = rest[size:]
         if not found:
-            if part_bytes >= left:
+            if part_bytes >= left or _size(rest) > left:
                 return
             part_bytes = max(_size(rest), 2 * part_bytes)
         position += found
+
+
+def checked_batches(
+    storage: Storage, name: str, position: int = 0, part_bytes: int = _PART_BYTES
+) -> Iterator[Batch]:
+    """Yield the batches of a file from `position` up to the first that is torn or corrupt."""
+    for batch in framed_batches(storage, name, position, storage.size(name), part_bytes):
+        try:
+            check_crc(batch)
+        except KafkaError:
+            return
+        yield batch
 
 
 def _size(start: memoryview) -> int:

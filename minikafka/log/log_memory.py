@@ -30,10 +30,12 @@ class DamagedRecords(KafkaError):
     Args:
         name: of the file.
         position: where the batch begins.
+        problem: replaces the position in the message.
     """
 
-    def __init__(self, name: str, position: int) -> None:
-        super().__init__(ErrorCode.CORRUPT_MESSAGE, f"{name} is damaged at byte {position}")
+    def __init__(self, name: str, position: int, problem: str = "") -> None:
+        problem = problem or f"is damaged at byte {position}"
+        super().__init__(ErrorCode.CORRUPT_MESSAGE, f"{name} {problem}")
         self.name = name
         self.position = position
 
@@ -61,7 +63,7 @@ class LogMemory:
 
     Attributes:
         used_bytes: the memory that the records take now.
-        on_damage: called before a reader gets the error; it may raise another one.
+        on_damage: called before a reader gets the error; it must not change the log.
     """
 
     __slots__ = (

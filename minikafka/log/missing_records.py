@@ -1,6 +1,6 @@
-"""The file that marks a log whose disk has lost records before the log's end.
+"""The file that marks a log whose files are others than at the last clean shutdown.
 
-A follower fetches only from its log end, so it would never get these records back. The mark stays
+The log may lack records before its end, and a follower fetches only from its end. The mark stays
 on the disk until the partition has a leader, even across another restart.
 """
 

@@ -6,10 +6,11 @@ only compacted records count, until the leader sends its high watermark. Counter
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from minikafka.base.ids import Offset
+from minikafka.log.damage.holes import Hole
 from minikafka.log.epoch_cache import EpochCache
 from minikafka.log.log_memory import LogMemory
 from minikafka.log.producer_state import ProducerStates
@@ -64,7 +65,7 @@ def open_log(storage: Storage, name: str, segments: Segments) -> OpenedLog | Off
         later = [entry for entry in segments.stored_epochs if entry[1] >= read_from]
         known_epochs = [*known_epochs, *later]
     # DIVERGENCE(producer-state): Kafka's snapshots also have producers whose batches are gone.
-    batches = _taken(batches_from(segments, read_from), producers)
+    batches = _taken(batches_from(segments, read_from), producers, segments.holes)
     epochs = recovered_epochs(batches, start, end, known_epochs)
     segments.allow_gaps(min(segments.gaps_below, end), epochs)
     # Compacted records were committed, so they are readable at once.
@@ -82,9 +83,13 @@ def batches_from(segments: Segments, offset: Offset) -> Iterator[Batch]:
                 yield batch
 
 
-def _taken(batches: Iterable[Batch], producers: ProducerStates) -> Iterator[Batch]:
+def _taken(
+    batches: Iterable[Batch], producers: ProducerStates, holes: Sequence[Hole]
+) -> Iterator[Batch]:
     """Yield the batches, after updating the producers with each."""
     for batch in batches:
         if batch.producer_id >= 0:
             producers.take(batch)
+        elif holes and any(each.start <= batch.base_offset < each.end for each in holes):
+            producers.transactions.hold()
         yield batch

@@ -344,11 +344,11 @@ class ProducerStates:
         cut = {key for key, entry in old.items() if entry.last_offset >= end_offset}
         if not cut:
             return
-        self.entries = {key: entry for key, entry in old.items() if key not in cut}
         anew = ProducerStates() if earlier is None else earlier
-        for batch in batches:
+        for batch in batches:  # may raise, so nothing changes before
             if batch.producer_id in cut:
                 anew.take(batch)
+        self.entries = {key: entry for key, entry in old.items() if key not in cut}
         self.entries.update({key: anew.entries[key] for key in anew.entries if key in cut})
         starts = [entry.transaction_start for entry in self.entries.values()]
         self.transactions.truncate(end_offset, [each for each in starts if each is not None])

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from minikafka.base.ids import LeaderEpoch, Offset, TopicPartition
+from minikafka.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
 from minikafka.log.clean_shutdown import LogExtent
+from minikafka.log.damage.holes import Hole
 from minikafka.log.epoch_cache import EpochCache
+from minikafka.log.log_memory import DamagedRecords
 from minikafka.log.opening import batches_from
 from minikafka.log.producer_state import ProducerStates
 from minikafka.log.segment import Segment, Slice
@@ -27,6 +29,7 @@ class ReadableLog:
         "log_start_offset",
         "partition",
         "producers",
+        "topic_id",
     )
 
     # Invariant: log_start_offset <= high_watermark <= log_end_offset, and
@@ -38,6 +41,7 @@ class ReadableLog:
     epochs: EpochCache
     producers: ProducerStates
     partition: TopicPartition
+    topic_id: TopicId
     _segments: Segments
 
     @property
@@ -55,7 +59,21 @@ class ReadableLog:
         """The offsets, size and last checksum of the log, as a clean shutdown records them."""
         last = self._segments.last_header
         checksum = 0 if last is None else last.crc
-        return LogExtent(self.high_watermark, self.log_end_offset, self.size_bytes, checksum)
+        return LogExtent(
+            self.high_watermark,
+            self.log_end_offset,
+            self.size_bytes,
+            checksum,
+            self.topic_id,
+            self.log_start_offset,
+            tuple(self.epochs.entries),
+            tuple((each.base_offset, each.next_offset, each.size) for each in self._segments),
+        )
+
+    @property
+    def holes(self) -> tuple[Hole, ...]:
+        """The offsets whose records a disk has damaged, in order."""
+        return self._segments.holes
 
     @property
     def gaps_below(self) -> Offset:
@@ -77,7 +95,10 @@ class ReadableLog:
             return first
         # DeleteRecords has moved the log start into the transaction. As in Kafka, the result is
         # then the base offset of the first batch.
-        batch = next(self.batches(), None)
+        try:
+            batch = next(self.batches(), None)
+        except DamagedRecords:
+            return self.log_start_offset
         return watermark if batch is None else min(batch.base_offset, watermark)
 
     def read(
@@ -90,11 +111,27 @@ class ReadableLog:
             max_bytes: limit of the slice; only `at_least_one` may exceed it.
             end_offset: exclusive; return only batches that end below it.
             at_least_one: return a first batch even if it alone exceeds `max_bytes`.
+
+        Raises:
+            DamagedRecords: the first batch is damaged.
         """
+        for hole in self._segments.holes:
+            if hole.start <= offset < hole.end:
+                raise _unreadable(hole)
+            if offset < hole.start < end_offset:
+                return self._read_up_to(hole, offset, max_bytes, at_least_one)
         segment = self._segments.active
         if offset >= segment.base_offset:
             return segment.read(offset, max_bytes, end_offset, at_least_one)
         return self._segments.read(offset, max_bytes, end_offset, at_least_one)
+
+    def _read_up_to(
+        self, hole: Hole, offset: Offset, max_bytes: int, at_least_one: bool
+    ) -> Slice:
+        found = self._segments.read(offset, max_bytes, hole.start, at_least_one)
+        if at_least_one and not found.batches:
+            raise _unreadable(hole)  # compaction has removed the batches before the hole
+        return found
 
     def end_of_segment(self, offset: Offset) -> Offset:
         """Return the end offset of the segment that a read at `offset` begins in."""
@@ -107,8 +144,16 @@ class ReadableLog:
         return self._segments.distance(offset, end_offset)
 
     def batches(self) -> Iterator[Batch]:
-        """Return the batches from the one that contains the log start offset on."""
-        return batches_from(self._segments, self.log_start_offset)
+        """Yield the batches from the one that contains the log start offset on.
+
+        Raises:
+            DamagedRecords: from the iterator.
+        """
+        holes = self._segments.holes
+        for batch in batches_from(self._segments, self.log_start_offset):
+            if holes and batch.last_offset >= holes[0].start:
+                raise _unreadable(holes[0])
+            yield batch
 
     def all_bytes(self) -> bytes:
         """Return the bytes of all readable batches."""
@@ -128,3 +173,7 @@ class ReadableLog:
             f"PartitionLog({self.partition} {self.log_start_offset}..{self.log_end_offset}"
             f" hw={self.high_watermark} e{self.last_epoch})"
         )
+
+
+def _unreadable(hole: Hole) -> DamagedRecords:
+    return DamagedRecords(hole.files[0], 0, f"stands for the {hole}, which are unreadable")

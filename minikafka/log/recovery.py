@@ -6,22 +6,23 @@ leaves gaps and removes the first batches of epochs, so files beside the segment
 offset that it reached and the epochs up to that offset. Counterparts: LogLoader,
 LogSegment.recover.
 
+A broker first turns the damage that is no torn tail into holes (`checking/mended_start.py`).
+
 Rules of this file
     corrupt-tail-removed: A torn or corrupt batch is removed, with everything after it.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import TypeAlias
 
 from msgspec import Struct
 
-from minikafka.base.errors import KafkaError
 from minikafka.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset, TopicPartition
 from minikafka.log.checkpoint import DamagedFile, read_checkpoint, write_checkpoint
 from minikafka.log.epoch_cache import EpochCache
-from minikafka.log.file_batches import framed_batches
+from minikafka.log.file_batches import checked_batches
 from minikafka.log.files.offset_checkpoints import (
     decode_offset_checkpoint,
     encode_offset_checkpoint,
@@ -29,21 +30,25 @@ from minikafka.log.files.offset_checkpoints import (
 from minikafka.log.files.unreadable_file import UnreadableFile
 from minikafka.log.segment import REPLACEMENT_SUFFIX, Segment, segment_base_offset
 from minikafka.log.storage import Storage
-from minikafka.records.batch import PREFIX_BYTES, Batch, check_crc
+from minikafka.records.batch import PREFIX_BYTES, Batch
+from minikafka.records.crc import crc32c
 
 __all__ = [
     "LostPart",
+    "load_batches",
     "load_segments",
     "read_compacted",
     "read_log_start",
     "recovered_epochs",
     "remove_lost",
-    "restore_fix",
     "write_compacted",
     "write_log_start",
 ]
 
 _LOG_START_FILE = "log-start-offset-checkpoint"
+# An entry in Kafka's format that no topic can have. Followers adopt the log start offset of their
+# leader, so a wrong digit would delete records on all replicas.
+_CHECKSUM = TopicPartition("crc32c:", 0)
 _COMPACTED_FILE = "compaction-checkpoint"
 _COMPACTED_FILE_OF_0_1 = "leader-epoch-checkpoint"
 
@@ -68,7 +73,7 @@ def load_segments(
 ) -> tuple[list[Segment], list[LostPart]]:
     """Return the valid segments of the log, oldest first, and the parts that do not belong to it.
 
-    Delete the files of an unfinished compaction. `remove_lost` removes the other parts.
+    Delete the new file of an unfinished compaction. `remove_lost` removes the other parts.
 
     Args:
         new_segment: returns an empty segment with a base offset.
@@ -80,19 +85,18 @@ def load_segments(
     for name in storage.list(f"{log_name}/"):
         base_offset = segment_base_offset(name)
         if base_offset is None:
-            if name.endswith(REPLACEMENT_SUFFIX):
+            if segment_base_offset(name.removesuffix(REPLACEMENT_SUFFIX)) is not None:
                 storage.delete(name)
             continue
         end = segments[-1].next_offset if segments else base_offset
         if sound and base_offset < end <= gaps_below:
-            storage.delete(name)  # compacted into the segment before it
-            continue
+            continue  # compacted into the segment before it
         if not sound or (base_offset != end and not end < base_offset <= gaps_below):
             sound = False
             lost.append(LostPart(name, 0, storage.size(name), end, is_torn=False))
             continue
         segment = new_segment(base_offset)
-        last_epoch = _load(storage, segment, last_epoch, gaps_below)
+        last_epoch = load_batches(storage, segment, last_epoch, gaps_below)
         size = storage.size(name)
         if segment.size < size:
             sound = False
@@ -105,15 +109,16 @@ def load_segments(
 
 
 def remove_lost(
-    storage: Storage, segments: Sequence[Segment], lost: Iterable[LostPart]
+    storage: Storage, log_name: str, segments: Sequence[Segment], lost: Iterable[LostPart]
 ) -> None:
-    """Make the files agree with the segments: truncate a torn tail, delete what follows it."""
+    """Make the files agree with the segments: truncate a torn tail, delete the other segments."""
     kept = {segment.name for segment in segments}
+    for name in reversed(storage.list(f"{log_name}/")):
+        if name not in kept and segment_base_offset(name) is not None:
+            storage.delete(name)
     for part in lost:
         if part.file in kept:
             storage.truncate(part.file, part.position)
-        else:
-            storage.delete(part.file)
 
 
 def _is_followed(storage: Storage, name: str, position: int) -> bool:
@@ -124,7 +129,7 @@ def _is_followed(storage: Storage, name: str, position: int) -> bool:
     after = position + PREFIX_BYTES + int.from_bytes(head[8:12], signed=True)
     if after <= position:
         return False
-    return next(_stored_batches(storage, name, after), None) is not None
+    return next(checked_batches(storage, name, after), None) is not None
 
 
 def recovered_epochs(
@@ -140,14 +145,6 @@ def recovered_epochs(
     return epochs
 
 
-def restore_fix(log_name: str) -> str:
-    """Return the advice to the user if a file of a partition is damaged."""
-    return (
-        f"Restore the file. If another broker has the partition, delete the directory {log_name} "
-        "instead: this broker copies it again."
-    )
-
-
 def read_log_start(storage: Storage, log_name: str) -> Offset | None:
     """Return the stored log start offset, or None for the first segment's base offset."""
     name = f"{log_name}/{_LOG_START_FILE}"
@@ -156,11 +153,19 @@ def read_log_start(storage: Storage, log_name: str) -> Offset | None:
         return None
     if text.isdecimal():
         return int(text)  # as release 0.1.0 wrote it
+    fix = "Delete it: then deleted records can appear again."
     try:
-        return decode_offset_checkpoint(text, name).get(_partition_of(log_name))
+        entries = decode_offset_checkpoint(text, name)
     except UnreadableFile as error:
-        fix = "Write the offset into it, or delete it: then deleted records can appear again."
         raise DamagedFile(name, error.reason, fix) from None
+    offset = entries.get(_partition_of(log_name))
+    if entries.get(_CHECKSUM, _checksum(offset)) != _checksum(offset):
+        raise DamagedFile(name, "is damaged: its checksum does not match", fix)
+    return offset
+
+
+def _checksum(offset: Offset | None) -> int:
+    return crc32c(memoryview(str(offset).encode()))
 
 
 def write_log_start(storage: Storage, log_name: str, log_start_offset: Offset | None) -> None:
@@ -172,7 +177,11 @@ def write_log_start(storage: Storage, log_name: str, log_start_offset: Offset | 
     if log_start_offset is None:
         storage.delete(name)
         return
-    text = encode_offset_checkpoint({_partition_of(log_name): log_start_offset})
+    entries = {
+        _partition_of(log_name): log_start_offset,
+        _CHECKSUM: _checksum(log_start_offset),
+    }
+    text = encode_offset_checkpoint(entries)
     if read_checkpoint(storage, name) != text:
         write_checkpoint(storage, name, text)
 
@@ -187,25 +196,29 @@ def read_compacted(storage: Storage, log_name: str) -> tuple[Offset, _Epochs]:
     name = f"{log_name}/{_COMPACTED_FILE}"
     text = read_checkpoint(storage, name)
     if text is not None:
-        return _compacted(text, name, log_name)
+        return _compacted(text, name)
     # Release 0.1.0 gave this file the name of Kafka's file with all epochs, which begins with
     # its version, 0.
     old = f"{log_name}/{_COMPACTED_FILE_OF_0_1}"
     text = read_checkpoint(storage, old)
     if text is None or text.split("\n", 1)[0] == "0":
         return 0, ()
-    found = _compacted(text, old, log_name)
+    try:
+        found = _compacted(text, old)
+    except DamagedFile:
+        return 0, ()  # Kafka's file with a damaged version: the start reads the whole log
     storage.rename(old, name)
     return found
 
 
-def _compacted(text: str, name: str, log_name: str) -> tuple[Offset, _Epochs]:
+def _compacted(text: str, name: str) -> tuple[Offset, _Epochs]:
     try:
         gaps_below, *numbers = map(int, text.split())
         return gaps_below, list(zip(numbers[::2], numbers[1::2], strict=True))
     except ValueError:
         reason = "is damaged: it must have an offset, and then pairs of epoch and offset"
-        raise DamagedFile(name, reason, restore_fix(log_name)) from None
+        fix = "Restore it, or delete it: then this broker asks other replicas about each gap."
+        raise DamagedFile(name, reason, fix) from None
 
 
 def write_compacted(
@@ -220,13 +233,13 @@ def write_compacted(
     write_checkpoint(storage, name, "\n".join([str(gaps_below), *lines]))
 
 
-def _load(
+def load_batches(
     storage: Storage, segment: Segment, last_epoch: LeaderEpoch, gaps_below: Offset
 ) -> LeaderEpoch:
     """Append the file's valid batches that the segment lacks; return the epoch of the last one."""
     if segment.last_header is not None:
         last_epoch = segment.last_header.leader_epoch
-    for batch in _stored_batches(storage, segment.name, segment.size):
+    for batch in checked_batches(storage, segment.name, segment.size):
         end, base_offset = segment.next_offset, batch.base_offset
         follows = base_offset == end or end < base_offset <= gaps_below
         if not follows or batch.last_offset < base_offset or batch.leader_epoch < last_epoch:
@@ -234,13 +247,3 @@ def _load(
         last_epoch = batch.leader_epoch
         segment.append(batch)
     return last_epoch
-
-
-def _stored_batches(storage: Storage, name: str, position: int = 0) -> Iterator[Batch]:
-    """Yield the batches of a file from `position` up to the first that is torn or corrupt."""
-    for batch in framed_batches(storage, name, position, storage.size(name)):
-        try:
-            check_crc(batch)
-        except KafkaError:
-            return
-        yield batch

@@ -38,6 +38,7 @@ __all__ = [
     "delete_orphans",
     "delete_points",
     "latest_point",
+    "offsets_of",
     "write_aborted",
     "write_point",
 ]
@@ -60,7 +61,7 @@ def latest_point(
 ) -> RecoveryPoint | None:
     """Return the last readable recovery point up to `end_offset`, or None."""
     names = storage.list(f"{log_name}/")
-    for offset in reversed([*_offsets(names, _SNAPSHOT)]):
+    for offset in reversed([*offsets_of(names, _SNAPSHOT)]):
         if end_offset is not None and offset > end_offset:
             continue
         try:
@@ -90,7 +91,7 @@ def delete_points(
     storage: Storage, log_name: str, from_offset: Offset, to_offset: Offset | None = None
 ) -> None:
     """Delete the recovery points from one offset on, up to another one, inclusive."""
-    for offset in _offsets(storage.list(f"{log_name}/"), _SNAPSHOT):
+    for offset in offsets_of(storage.list(f"{log_name}/"), _SNAPSHOT):
         if from_offset <= offset and (to_offset is None or offset <= to_offset):
             storage.delete(_name(log_name, offset, _SNAPSHOT))
 
@@ -99,7 +100,7 @@ def delete_orphans(storage: Storage, log_name: str, base_offsets: Collection[Off
     """Delete the indexes of segments that are gone; `base_offsets` are those of the others."""
     names = storage.list(f"{log_name}/")
     for suffix in (".index", ".timeindex", _ABORTED):
-        for offset in _offsets(names, suffix):
+        for offset in offsets_of(names, suffix):
             if offset not in base_offsets:
                 storage.delete(_name(log_name, offset, suffix))
 
@@ -118,7 +119,7 @@ def _read(storage: Storage, log_name: str, offset: Offset, names: list[str]) -> 
     name = _name(log_name, offset, _SNAPSHOT)
     entries = decode_producer_snapshot(_data(storage, name), name)
     aborted: list[AbortedTransaction] = []
-    for base_offset in _offsets(names, _ABORTED):
+    for base_offset in offsets_of(names, _ABORTED):
         if base_offset < offset:
             name = _name(log_name, base_offset, _ABORTED)
             aborted += decode_aborted_transactions(_data(storage, name), name)
@@ -139,9 +140,9 @@ def _name(log_name: str, offset: Offset, suffix: str) -> str:
     return f"{log_name}/{offset:020d}{suffix}"
 
 
-def _offsets(names: Iterable[str], suffix: str) -> Iterator[Offset]:
+def offsets_of(names: Iterable[str], suffix: str) -> Iterator[Offset]:
     """Yield the offsets in the names of the files with a suffix."""
     for name in names:
         offset = name[name.rfind("/") + 1 :].removesuffix(suffix)
-        if name.endswith(suffix) and offset.isdecimal():
+        if name.endswith(suffix) and len(offset) == 20 and offset.isdecimal():
             yield int(offset)

@@ -47,16 +47,14 @@ def retained_from(
     """Return how many of the oldest segments to delete; it may be all of them.
 
     A segment is deleted as a whole, and only below the high watermark, so that no record is
-    lost before consumers could read it (KAFKA-5634). A segment without timestamps does not
-    expire.
+    lost before consumers could read it (KAFKA-5634). A segment without timestamps is as old as
+    its last append.
     """
     if not config.deleted:
         return 0
     count = 0
     while count < len(segments) and (
-        _expired(
-            segments[count], config, now_timestamp_ms - lead_ms(segments[count].next_offset - 1)
-        )
+        _expired(segments[count], config, now_timestamp_ms, lead_ms)
         # Compaction may leave a segment empty; the active one may still be empty.
         or (not segments[count].size and count < len(segments) - 1)
     ):
@@ -78,10 +76,11 @@ def retained_from(
     return count
 
 
-def _expired(segment: Segment, config: LogConfig, now_timestamp_ms: int) -> bool:
-    return (
-        config.retention_ms >= 0
-        and segment.size > 0
-        and segment.max_timestamp_ms >= 0
-        and now_timestamp_ms - segment.max_timestamp_ms > config.retention_ms
-    )
+def _expired(
+    segment: Segment, config: LogConfig, now_timestamp_ms: int, lead_ms: Callable[[Offset], int]
+) -> bool:
+    if config.retention_ms < 0 or not segment.size:
+        return False
+    if segment.max_timestamp_ms >= 0:  # from the clock of a producer
+        now_timestamp_ms -= lead_ms(segment.next_offset - 1)
+    return now_timestamp_ms - segment.latest_ms > config.retention_ms

@@ -32,6 +32,8 @@ REPLACEMENT_SUFFIX = ".cleaned"
 
 # No batch is later than this, so an empty segment never rolls for its age.
 _NEVER = 2**63
+# Every batch is later than this, so each append asks the clock.
+_ALWAYS = -(2**63) - 1
 
 
 class AppendInfo(Struct, frozen=True):
@@ -59,9 +61,8 @@ def segment_name(log_name: str, base_offset: Offset) -> str:
 def segment_base_offset(name: str) -> Offset | None:
     """Return the base offset in a segment's file name, or None for any other file."""
     file = name[name.rfind("/") + 1 :]
-    if not file.endswith(_SUFFIX) or not file[: -len(_SUFFIX)].isdecimal():
-        return None
-    return int(file[: -len(_SUFFIX)])
+    digits = file.removesuffix(_SUFFIX)
+    return int(digits) if file != digits and len(digits) == 20 and digits.isdecimal() else None
 
 
 class Segment:
@@ -73,6 +74,7 @@ class Segment:
 
     Attributes:
         batches: those in memory: all, or the newest ones of a `StoredSegment`.
+        written_ms: wall-clock time of the last append, if the first batch has no timestamp.
     """
 
     __slots__ = (
@@ -88,6 +90,7 @@ class Segment:
         "name",
         "roll_after_timestamp_ms",
         "size",
+        "written_ms",
     )
 
     # Invariant: the lists below have one entry for each of `batches`.
@@ -107,7 +110,7 @@ class Segment:
         self._start_offset = base_offset
         self._start_timestamp_ms = NO_TIMESTAMP
         self.size = 0
-        self.max_timestamp_ms = NO_TIMESTAMP
+        self.max_timestamp_ms = self.written_ms = NO_TIMESTAMP
         self.roll_after_timestamp_ms = _NEVER
 
     def copy(self) -> Segment:
@@ -130,6 +133,11 @@ class Segment:
         return self.batches[0].max_timestamp_ms if self.batches else NO_TIMESTAMP
 
     @property
+    def latest_ms(self) -> int:
+        """The largest timestamp or, without one, the time of the last append, as in Kafka."""
+        return self.max_timestamp_ms if self.max_timestamp_ms >= 0 else self.written_ms
+
+    @property
     def last_header(self) -> Batch | None:
         """The last batch, perhaps without its records; None if the segment is empty."""
         return self.batches[-1] if self.batches else None
@@ -150,10 +158,15 @@ class Segment:
             self.max_timestamp_ms = batch.max_timestamp_ms
         self._max_timestamps.append(self.max_timestamp_ms)
 
-    def limit_age(self, segment_ms: int) -> None:
-        """Make the segment roll at a batch `segment_ms` or more later than its first one."""
-        if self.first_timestamp_ms >= 0:
-            self.roll_after_timestamp_ms = self.first_timestamp_ms + segment_ms
+    def limit_age(self, segment_ms: int, first: Batch | None = None) -> None:
+        """Make the segment roll at a batch `segment_ms` or more later than its first one.
+
+        Args:
+            first: the batch that an empty segment gets next.
+        """
+        if self.size or first is not None:
+            first_ms = self.first_timestamp_ms if first is None else first.max_timestamp_ms
+            self.roll_after_timestamp_ms = first_ms + segment_ms if first_ms >= 0 else _ALWAYS
 
     def all_batches(self) -> Iterator[Batch]:
         """Return all batches."""
@@ -169,6 +182,11 @@ class Segment:
         if index < 0 or self.batches[index].last_offset < offset:
             index += 1
         return index
+
+    def header_of(self, offset: Offset) -> Batch | None:
+        """Return the first batch that ends at or after `offset`, perhaps without its records."""
+        index = self.index_of(offset)
+        return self.batches[index] if index < len(self.batches) else None
 
     def position_of(self, offset: Offset) -> int:
         """Return the file position of the first batch that ends at or after `offset`."""
@@ -227,8 +245,11 @@ class Segment:
         """Return a segment with the same batches, all of them in memory."""
         return self
 
-    def distrust(self) -> None:
-        """Make the next start read the whole file, because it is damaged."""
+    def check_truncation(self, offset: Offset) -> None:
+        """Raise DamagedRecords if `truncate_to` would read a damaged part of the file."""
+
+    def save_indexes(self, *, is_closed: bool) -> None:
+        """Write the indexes durably, if the segment has files for them."""
 
     def close(self) -> None:
         """Release the memory of a segment that has left the log."""

@@ -17,8 +17,9 @@ from minikafka.log.files.segment_indexes import (
     TIME_ENTRY,
     TIME_ENTRY_BYTES,
 )
+from minikafka.records.batch import Batch
 
-__all__ = ["IndexEntry", "SegmentIndex"]
+__all__ = ["IndexCheck", "IndexEntry", "SegmentIndex"]
 
 _RELATIVE_MAX = 2**31 - 1
 
@@ -80,7 +81,7 @@ class SegmentIndex:
             self.latest_ms, self._latest_offset = timestamp_ms, last_offset
         if self._since_entry > self._interval_bytes:
             relative = last_offset - self._base_offset
-            if relative <= _RELATIVE_MAX:
+            if max(relative, position) <= _RELATIVE_MAX:
                 self.offsets += OFFSET_ENTRY.pack(relative, position)
                 self.note_latest()
             self._since_entry = 0
@@ -145,6 +146,44 @@ class SegmentIndex:
     def _entry(self, index: int) -> IndexEntry:
         relative, position = self._place(index)
         return IndexEntry(self._base_offset + relative, position)
+
+
+class IndexCheck:
+    """Compares the entries that an index has now with the batches of its segment, in order.
+
+    Attributes:
+        latest_ms: the largest timestamp of the batches so far, or -1.
+    """
+
+    def __init__(self, base_offset: Offset, index: SegmentIndex) -> None:
+        self._base_offset = base_offset
+        self._places = OFFSET_ENTRY.iter_unpack(bytes(index.offsets))
+        self._times = TIME_ENTRY.iter_unpack(bytes(index.times))
+        self._place, self._time = next(self._places, None), next(self._times, None)
+        self._position = 0
+        self.latest_ms = NO_TIMESTAMP
+
+    @property
+    def is_finished(self) -> bool:
+        """True if each entry has had its batch."""
+        return self._place is None and self._time is None
+
+    def accepts(self, batch: Batch) -> bool:
+        """Take the next batch; return False if an entry contradicts it."""
+        relative = batch.last_offset - self._base_offset
+        if self._place is not None and self._place[0] <= relative:
+            if self._place != (relative, self._position):
+                return False
+            self._place = next(self._places, None)
+        self._position += batch.size
+        is_latest = batch.record_count > 0 and batch.max_timestamp_ms > self.latest_ms
+        if is_latest:
+            self.latest_ms = batch.max_timestamp_ms
+        if self._time is not None and self._time[1] <= relative:
+            if not is_latest or self._time != (self.latest_ms, relative):
+                return False
+            self._time = next(self._times, None)
+        return True
 
 
 def _without_zeros(data: bytes, entry_bytes: int) -> bytearray:

@@ -12,10 +12,17 @@ from collections.abc import Iterable, Iterator
 from copy import copy
 from typing import TYPE_CHECKING
 
-from minikafka.base.ids import Offset
+from minikafka.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset
+from minikafka.log.damage.holes import read_holes
 from minikafka.log.epoch_cache import EpochCache
 from minikafka.log.producer_state import ProducerStates
-from minikafka.log.recovery import load_segments, read_compacted, remove_lost, write_compacted
+from minikafka.log.recovery import (
+    load_batches,
+    load_segments,
+    read_compacted,
+    remove_lost,
+    write_compacted,
+)
 from minikafka.log.segment import REPLACEMENT_SUFFIX, Segment, Slice
 from minikafka.log.storage import Storage
 from minikafka.records.batch import Batch
@@ -40,6 +47,7 @@ class Segments:
         gaps_below: compaction may have left gaps below this offset.
         stored_epochs: the epochs that started below it when it was stored.
         committed_below: the high watermark at the last clean shutdown, or 0.
+        holes: the offsets whose records a disk has damaged.
         lost: the parts of the files that do not belong to the log, as recovery found them.
         point: the state up to the offset from which a start has read the files; None if it has
             read them whole, as for a log in memory.
@@ -52,6 +60,7 @@ class Segments:
         "active",
         "committed_below",
         "gaps_below",
+        "holes",
         "items",
         "lost",
         "point",
@@ -67,6 +76,7 @@ class Segments:
         self.committed_below: Offset = 0
         self.gaps_below, self.stored_epochs = read_compacted(storage, log_name)
         self.point: RecoveryPoint | None = None
+        self.holes = read_holes(storage, log_name)
         self._load()
         if repair:
             self.repair()
@@ -81,7 +91,7 @@ class Segments:
 
     def repair(self) -> None:
         """Remove the parts of the files that `lost` names."""
-        remove_lost(self._storage, self.items, self.lost)
+        remove_lost(self._storage, self._log_name, self.items, self.lost)
 
     def copy(self, storage: Storage) -> Segments:
         """Return segments with the same batches, for a copy of the files in `storage`."""
@@ -121,6 +131,25 @@ class Segments:
     def index_of(self, offset: Offset) -> int:
         """Return the index of the segment that contains `offset`; 0 if it is before all."""
         return max(0, bisect_right(self._base_offsets, offset) - 1)
+
+    def epoch_before(self, segment: Segment) -> LeaderEpoch:
+        """Return the leader epoch of the last batch before a segment, or -1."""
+        for earlier in reversed(self.items[: self.index_of(segment.base_offset)]):
+            if earlier.last_header is not None:
+                return earlier.last_header.leader_epoch
+        return NO_LEADER_EPOCH
+
+    def reload(self, index: int, base_offset: Offset) -> Segment:
+        """Replace a segment by one that is read from the whole file with this base offset."""
+        segment = self._new_segment(base_offset)
+        segment.written_ms = self.items[index].latest_ms
+        self.items[index].close()
+        self.items[index] = segment
+        self._base_offsets[index] = base_offset
+        self.active = self.items[-1]
+        load_batches(self._storage, segment, NO_LEADER_EPOCH, self.gaps_below)
+        segment.save_indexes(is_closed=segment is not self.active)
+        return segment
 
     def add(self, base_offset: Offset) -> None:
         """Start a new segment and make it the active one."""
@@ -171,6 +200,9 @@ class Segments:
         The first segment stays, even if it becomes empty.
         """
         index = self.index_of(offset)
+        self._forget_points(
+            offset
+        )  # first: a point beyond the end of a log is a sign of damage
         while len(self.items) > index + 1:
             self._delete(self.items.pop())
             self._base_offsets.pop()
@@ -205,6 +237,7 @@ class Segments:
         """
         old = self.items[first : first + count]
         segment = self._new_segment(old[0].base_offset)
+        segment.written_ms = max(each.latest_ms for each in old)
         replacement = segment.name + REPLACEMENT_SUFFIX
         self._storage.delete(replacement)  # left by an interrupted run
         self._storage.append(replacement, b"")

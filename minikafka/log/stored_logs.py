@@ -1,9 +1,8 @@
 """The logs on a broker's disk, read before the broker registers with the controller.
 
 A broker that shut down cleanly keeps its place in ISRs, because it has lost no records. So the
-broker must find damage before it registers: a leader with a damaged log would make the other
-replicas delete the records that it lacks. DIVERGENCE(damaged-log): Kafka does not notice a
-missing first file.
+broker looks for damage before it registers, and a replica with all records leads if there is one.
+DIVERGENCE(damaged-log): Kafka cuts a damaged log, and does not notice a missing file.
 
 A broker with partitions and without its metadata log does not start: it would be an empty
 cluster. Counterpart: LogManager.loadLogs.
@@ -16,21 +15,21 @@ Rules of this file
 from __future__ import annotations
 
 import logging
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping
 
 from minikafka.base.ids import METADATA_PARTITION, TopicId
-from minikafka.log.checkpoint import METADATA_FIX, DamagedFile
+from minikafka.log.checkpoint import DAMAGED_METADATA, METADATA_FIX, DamagedFile
 from minikafka.log.clean_shutdown import (
     UNKNOWN_EPOCH,
     LogExtent,
     forget_clean_shutdown,
     read_clean_shutdown,
 )
-from minikafka.log.directory import claimed_by
+from minikafka.log.damage.own_files import log_names
+from minikafka.log.directory import claimed_by, is_same_topic
 from minikafka.log.log_memory import LogMemory
 from minikafka.log.missing_records import mark_missing_records
-from minikafka.log.opening import loaded_segments
-from minikafka.log.recovery import LostPart, read_log_start, write_log_start
+from minikafka.log.recovery import read_log_start
 from minikafka.log.saved_log import SavedStorage
 from minikafka.log.segments import Segments
 from minikafka.log.storage import Storage
@@ -62,46 +61,48 @@ class StoredLogs:
         self._topic_ids: dict[str, TopicId | None] = {}
         shutdown = read_clean_shutdown(storage)
         known: Mapping[str, LogExtent] = {} if shutdown is None else shutdown.logs
-        names = {name[: name.rfind("/")] for name in storage.list("") if "/" in name}
+        names = set(log_names(storage))
         if isinstance(storage, SavedStorage):
             names -= storage.logs.keys()
             known = {name: extent for name, extent in known.items() if name in names}
-        is_whole = True
-        self._check_metadata(storage, known.get(_METADATA_LOG), names)
+        is_whole = _METADATA_LOG in names or not storage.list(f"{DAMAGED_METADATA}/")
+        if is_whole:
+            self._check_metadata(storage, known.get(_METADATA_LOG), names)
         for name in sorted((names | known.keys()) - {_METADATA_LOG}):
-            self._topic_ids[name] = claimed_by(storage, name)
-            start = read_log_start(storage, name)
-            segments = self._segments[name] = loaded_segments(storage, name, memory)
-            extent = known.get(name)
-            if extent is not None:
-                segments.committed_below = extent.high_watermark
-            changed = _change(extent, segments)
-            if segments and start is not None and start < segments.items[0].base_offset:
-                first = segments.items[0].base_offset
-                changed = f"started at offset {start}, and now at {first}"
-                mark_missing_records(storage, name, changed)
-                write_log_start(storage, name, first)
-            elif changed and extent is not None and not _lacks_only_its_end(extent, segments):
-                mark_missing_records(storage, name, changed)
-            if shutdown is not None and (segments.lost or changed):
+            if not self._load(storage, name, memory, known.get(name)):
                 is_whole = False
-            if segments.lost:
-                _warn_lost(segments.lost)
-            elif changed:
-                logger.warning(
-                    "%s %s. This broker copies the records from other replicas if these have them.",
-                    name,
-                    changed,
-                )
         forget_clean_shutdown(storage)
         self.previous_broker_epoch = (
             shutdown.broker_epoch if shutdown is not None and is_whole else UNKNOWN_EPOCH
         )
 
+    def _load(
+        self, storage: Storage, name: str, memory: LogMemory | None, known: LogExtent | None
+    ) -> bool:
+        """Load one log; return False if it has lost data."""
+        from minikafka.log.checking.mended_start import MendedStart  # a new broker has no logs
+
+        claimed_by(storage, name)  # refuses the start before any file changes
+        start = MendedStart(storage, name, memory, known)
+        segments = self._segments[name] = start.segments
+        self._topic_ids[name] = claimed_by(storage, name)
+        if known is not None:
+            segments.committed_below = known.high_watermark
+        changed = "" if start.is_mended else _change(known, segments)
+        if changed and known is not None and not _lacks_only_its_end(known, segments):
+            mark_missing_records(storage, name, changed)
+        if changed and not segments.lost:
+            logger.warning(
+                "%s %s. This broker copies the records from other replicas if these have them.",
+                name,
+                changed,
+            )
+        return not (start.is_mended or segments.lost or changed)
+
     def take(self, name: str, topic_id: TopicId) -> Segments | None:
         """Return the segments of a log once; None if it was not on the disk or of another topic."""
         found = self._segments.pop(name, None)
-        return found if self._topic_ids.get(name, topic_id) in (None, topic_id) else None
+        return found if is_same_topic(self._topic_ids.get(name), topic_id) else None
 
     def _check_metadata(
         self, storage: Storage, known: LogExtent | None, names: Collection[str]
@@ -119,7 +120,8 @@ class StoredLogs:
             name.endswith(_SNAPSHOT_SUFFIX) for name in storage.list(f"{_METADATA_LOG}/")
         )
         others = [name for name in names if name != _METADATA_LOG]
-        if others and not segments.size_bytes and not has_snapshot:
+        is_copying = bool(storage.list(f"{DAMAGED_METADATA}/"))
+        if others and not segments.size_bytes and not has_snapshot and not is_copying:
             reason = f"has no records, but the directory has {len(others)} partitions"
             raise DamagedFile(_METADATA_LOG, reason, METADATA_FIX)
         segments.repair()
@@ -147,16 +149,3 @@ def _lacks_only_its_end(known: LogExtent, segments: Segments) -> bool:
     if not segments:
         return True
     return segments.active.next_offset < known.log_end_offset and not segments.gaps_below
-
-
-def _warn_lost(parts: Sequence[LostPart]) -> None:
-    first, size = parts[0], sum(part.size for part in parts)
-    logger.warning(
-        "%s is %s at byte %d: removed %d bytes, from offset %d on. "
-        "This broker copies them from other replicas if these have them.",
-        first.file,
-        "incomplete" if first.is_torn else "damaged",
-        first.position,
-        size,
-        first.next_offset,
-    )

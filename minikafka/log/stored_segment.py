@@ -11,11 +11,12 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from minikafka.base.errors import KafkaError
-from minikafka.base.ids import NO_TIMESTAMP, Offset
+from minikafka.base.ids import NO_LEADER_EPOCH, NO_TIMESTAMP, Offset
+from minikafka.log.epoch_cache import EpochCache
 from minikafka.log.file_batches import framed_batches
 from minikafka.log.log_memory import DamagedRecords, LogMemory
 from minikafka.log.segment import Segment, Slice
-from minikafka.log.segment_index import SegmentIndex
+from minikafka.log.segment_index import IndexCheck, IndexEntry, SegmentIndex
 from minikafka.log.storage import Storage
 from minikafka.records.batch import (
     HEADER_BYTES,
@@ -50,6 +51,8 @@ class StoredSegment(Segment):
     """
 
     __slots__ = (
+        "_epochs",
+        "_epochs_below",
         "_first_timestamp_ms",
         "_index",
         "_last_header",
@@ -59,6 +62,7 @@ class StoredSegment(Segment):
         "has_gaps",
     )
 
+    # _epochs, _epochs_below: the epochs of the batches that the start has not read.
     # _saved: how many bytes of the two indexes are in their files.
 
     def __init__(
@@ -69,6 +73,7 @@ class StoredSegment(Segment):
         self._memory = memory
         self._index = SegmentIndex(base_offset, memory.index_interval_bytes)
         self._saved = (0, 0)
+        self._epochs, self._epochs_below = EpochCache(), 0
         self._first_timestamp_ms: int | None = None  # not read yet
         self._last_header: Batch | None = None  # of the batches that are only in the file
         self.has_gaps = False
@@ -79,7 +84,11 @@ class StoredSegment(Segment):
         if not self.size:
             return NO_TIMESTAMP
         if self._first_timestamp_ms is None:
-            _, header = next(self._headers(0, self.size))
+            try:
+                _, header = next(self._headers(0, self.size))
+            except DamagedRecords as damage:
+                self._memory.on_damage(damage)
+                return NO_TIMESTAMP
             self._first_timestamp_ms = header.max_timestamp_ms
         return self._first_timestamp_ms
 
@@ -140,6 +149,12 @@ class StoredSegment(Segment):
             yield from found
             offset = found[-1].next_offset
 
+    def header_of(self, offset: Offset) -> Batch | None:
+        """Return the first batch that ends at or after `offset`, perhaps without its records."""
+        if offset >= self._start_offset or not self._start:
+            return super().header_of(offset)
+        return next(self._headers(self._place_of(offset).position, self.size))[1]
+
     def position_of(self, offset: Offset) -> int:
         """Return the file position of the first batch that ends at or after `offset`."""
         if offset >= self._start_offset:
@@ -188,11 +203,13 @@ class StoredSegment(Segment):
             return
         yield from super().batches_since(timestamp_ms)
 
-    def truncate_to(self, offset: Offset) -> None:
-        """Remove the batches that reach `offset` or follow it.
+    def check_truncation(self, offset: Offset) -> None:
+        """Raise DamagedRecords if `truncate_to` would read a damaged part of the file."""
+        for each in (offset - 1, offset):
+            self._place_of(each, self.size)
 
-        If the file is damaged before that, also remove what follows the damage.
-        """
+    def truncate_to(self, offset: Offset) -> None:
+        """Remove the batches that reach `offset` or follow it. Call `check_truncation` first."""
         if offset >= self._start_offset:
             index = self.index_of(offset)
             removed = self.batches[index:]
@@ -201,11 +218,8 @@ class StoredSegment(Segment):
             self._index_end()
             return
         self._drop_all()
-        try:
-            end = self._place_of(offset).position
-        except DamagedRecords as damage:
-            end = damage.position
-        self._keep(end)
+        self._keep(self._place_of(offset).position)
+        self._epochs_below = min(self._epochs_below, self.next_offset)
 
     def _drop_all(self) -> None:
         if self.batches:
@@ -242,7 +256,7 @@ class StoredSegment(Segment):
             self._write_rest(self._sibling(suffix), data, known)
         self._saved = len(index.offsets), len(index.times)
 
-    def reopen(self, end_offset: Offset) -> None:
+    def reopen(self, end_offset: Offset, epochs: EpochCache) -> None:
         """Adopt the file's batches that end below `end_offset`, by means of the stored indexes.
 
         Do nothing if the indexes are missing, or do not fit. The file must be read then.
@@ -257,11 +271,13 @@ class StoredSegment(Segment):
             self._keep(self._position_of_end(end_offset))
         except DamagedRecords:
             self._index = SegmentIndex(self.base_offset, interval_bytes)
+            self._saved = (0, 0)
             self._keep(0)
+        self._epochs, self._epochs_below = epochs, self.next_offset
 
-    def distrust(self) -> None:
-        """Make the next start read the whole file, because it is damaged."""
-        self._storage.delete(self._sibling(_INDEXES[0]))
+    def index_check(self) -> IndexCheck:
+        """Return a check of the present indexes against the present batches."""
+        return IndexCheck(self.base_offset, self._index)
 
     def _sibling(self, suffix: str) -> str:
         return self.name.removesuffix(".log") + suffix
@@ -288,6 +304,10 @@ class StoredSegment(Segment):
         part_bytes = min(max(max_bytes, HEADER_BYTES), _PART_BYTES)
         for batch in framed_batches(self._storage, self.name, position, end, part_bytes):
             self._check_follows(batch, expected, position)
+            if batch.last_offset < self._epochs_below:
+                epoch = self._epochs.epoch_of(batch.base_offset)
+                if epoch not in (NO_LEADER_EPOCH, batch.leader_epoch):
+                    raise DamagedRecords(self.name, position)
             try:
                 check_crc(batch)
             except KafkaError:
@@ -298,13 +318,16 @@ class StoredSegment(Segment):
         if position < end:
             raise DamagedRecords(self.name, position)
 
-    def _place_of(self, offset: Offset) -> _Place:
-        """Return the place of the first batch that ends at or after `offset`."""
+    def _place_of(self, offset: Offset, end: int | None = None) -> _Place:
+        """Return the place of the first batch that ends at or after `offset`.
+
+        Args:
+            end: the position up to which to search; by default, that of the batches in memory.
+        """
         entry = self._index.before(offset)
         expected = self.base_offset
-        for position, header in self._headers(
-            0 if entry is None else entry.position, self._start
-        ):
+        end = self._start if end is None else end
+        for position, header in self._headers(self._position(entry, end), end):
             if entry is not None and position == entry.position:
                 if header.last_offset != entry.offset:
                     raise DamagedRecords(self.name, position)
@@ -318,7 +341,8 @@ class StoredSegment(Segment):
     def _position_of_end(self, end_offset: Offset) -> int:
         """Return the file position after the batches that end at or before `end_offset`."""
         entry = self._index.before(end_offset - 1)
-        start, end = 0 if entry is None else entry.position, self._storage.size(self.name)
+        end = self._storage.size(self.name)
+        start = self._position(entry, end)
         for position, header in self._headers(start, end):
             if entry is not None and position == start and header.last_offset != entry.offset:
                 raise DamagedRecords(self.name, position)
@@ -327,6 +351,12 @@ class StoredSegment(Segment):
             if header.next_offset == end_offset:
                 return position + header.size  # what follows may be torn
         return end
+
+    def _position(self, entry: IndexEntry | None, end: int) -> int:
+        """Return the position of an entry of the index, which must lie before `end`."""
+        if entry is not None and not 0 <= entry.position < end:
+            raise DamagedRecords(self.name, 0)
+        return 0 if entry is None else entry.position
 
     def _headers(self, position: int, end: int) -> Iterator[tuple[int, Batch]]:
         """Yield the position and the header of each batch between two positions of the file."""
@@ -358,9 +388,7 @@ class StoredSegment(Segment):
         offsets, times = self._saved
         self._saved = min(offsets, len(self._index.offsets)), min(times, len(self._index.times))
         last = None
-        for position, header in self._headers(
-            0 if entry is None else entry.position, self.size
-        ):
+        for position, header in self._headers(self._position(entry, self.size), self.size):
             timestamp_ms = header.max_timestamp_ms if header.record_count else NO_TIMESTAMP
             self._index.take(header.last_offset, position, header.size, timestamp_ms)
             last = header

@@ -35,7 +35,7 @@ class StoredSegments(Segments):
         memory: bounds the batches in memory.
     """
 
-    __slots__ = ("_memory", "_unread")
+    __slots__ = ("_memory", "_point_epochs", "_unread")
 
     # _unread: offset of the newest recovery point, and the size of its segment there.
 
@@ -48,6 +48,7 @@ class StoredSegments(Segments):
 
     def _load(self) -> None:
         self.point = latest_point(self._storage, self._log_name)
+        self._point_epochs = EpochCache(() if self.point is None else self.point.epochs)
         super()._load()
         end = self.items[-1].next_offset if self.items else 0
         if self.point is not None and self.point.offset > end:
@@ -68,7 +69,7 @@ class StoredSegments(Segments):
         if self.point is not None:
             segment.has_gaps = base_offset < self.gaps_below
             if base_offset < self.point.offset:
-                segment.reopen(self.point.offset)
+                segment.reopen(self.point.offset, self._point_epochs)
         return segment
 
     def _new_segment(self, base_offset: Offset) -> StoredSegment:
@@ -126,7 +127,6 @@ class StoredSegments(Segments):
     def save_indexes(self, index: int, producers: ProducerStates) -> None:
         """Write the indexes of one segment durably."""
         segment = self.items[index]
-        assert isinstance(segment, StoredSegment)
         segment.save_indexes(is_closed=segment is not self.active)
         start, end = segment.base_offset, segment.next_offset
         aborted = producers.transactions.aborted

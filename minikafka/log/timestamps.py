@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.base.ids import LeaderEpoch, Offset
 from minikafka.log.partition_log import PartitionLog
 from minikafka.log.segment import Segment
@@ -30,6 +31,8 @@ def offset_for_timestamp(
 ) -> TimestampOffset | None:
     """Return the first record at or after `timestamp_ms`; None if not below `end_offset`."""
     found = _find_timestamp(log.segments, timestamp_ms, log.log_start_offset)
+    if found is None or (log.holes and found.offset > log.holes[0].start):
+        _check_complete(log)
     return None if found is None or found.offset >= end_offset else found
 
 
@@ -39,8 +42,15 @@ def max_timestamp(log: PartitionLog, end_offset: Offset) -> TimestampOffset | No
     Return None if that record is not below `end_offset`, even if earlier records are, as Kafka
     does.
     """
+    _check_complete(log)
     found = _find_max_timestamp(log.segments)
     return None if found is None or found.offset >= end_offset else found
+
+
+def _check_complete(log: PartitionLog) -> None:
+    """Raise KafkaError if the answer may be a record that the log has yet to get back."""
+    if log.awaits_copy:
+        raise KafkaError(ErrorCode.KAFKA_STORAGE_ERROR)
 
 
 def _find_timestamp(
@@ -81,7 +91,9 @@ def _find_max_timestamp(segments: Iterable[Segment]) -> TimestampOffset | None:
             latest = segment
     if latest is None:
         return None
-    batch = next(iter(latest.batches_since(latest.max_timestamp_ms)))
+    batch = next(iter(latest.batches_since(latest.max_timestamp_ms)), None)
+    if batch is None:
+        return None
     for record in decode_records(batch):
         if record.timestamp_ms == batch.max_timestamp_ms:
             return TimestampOffset(record.timestamp_ms, record.offset, batch.leader_epoch)

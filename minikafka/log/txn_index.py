@@ -32,10 +32,11 @@ class TransactionIndex:
             committed yet.
     """
 
-    __slots__ = ("_last_offsets", "_open", "aborted", "first_unstable", "unreplicated")
+    __slots__ = ("_held", "_last_offsets", "_open", "aborted", "first_unstable", "unreplicated")
 
     def __init__(self) -> None:
         self._open: list[Offset] = []  # rising
+        self._held = NEVER
         self._last_offsets: list[Offset] = []  # of `aborted`
         self.aborted: list[AbortedTransaction] = []
         self.unreplicated: dict[Offset, Offset] = {}
@@ -46,13 +47,17 @@ class TransactionIndex:
         other = TransactionIndex()
         other._open, other._last_offsets = self._open.copy(), self._last_offsets.copy()
         other.aborted, other.unreplicated = self.aborted.copy(), self.unreplicated.copy()
-        other.first_unstable = self.first_unstable
+        other.first_unstable, other._held = self.first_unstable, self._held
         return other
 
     def restore(self, aborted: Iterable[AbortedTransaction]) -> None:
-        """Add aborted transactions that were stored, in the order of their markers."""
-        self.aborted += aborted
+        """Set the aborted transactions, in the order of their markers."""
+        self.aborted = list(aborted)
         self._last_offsets = [each.last_offset for each in self.aborted]
+
+    def hold(self) -> None:
+        """Keep the open transactions unstable, because their markers may be in a hole."""
+        self._held = min([self._held, *self._open[:1]])
 
     def begin(self, first_offset: Offset) -> None:
         """Add an open transaction; `first_offset` is in the last batch of the log."""
@@ -141,7 +146,7 @@ class TransactionIndex:
             for first, marker in self.unreplicated.items()
             if from_marker <= marker < to_marker
         }
-        self.first_unstable = min([*self.unreplicated, *self._open[:1]], default=NEVER)
+        self.first_unstable = min([*self.unreplicated, *self._open[:1], self._held])
 
     def __repr__(self) -> str:
         return f"TransactionIndex(open={self._open} aborted={self.aborted})"

@@ -19,7 +19,14 @@ from minikafka.base.ids import BrokerId, LeaderEpoch, Offset
 from minikafka.log.partition_log import PartitionLog
 from minikafka.records.batch import Batch
 
-__all__ = ["PartitionFollower"]
+__all__ = ["COPY_EPOCH", "PartitionFollower"]
+
+COPY_EPOCH = -2
+"""The current leader epoch with which a broker asks any replica for a copy of damaged records.
+
+Such a fetch reads to the log end, and does not count as the progress of a follower. Kafka has no
+such request: DIVERGENCE(damaged-log).
+"""
 
 
 class PartitionFollower:

@@ -37,7 +37,7 @@ from minikafka.sim.profiles import (
     drawn_shape,
     drawn_transactions,
 )
-from minikafka.sim.rules.convergence import damaged_logs, storm, wrong_replicas
+from minikafka.sim.rules.convergence import storm, unrepaired, wrong_replicas
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.runner.job import Report
@@ -277,7 +277,7 @@ class Trial:
         await self._idle()
         # Sessions of stopped members may expire just now, which makes coordinators write.
         await simulation.converged(self._patience_s)
-        await self._repair_damage()
+        await self._wait_repaired()
         skipped = groups.skipped()
         for wrong in (
             wrong_replicas(simulation),
@@ -294,14 +294,14 @@ class Trial:
         if broker.id in simulation.hosting.halts and broker.disk.losses:
             simulation.at(simulation.now + IDLE_S, broker.restart)
 
-    async def _repair_damage(self) -> None:
-        """Find disk damage that no read has hit yet, and wait until it is repaired."""
+    async def _wait_repaired(self) -> None:
+        """Wait until the brokers have found and repaired all damage on their disks (L12)."""
         simulation = self._simulation
-        while damaged_logs(simulation):
-            if not simulation.hosting.halts:
-                return  # no other replica has these records
+        until_s = simulation.now + self._patience_s
+        while (problem := unrepaired(simulation)) is not None:
+            if simulation.now > until_s:
+                raise Violation("L12", f"{problem}, after {self._patience_s:g} s")
             await simulation.sleep(IDLE_S)
-            await simulation.converged(self._patience_s)
 
     async def _start_upkeep(self, end_s: float) -> UpkeepWorkload:
         """Start the clients whose data expires, and the checks of retention and expiry."""

@@ -20,6 +20,9 @@ BY_BUG = {
     "L5": "lost-fsync",
     "L10": "share-lock-for-ever",
     "L11": "upkeep-once",
+    "L12": "damage-stays",
+    "S6": "damage-cut",
+    "S7": "backup-deleted",
     "L6": "transaction-owed-forgotten",
 }
 """Rules that are shown by a planted bug alone: they are part of a whole trial."""

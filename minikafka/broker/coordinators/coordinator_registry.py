@@ -107,6 +107,9 @@ class CoordinatorRegistry(Generic[C]):
             return
         leader = partition.leader
         present = self._partitions.get(index)
+        if present is not None and present.closed and not partition.log.holes:
+            del self._partitions[index]  # it could not read the log
+            present = None
         if present is not None and (leader is None or leader.tenure is not present.tenure):
             del self._partitions[index]
             present.close()

@@ -280,7 +280,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
             try:
                 self._load()
             except KafkaError as error:
-                # The log is damaged. Clients look for another coordinator, as with Apache Kafka.
+                # Clients look for a coordinator, as with Apache Kafka, until the log is repaired.
                 logger.warning("cannot load %s: %s", self._partition.topic_partition, error)
                 self.close()
                 return

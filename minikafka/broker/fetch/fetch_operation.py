@@ -247,9 +247,9 @@ class FetchOperation(ParkedFetch):
         (KIP-73).
         """
         replicas = self._replicas
-        if target.topic is None or not replicas.throttles.leader.is_throttled(
-            target.topic, target.index
-        ):
+        if target.topic is None or target.is_copy:
+            return False
+        if not replicas.throttles.leader.is_throttled(target.topic, target.index):
             return False
         partition = replicas.partition((target.topic, target.index))
         leader = None if partition is None else partition.leader

@@ -24,7 +24,9 @@ from minikafka.base.ids import Offset, ProducerId, TopicId
 from minikafka.broker.partition import Partition
 from minikafka.broker.quorum.metadata_leader import MetadataLeader
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.log.partition_log import PartitionLog
+from minikafka.log.log_memory import DamagedRecords
+from minikafka.log.partition_log import PartitionLog, Slice
+from minikafka.replication.follower import COPY_EPOCH
 from minikafka.replication.leader import PartitionLeader
 from minikafka.wire.fetch import FetchPartition, FetchPartitionResponse
 
@@ -100,6 +102,11 @@ class FetchTarget:
         self.refused = False
         self.update(asked)
 
+    @property
+    def is_copy(self) -> bool:
+        """True if a broker asks for a copy of records that its disk has damaged."""
+        return self.current_leader_epoch == COPY_EPOCH and self.replica_id >= 0
+
     def update(self, asked: FetchPartition) -> None:
         """Take the values of a later request."""
         self.fetch_offset = asked.fetch_offset
@@ -172,12 +179,12 @@ def find_partition(
         target.index,
         target.current_leader_epoch,
         internal=from_replica,
-        or_following=target.any_replica,
+        or_following=target.any_replica or target.is_copy,
     )
     if target.topic_id is not None and target.topic_id != partition.topic_id:
         raise KafkaError(ErrorCode.INCONSISTENT_TOPIC_ID)
     leader = partition.leader
-    if leader is None:
+    if leader is None or target.is_copy:
         return partition
     # A broker follows the metadata log without being one of its replicas.
     replica = target.replica_id
@@ -196,6 +203,8 @@ def note_follower(
     """
     leader, log = partition.leader, partition.log
     offset, epoch = target.fetch_offset, target.last_fetched_epoch
+    if target.is_copy:
+        return False
     if isinstance(leader, MetadataLeader):
         return leader.on_fetch((target.replica_id, target.directory_id), offset, epoch)
     if not log.log_start_offset <= offset <= log.log_end_offset:
@@ -292,20 +301,17 @@ def read_target(
     elif may_part and not _report_divergence(partition, target, response):
         # The fetcher has no offset to truncate to and must look for one.
         return _out_of_range(response, log, from_replica)
+    if log.awaits_copy and _diverges_at_hole(log, response):
+        return FetchPartitionResponse(target.index, ErrorCode.KAFKA_STORAGE_ERROR)
     if response.diverging_epoch is None and response.snapshot_id is None:
         if not log.log_start_offset <= offset <= log.log_end_offset:
             return _out_of_range(response, log, from_replica)
         limit = log.log_end_offset if from_replica else _client_end(log, offset, committed_only)
         if offset < limit:
-            most = min(max_bytes, target.max_bytes)
-            if most < 0:
-                return FetchPartitionResponse(target.index, ErrorCode.UNKNOWN_SERVER_ERROR)
-            # DIVERGENCE(whole-batches): Kafka fills the response with the beginning of the next
-            # batch, which every client discards.
             try:
-                found = log.read(offset, most, limit, at_least_one=at_least_one)
+                found = _read(log, target, limit, max_bytes, at_least_one)
             except KafkaError as error:
-                return FetchPartitionResponse(target.index, error.code)
+                return FetchPartitionResponse(target.index, _read_error(log, target, error))
             response.batches, response.size = found
             if committed_only and found.batches:
                 # DIVERGENCE(later-aborted): Kafka also lists aborts that begin after `end`.
@@ -316,6 +322,33 @@ def read_target(
     response.log_start_offset = log.log_start_offset
     response.aborted_transactions = aborted if committed_only else None
     return response
+
+
+def _read(
+    log: PartitionLog, target: FetchTarget, limit: Offset, max_bytes: int, at_least_one: bool
+) -> Slice:
+    most = min(max_bytes, target.max_bytes)
+    if most < 0:
+        raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
+    # DIVERGENCE(whole-batches): Kafka fills the response with the beginning of the next batch,
+    # which every client discards.
+    return log.read(target.fetch_offset, most, limit, at_least_one=at_least_one)
+
+
+def _diverges_at_hole(log: PartitionLog, response: FetchPartitionResponse) -> bool:
+    """Return True if the fetcher would remove records because of the guessed epochs of a hole."""
+    return (
+        response.diverging_epoch is not None
+        and response.diverging_epoch[1] <= log.holes[-1].end
+    )
+
+
+def _read_error(log: PartitionLog, target: FetchTarget, error: KafkaError) -> ErrorCode:
+    """Return an error that clients retry, unless no replica has the damaged records."""
+    if not isinstance(error, DamagedRecords) or target.is_copy:
+        return error.code
+    is_lost = not log.awaits_copy and any(error.name in hole.files for hole in log.holes)
+    return error.code if is_lost else ErrorCode.KAFKA_STORAGE_ERROR
 
 
 def _client_end(log: PartitionLog, offset: Offset, committed_only: bool) -> Offset:

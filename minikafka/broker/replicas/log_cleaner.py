@@ -17,6 +17,7 @@ from minikafka.base.ids import Offset, TopicPartition
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
+from minikafka.log.log_memory import DamagedRecords
 from minikafka.log.partition_log import PartitionLog
 from minikafka.log.retention import apply_retention
 from minikafka.metadata.image_parts import MetadataDelta
@@ -61,7 +62,9 @@ class LogCleaner:
     def _retain(self, partitions: Iterable[Partition]) -> None:
         now_timestamp_ms = self._clock.wall_ms()
         for partition in partitions:
-            if partition.leader is not None:
+            # Damage can make a segment look older than it is, and followers would delete it, too.
+            is_known = not partition.log.awaits_copy and not partition.log.unverified_below
+            if partition.leader is not None and is_known:
                 before = partition.log.log_start_offset
                 lead_ms = partial(self._lead_ms, partition.log)
                 if apply_retention(partition.log, now_timestamp_ms, lead_ms) > before:
@@ -123,7 +126,7 @@ class LogCleaner:
         if log.high_watermark == log.log_end_offset:
             log.roll()
         done = False
-        while not done:
+        while not done and not log.holes:
             done = await self._compact(log, _backlog(log, self._clock.wall_ms()))
 
     def _dirtiest(self) -> tuple[PartitionLog, Backlog] | None:
@@ -133,6 +136,8 @@ class LogCleaner:
         for partition in self._replicas:
             log = partition.log
             if not log.config.compacted or self._uncleanable.get(log.partition) is log:
+                continue
+            if log.holes or log.unverified_below:
                 continue
             found = _backlog(log, now_timestamp_ms)
             if found.is_due(log.config.min_cleanable_dirty_ratio):
@@ -162,6 +167,9 @@ class LogCleaner:
                     await (self._work.pause(pause_s) if pause_s else asyncio.sleep(0))
                     if not self._holds(log):
                         return True  # the log's files are deleted and must not be written again
+        except DamagedRecords:
+            await asyncio.sleep(0)  # the repair begins; a later pass compacts the log
+            return False
         except KafkaError as error:
             # The records are corrupt or the disk has failed, so another attempt would fail, too.
             logger.warning("%s is not compacted any more: %s", log.partition, error)

@@ -19,7 +19,7 @@ from minikafka.base.clock import Timer, TimerSource
 from minikafka.base.config import BrokerConfig
 from minikafka.base.deferred import Deferred
 from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicId, TopicPartition
+from minikafka.base.ids import Offset, TopicId, TopicPartition
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.net.channel import Channel, ChannelClosed
@@ -38,10 +38,11 @@ from minikafka.wire.fetch import (
 )
 from minikafka.wire.versions import ApiKey
 
-__all__ = ["Followed", "ReplicaFetcher"]
+__all__ = ["FETCH_VERSION", "Followed", "ReplicaFetcher"]
 
 logger = logging.getLogger(__name__)
 IN_FLIGHT_MAX = 2
+_UNREADABLE = (ErrorCode.CORRUPT_MESSAGE, ErrorCode.KAFKA_STORAGE_ERROR)
 _SESSION_ERRORS = (
     ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
     ErrorCode.INVALID_FETCH_SESSION_EPOCH,
@@ -162,6 +163,7 @@ class ReplicaFetcher:
         # By topic id: the session may drop an old topic and add a new one of the same name.
         self._forgotten: dict[tuple[TopicId, int], str] = {}
         self._retries: dict[TopicPartition, Timer] = {}
+        self._stops: dict[TopicPartition, tuple[Offset, ErrorCode]] = {}  # that were logged
         self._restart: Timer | None = None
         self._session_id = 0
         self._session_epoch = 0
@@ -194,6 +196,7 @@ class ReplicaFetcher:
         self._cancel_retry(topic_partition)
         followed = self._followed.pop(topic_partition, None)
         self._changed.pop(topic_partition, None)
+        self._stops.pop(topic_partition, None)
         if followed is not None:
             self._forget(followed.partition)
             self._send_soon()
@@ -366,7 +369,9 @@ class ReplicaFetcher:
         if not fetched.error_code and fetched.diverging_epoch is not None:
             committed = follower.log.high_watermark
             follower.on_divergence(*fetched.diverging_epoch)
-            followed.partition.records_lost += committed - follower.log.high_watermark
+            if follower.log.high_watermark < committed:
+                followed.partition.records_lost += committed - follower.log.high_watermark
+                self._report_loss(follower, committed)
             self._ask_anew(followed)
             return
         if fetched.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and follower.on_out_of_range(
@@ -375,7 +380,35 @@ class ReplicaFetcher:
             self._ask_anew(followed)
             return
         logger.debug("broker %d: %s: error %d", self._node_id, follower.log, fetched.error_code)
+        if fetched.error_code in _UNREADABLE:
+            self._report_stop(follower, ErrorCode(fetched.error_code))
         self._back_off(followed.partition)
+
+    def _report_loss(self, follower: PartitionFollower, committed: Offset) -> None:
+        logger.warning(
+            "broker %d removed the committed offsets %d to %d of %s, because its leader, broker "
+            "%d, lacks them. Only an unclean election or a lost write of a disk causes this.",
+            self._node_id,
+            follower.log.high_watermark,
+            committed - 1,
+            follower.log.partition,
+            self.leader_id,
+        )
+
+    def _report_stop(self, follower: PartitionFollower, code: ErrorCode) -> None:
+        """Log once that the leader cannot read the records that this follower needs."""
+        name, place = follower.log.partition, (follower.log.log_end_offset, code)
+        if self._stops.get(name) != place:
+            self._stops[name] = place
+            logger.warning(
+                "broker %d cannot follow %s from offset %d on: its leader, broker %d, cannot "
+                "read the records (%s). The output of that broker names the file.",
+                self._node_id,
+                name,
+                place[0],
+                self.leader_id,
+                code.name,
+            )
 
     def _back_off(self, partition: Partition) -> None:
         """Pause a partition for replica.fetch.backoff.ms."""

@@ -10,9 +10,7 @@ Rules of this file
 
 from __future__ import annotations
 
-import errno
-import logging
-from collections.abc import Callable, Container, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 
 from minikafka.base.clock import Clock
 from minikafka.base.config import BrokerConfig
@@ -22,10 +20,11 @@ from minikafka.base.steps import Steps
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition, Purgatory
 from minikafka.broker.replicas.throttles import Throttles
+from minikafka.log.checkpoint import DAMAGED_METADATA
 from minikafka.log.clean_shutdown import LogExtent
-from minikafka.log.directory import claim_directory, is_claim
-from minikafka.log.fail_stop import FailStopStorage
-from minikafka.log.log_memory import DamagedRecords, LogMemory
+from minikafka.log.damage.own_files import delete_log, log_names
+from minikafka.log.directory import claim_directory, claimed_by
+from minikafka.log.log_memory import LogMemory
 from minikafka.log.log_observer import LogObserver
 from minikafka.log.missing_records import has_missing_records, unmark_missing_records
 from minikafka.log.partition_log import PartitionLog
@@ -43,8 +42,6 @@ from minikafka.replication.leader import PartitionLeader
 from minikafka.replication.selector import preferred_replica, selector_of
 
 __all__ = ["ReplicaManager", "delete_strays"]
-
-logger = logging.getLogger(__name__)
 
 _CHECKED_AT_ONCE = 200
 """The number of partitions in one step of `check_isr`, which takes about a millisecond."""
@@ -86,8 +83,6 @@ class ReplicaManager:
         log_memory: LogMemory | None = None,
     ) -> None:
         self._log_memory = log_memory
-        if log_memory is not None:
-            log_memory.on_damage = self._on_damage
         self._stored_logs = stored_logs
         self._on_led = on_led
         self._on_produced = on_produced
@@ -106,7 +101,6 @@ class ReplicaManager:
         self._partitions: dict[tuple[str, int], Partition] = {}
         self._image: MetadataImage | None = None
         self._lost_and_deleted = 0
-        self._damaged: dict[str, None] = {}  # files that were named in a warning
 
     # lookup
 
@@ -260,25 +254,14 @@ class ReplicaManager:
             partition.log.flush()
             partition.log.save_point()
 
-    def _on_damage(self, damage: DamagedRecords) -> None:
-        """Halt the broker as after a failed disk, if another replica in sync has the records.
-
-        The next start removes the damage, and copies the records from the new leader. If there is
-        no other replica, only the readers of the damaged records get an error.
-
-        Raises:
-            KafkaError: KAFKA_STORAGE_ERROR, with which clients look for another leader.
-        """
-        log_name = damage.name.rpartition("/")[0]
-        log = next((each.log for each in self if each.log.name == log_name), None)
-        state = None if log is None else self._state(*log.partition)
-        others = () if state is None else [each for each in state.isr if each != self.node_id]
-        if log is not None and others and isinstance(self._storage, FailStopStorage):
-            log.distrust(damage.name)
-            raise self._storage.fail(OSError(errno.EIO, str(damage)))
-        if damage.name not in self._damaged:
-            self._damaged[damage.name] = None
-            logger.warning("%s. No other replica in sync has the records.", damage)
+    def on_copied(self, partition: Partition) -> None:
+        """Continue the work that has waited for a copy of damaged records."""
+        state = self._state(*partition.topic_partition)
+        partition.is_held = False
+        if state is not None and partition.leader is None and state.leader != self.node_id:
+            self._follow(partition, state)
+        self._on_role(partition)
+        partition.wake_all()
 
     def log_extents(self) -> dict[str, LogExtent]:
         """Return the current state of every log, for the record of a clean shutdown."""
@@ -332,7 +315,9 @@ class ReplicaManager:
                 self._delete(partition)
 
     def _delete_strays(self) -> None:
-        strays = delete_strays(self._storage, [partition.log.name for partition in self])
+        assert self._image is not None
+        hosted = {partition.log.name for partition in self}
+        strays = delete_strays(self._storage, hosted, self._image.topic_names)
         # The remaining stored logs are strays whose files are deleted. Drop them, because their
         # partitions can return to this broker.
         self._stored_logs = None
@@ -392,6 +377,7 @@ class ReplicaManager:
                 observer=self._log_observer,
                 segments=None if stored is None else stored.take(name, topic_id),
                 memory=self._log_memory,
+                wall_ms=self.clock.wall_ms,
             )
             partition = Partition(topic_partition, topic_id, log)
             self._partitions[topic_partition] = partition
@@ -427,6 +413,7 @@ class ReplicaManager:
                 self._on_isr_wanted(partition)
             return
         partition.follower = None
+        partition.is_held = False
         partition.log.epochs.assign(state.leader_epoch, partition.log.log_end_offset)
         partition.leader = PartitionLeader(
             partition.log,
@@ -445,7 +432,7 @@ class ReplicaManager:
 
     def _follow(self, partition: Partition, state: PartitionImage) -> None:
         partition.leader = None
-        if state.leader == NO_LEADER:
+        if state.leader == NO_LEADER or partition.is_held:
             partition.follower = None
             return
         follower = partition.follower
@@ -466,22 +453,25 @@ class ReplicaManager:
             self._log_observer.deleted(partition.log)
 
 
-def delete_strays(storage: Storage, hosted: Container[str]) -> list[str]:
+def delete_strays(
+    storage: Storage, hosted: Container[str], topic_names: Mapping[TopicId, str]
+) -> list[str]:
     """Delete the logs of partitions that moved away while the broker was down; return their names.
 
-    The metadata log and the state of the quorum stay. Kafka marks stray logs for deletion; this
-    broker deletes them at once.
+    The metadata log stays, and so does a user's copy of a log under another name. Kafka marks
+    stray logs for deletion; this broker deletes them at once.
 
     Args:
         hosted: names of the logs that stay.
+        topic_names: of the existing topics.
     """
-    names = storage.list("")
-    strays = {
-        directory: None
-        for directory, _, file in (name.rpartition("/") for name in names)
-        if is_claim(file) and directory not in hosted
-    }
-    for name in names:
-        if name.rpartition("/")[0] in strays:
-            storage.delete(name)
-    return list(strays)
+    if storage.list(f"{DAMAGED_METADATA}/"):
+        return []  # if no voter had the metadata, every log would look like a stray
+    strays = []
+    for name in log_names(storage):
+        topic = name.rpartition("-")[0]
+        topic_id = None if name in hosted else claimed_by(storage, name)
+        if topic_id is not None and topic_names.get(topic_id, topic) == topic:
+            delete_log(storage, name)
+            strays.append(name)
+    return strays

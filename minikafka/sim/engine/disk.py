@@ -143,7 +143,7 @@ class SimDisk:
         Raises:
             ValueError: the file has no byte at this position.
         """
-        data = bytearray(b"".join(self._store.read(name, 0, self._store.size(name))))
+        data = bytearray(self.content(name))
         if not 0 <= position < len(data):
             raise ValueError(f"the file {name!r} has {len(data)} bytes, and none at {position}")
         data[position] ^= 1 << bit
@@ -165,6 +165,22 @@ class SimDisk:
         self._host.network.record("fault", f"disk {self._host.name} loses: {name}")
         self._store.delete(name)
         self._lost()
+
+    def content(self, name: str) -> bytes:
+        """Return the bytes of a file. Unlike `read`, this is no call of the broker, and cannot fail."""
+        return b"".join(self._store.read(name, 0, self._store.size(name)))
+
+    def put(self, name: str, data: bytes) -> None:
+        """Write a file durably, as a user would; replace any file with this name."""
+        self._host.network.record("fault", f"disk {self._host.name} gets: {name}")
+        self._store.delete(name)
+        self._store.append(name, data)
+        self._store.fsync(name)
+
+    def write_back(self, prefix: str) -> None:
+        """Make the files whose names start with `prefix` durable, as the operating system does."""
+        for name in self._store.list(prefix):
+            self._store.fsync(name)
 
     def _lost(self) -> None:
         self.losses += 1

@@ -12,7 +12,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.base.errors import KafkaError
-from minikafka.sim.faults.disk_faults import checked_position, is_topic_log
+from minikafka.sim.faults.disk_faults import checked_position, is_topic_log, secure_copy
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import BrokerHost, Simulation
@@ -242,8 +242,7 @@ async def narrow_link(simulation: Simulation, draws: Random) -> None:
 async def bit_rot(simulation: Simulation, draws: Random) -> None:
     """Kill a broker's process and flip one bit of a topic's data on its disk.
 
-    The batch's checksum covers the bit. It does not cover the leader epoch of a batch, so
-    neither minikafka nor Apache Kafka can detect a wrong epoch.
+    The batch's checksum covers the bit, and another replica has the batch.
     """
     up = [broker for broker in simulation.brokers if broker.running]
     if len(up) < len(simulation.brokers):
@@ -254,7 +253,7 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
         return
     name = names[draws.randrange(len(names))]
     position = checked_position(broker.disk, name, draws)
-    if position is None:
+    if position is None or not secure_copy(simulation, broker, name):
         return
     simulation.faults += 1
     broker.crash("kill")

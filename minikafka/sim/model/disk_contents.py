@@ -2,22 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Protocol
 
 from minikafka.base.errors import KafkaError
 from minikafka.base.ids import Offset
-from minikafka.records.batch import HEADER_BYTES, PREFIX_BYTES, Batch, check_crc
+from minikafka.log.damage.own_files import is_own_file
+from minikafka.records.batch import HEADER_BYTES, PREFIX_BYTES, Batch, check_crc, split_batches
 
-__all__ = ["sound_ends"]
+__all__ = ["damaged_files", "sound_ends"]
 
 _SUFFIX = ".log"
 
 
 class _Files(Protocol):
-    def size(self, name: str) -> int: ...
-
-    def read(self, name: str, position: int, size: int) -> Iterable[memoryview]: ...
+    def content(self, name: str) -> bytes: ...
 
     def list(self, prefix: str) -> Iterable[str]: ...
 
@@ -28,17 +27,31 @@ def sound_ends(disk: _Files) -> dict[str, Offset]:
     broken: dict[str, None] = {}
     for name in disk.list(""):
         directory, _, file = name.rpartition("/")
-        if not file.endswith(_SUFFIX) or directory in broken:
+        if not file.endswith(_SUFFIX) or directory in broken or not is_own_file(name):
             continue
         start = int(file.removesuffix(_SUFFIX))
         if start != ends.setdefault(directory, start):
             broken[directory] = None
             continue
-        data = memoryview(b"".join(disk.read(name, 0, disk.size(name))))
+        data = memoryview(disk.content(name))
         ends[directory], is_whole = _read(data, start)
         if not is_whole:
             broken[directory] = None
     return ends
+
+
+def damaged_files(disk: _Files) -> Iterator[str]:
+    """Yield the files of logs with a batch that is torn or corrupt, and those of holes."""
+    for name in filter(is_own_file, disk.list("")):
+        if name.endswith(".damaged"):
+            yield name
+        elif name.endswith(_SUFFIX):
+            data = memoryview(disk.content(name))
+            try:
+                for batch in split_batches(data):
+                    check_crc(batch)
+            except KafkaError:
+                yield name
 
 
 def _read(rest: memoryview, end: Offset) -> tuple[Offset, bool]:

@@ -143,7 +143,10 @@ def readable_batches(log: PartitionLog) -> tuple[list[Batch], bool]:
     found: list[Batch] = []
     try:
         for segment in log.segments:
-            found.extend(segment.all_batches())
+            for batch in segment.all_batches():
+                if log.holes and batch.last_offset >= log.holes[0].start:
+                    return found, True
+                found.append(batch)
     except DamagedRecords:
         return found, True
     return found, False

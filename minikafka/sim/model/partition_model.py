@@ -69,6 +69,7 @@ class PartitionModel:
         losses: the data that each broker's disk has lost, until the broker has caught up.
         kept: end offset of the intact log on a disk that has lost data, by broker; until the
             broker opens the log.
+        closed_at: the log end offset at a clean shutdown, by broker; until its next process ends.
         leaders: the leader of each epoch.
         begun: exclusive end of the committed log when the leader of an epoch started.
         watermarks: highest high watermark of each epoch's leader.
@@ -105,6 +106,7 @@ class PartitionModel:
     exposed: dict[Offset, int] = field(default_factory=dict)
     losses: dict[BrokerId, Loss] = field(default_factory=dict)
     kept: dict[BrokerId, Offset] = field(default_factory=dict)
+    closed_at: dict[BrokerId, Offset] = field(default_factory=dict)
     leaders: dict[LeaderEpoch, BrokerId] = field(default_factory=dict)
     begun: dict[LeaderEpoch, Offset] = field(default_factory=dict)
     watermarks: dict[LeaderEpoch, Offset] = field(default_factory=dict)
@@ -308,6 +310,8 @@ class ClusterModel:
             (ElectLeaders).
         unclean_starts: by incarnation of a broker, whether the previous one ended uncleanly.
         unread_damage: brokers with a flipped bit in a file that they may not read at startup.
+        user_files: by broker and name, the files that a user has put on a disk: the size then,
+            and a function that returns the present size.
         living: the latest incarnation of each broker.
         producer_blocks: assigned blocks of producer ids, as (first, count).
         identities: producer ids and epochs in responses to producers.
@@ -336,6 +340,7 @@ class ClusterModel:
         self.unclean_asked: dict[Key, None] = {}
         self.unclean_starts: dict[uuid.UUID, bool] = {}
         self.unread_damage: dict[BrokerId, None] = {}
+        self.user_files: dict[BrokerId, dict[str, tuple[int, Callable[[], int]]]] = {}
         self.living: dict[BrokerId, uuid.UUID] = {}
         self.producer_blocks: list[tuple[int, int]] = []
         self.identities: dict[tuple[int, int], None] = {}
@@ -351,16 +356,18 @@ class ClusterModel:
         self.shares = ShareModel()
         self.transactions = TransactionModel()
         self._stopped: dict[BrokerId, bool] = {}
+        self._damaged: dict[BrokerId, bool] = {}
 
     def started(self, broker: BrokerId, incarnation_id: uuid.UUID) -> None:
         """Store a start, and whether the previous process ended without a clean shutdown."""
         unclean = not self._stopped.get(broker, True)
         self._stopped[broker] = False
-        self.unclean_starts[incarnation_id] = unclean
+        self.unclean_starts[incarnation_id] = self._damaged.pop(broker, False) or unclean
         self.living[broker] = incarnation_id
         for partition in self.partitions.values():
             chain = partition.chains.get(broker)
             if unclean and chain is not None:
+                partition.closed_at.pop(broker, None)
                 before = partition.unclean.get(broker, 0)
                 partition.unclean[broker] = max(before, chain.end)
 
@@ -374,14 +381,31 @@ class ClusterModel:
         """Store that a stopped broker now has an empty disk."""
         self.replaced[self.disks.pop(broker)] = self.metadata_log(broker).durable_end_offset
         self.quorum_epochs.pop(broker, None)
+        self.user_files.pop(broker, None)
+        for partition in self.partitions.values():
+            partition.closed_at.pop(broker, None)
 
     def disk_damaged(self, broker: BrokerId) -> None:
-        """Store that a stopped broker has lost data: its clean shutdown does not count."""
-        self._stopped[broker] = False
+        """Store that a stopped broker has lost data: it must leave every ISR.
+
+        Damage permits no loss, unlike an unclean shutdown.
+        """
+        self._damaged[broker] = True
 
     def stopped(self, broker: BrokerId) -> None:
         """Store a clean shutdown."""
         self._stopped[broker] = True
+        for partition in self.partitions.values():
+            chain = partition.chains.get(broker)
+            is_open = chain is not None and self.hosted(broker, chain.log) is not None
+            if chain is not None and is_open:
+                partition.closed_at[broker] = chain.log.log_end_offset
+            else:
+                partition.closed_at.pop(broker, None)
+
+    def is_stopped_cleanly(self, broker: BrokerId) -> bool:
+        """Return True if a broker has shut down cleanly, and has not started again."""
+        return self._stopped.get(broker, False)
 
     def partition(self, log: PartitionLog) -> PartitionModel:
         """Return the model of a log's partition."""

@@ -14,6 +14,7 @@ from minikafka.sim.mutations import follower_mutations, leader_mutations, log_mu
 from minikafka.sim.mutations.compaction_mutations import COMPACTION_MUTATIONS
 from minikafka.sim.mutations.consumer_group_mutations import CONSUMER_MUTATIONS
 from minikafka.sim.mutations.controller_mutations import CONTROLLER_MUTATIONS
+from minikafka.sim.mutations.damage_mutations import DAMAGE_MUTATIONS
 from minikafka.sim.mutations.group_mutations import GROUP_MUTATIONS
 from minikafka.sim.mutations.handler_mutations import HANDLER_MUTATIONS
 from minikafka.sim.mutations.interleaving_mutations import INTERLEAVING_MUTATIONS
@@ -73,6 +74,7 @@ MUTATIONS: dict[str, Mutation] = {
     **UPKEEP_MUTATIONS,
     **INTERLEAVING_MUTATIONS,
     **LOSS_MUTATIONS,
+    **DAMAGE_MUTATIONS,
 }
 """All planted bugs, by id."""
 

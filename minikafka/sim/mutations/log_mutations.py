@@ -84,19 +84,19 @@ def _deletes_beyond_watermark() -> list[Patch]:
 
 def _trusts_the_disk() -> list[Patch]:
     from minikafka.broker.replicas import received_batches
-    from minikafka.log import recovery
+    from minikafka.log import file_batches
 
     def check_crc(batch: Any) -> None:
         """Accept the batch without checking its CRC."""
 
-    return [(recovery, "check_crc", check_crc), (received_batches, "check_crc", check_crc)]
+    return [(file_batches, "check_crc", check_crc), (received_batches, "check_crc", check_crc)]
 
 
 def _keeps_a_torn_tail() -> list[Patch]:
-    from minikafka.log import recovery
+    from minikafka.log import file_batches, recovery
     from minikafka.records.batch import HEADER_BYTES, PREFIX_BYTES, Batch
 
-    real = recovery._stored_batches
+    real = file_batches.checked_batches
 
     def stored_batches(storage: Any, name: str, position: int = 0) -> Iterator[Any]:
         for batch in real(storage, name, position):
@@ -109,7 +109,7 @@ def _keeps_a_torn_tail() -> list[Patch]:
         if size > len(rest):
             yield Batch(memoryview(bytearray(rest + bytes(size - len(rest)))))
 
-    return [(recovery, "_stored_batches", stored_batches)]
+    return [(recovery, "checked_batches", stored_batches)]
 
 
 def _goes_on_after_an_error() -> list[Patch]:

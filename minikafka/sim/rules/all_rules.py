@@ -8,6 +8,7 @@ from minikafka.sim.rules import (  # noqa: F401 - an import registers the checks
     consumer_group_rules,
     controller_answer_rules,
     controller_rules,
+    damage_rules,
     fetch_rules,
     group_rules,
     log_rules,

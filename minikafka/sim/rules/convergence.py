@@ -1,4 +1,4 @@
-"""Rules that a cluster must meet after the faults have ended: L1 to L4, L8, L9, R20, R21.
+"""Rules that a cluster must meet after the faults have ended: L1 to L4, L8, L9, L12, R20, R21.
 
 `unmet` checks once whether a cluster meets them, or only its healthy brokers, the core. The
 caller repeats the check until all rules are met or the time is over; then the first unmet rule
@@ -11,7 +11,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, TypeAlias
 
-from minikafka.base.errors import KafkaError
 from minikafka.base.ids import Offset, TopicPartition
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
@@ -20,6 +19,7 @@ from minikafka.metadata.image import MetadataImage
 from minikafka.metadata.image_parts import PartitionImage
 from minikafka.records.batch import Batch
 from minikafka.sim.model.compacted_records import newest_values
+from minikafka.sim.model.disk_contents import damaged_files
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules.subjects import Problem
 
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
     from minikafka.sim.simulation import Simulation
 
-__all__ = ["STEPS_PER_S_MAX", "damaged_logs", "storm", "unmet", "wrong_replicas"]
+__all__ = ["STEPS_PER_S_MAX", "storm", "unmet", "unrepaired", "wrong_replicas"]
 
 Unmet: TypeAlias = tuple[str, str]
 """The id of an unmet rule, and the reason."""
@@ -144,6 +144,11 @@ def _unequal_offsets(
         log = _log(model.brokers[broker], name)
         if log is None:
             return "L4", f"{where}; broker {broker} has no log"
+        if log.awaits_copy:
+            return (
+                "L4",
+                f"{where}; broker {broker} waits for a copy of the {log.holes[0]}",
+            )
         offsets.append((log.high_watermark, log.log_end_offset))
     min_isr = image.topic_config(name.topic).min_insync_replicas
     if len(state.isr) < min(min_isr, len(state.replicas)):
@@ -171,21 +176,16 @@ def storm(simulation: Simulation, steps: int, seconds: float) -> str | None:
     return None
 
 
-def damaged_logs(simulation: Simulation) -> list[TopicPartition]:
-    """Make all brokers read their logs, and return the logs that a disk has damaged.
+def unrepaired(simulation: Simulation) -> str | None:
+    """Return the problem if a disk still has damaged records (L12), or None.
 
-    If another in-sync replica has the records, the broker halts, and its next start repairs the
-    log.
+    This reads the disks and not the logs, so the brokers have to find the damage themselves.
     """
-    found = []
-    for broker in simulation.invariants.model.brokers.values():
-        for partition in broker.replicas:
-            try:
-                for _ in partition.log.batches():
-                    pass
-            except KafkaError:
-                found.append(partition.topic_partition)
-    return found
+    for broker in simulation.brokers:
+        if broker.up and broker.disk.losses:
+            for name in damaged_files(broker.disk):
+                return f"broker {broker.id} has not repaired {name}"
+    return None
 
 
 def wrong_replicas(simulation: Simulation) -> Unmet | None:

@@ -12,6 +12,7 @@ from typing import Any
 from minikafka.base.errors import ErrorCode
 from minikafka.base.ids import CLUSTER_METADATA_TOPIC_ID, TopicId, TopicPartition
 from minikafka.broker.partition import Partition
+from minikafka.replication.follower import COPY_EPOCH
 from minikafka.sim.rules.invariants import Answer, check
 from minikafka.wire.fetch import FetchPartition, FetchPartitionResponse
 from minikafka.wire.versions import ApiKey
@@ -122,6 +123,8 @@ def _mismatch(
     answer: Answer, topic_id: TopicId, asked: FetchPartition, result: FetchPartitionResponse
 ) -> str | None:
     """Return why the records do not continue the follower's log; None if they do."""
+    if asked.current_leader_epoch == COPY_EPOCH:
+        return None  # the fetcher itself compares the copy with its log
     name = answer.broker.image.topic_names.get(topic_id)
     partition = None if name is None else answer.broker.replicas.partition((name, result.index))
     leader = None if partition is None else partition.leader

@@ -96,7 +96,7 @@ class InvariantObserver:
         batches, damaged = readable_batches(log)
         self._note(log, expected, chain, batches, old)
         if damaged and old is not None:
-            # A broker does not read all files when it starts. A later start removes the damage.
+            # The log still stands for the damaged records: the broker copies them later.
             chain.take(old.between(chain.end, log.log_end_offset))
             chain.disk_losses -= 1
         self._run("opened", Opened(self._id, log, expected, chain, old))
@@ -215,7 +215,7 @@ class InvariantObserver:
                 self._forget(expected)
 
     def _forget(self, expected: PartitionModel) -> None:
-        for known in (expected.chains, expected.losses, expected.kept):
+        for known in (expected.chains, expected.losses, expected.kept, expected.closed_at):
             known.pop(self._id, None)
 
     def snapshotted(self, snapshot: SnapshotId, image: MetadataImage) -> None:

@@ -10,6 +10,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from minikafka.base.ids import BrokerId, Offset
+from minikafka.log.damage.holes import is_placeholder
+from minikafka.log.log_memory import DamagedRecords
 from minikafka.log.partition_log import PartitionLog
 from minikafka.records.batch import HEADER_BYTES, Batch
 from minikafka.records.transaction_markers import decode_marker
@@ -78,6 +80,8 @@ def earlier_batches(log: PartitionLog, batch: Batch) -> Iterator[Batch]:
     """Yield the earlier batches of a batch's producer, newest first."""
     for segment in reversed(log.segments):
         for each in reversed(list(segment.all_batches())):
+            if log.holes and is_placeholder(each):
+                raise DamagedRecords(segment.name, 0)
             if each.last_offset < log.log_start_offset:
                 return
             if each.producer_id == batch.producer_id and each.base_offset < batch.base_offset:

@@ -7,6 +7,7 @@ markers. The checks compare the committed decisions with the batches that leader
 from __future__ import annotations
 
 from minikafka.base.ids import TopicPartition
+from minikafka.log.damage.holes import is_placeholder
 from minikafka.log.partition_log import PartitionLog
 from minikafka.records.batch import Batch
 from minikafka.records.transaction_markers import decode_marker
@@ -241,6 +242,8 @@ def _lacks_marker(log: PartitionLog, decided: TransactionMetadata) -> str | None
     """Return the problem if the producer's last batch is not the decision's marker, or None."""
     for segment in reversed(log.segments):
         for batch in reversed(list(segment.all_batches())):
+            if log.holes and is_placeholder(batch):
+                return None  # the marker may be in the hole
             if batch.producer_id != decided.producer_id:
                 continue
             marker = decode_marker(batch) if batch.is_control else None

@@ -78,6 +78,8 @@ SENTENCES: dict[str, str] = {
     "S3": "{broker} was restarted and lost {record}, although its disk kept everything",
     "S4": "compaction removed or restored {record} wrongly",
     "S5": "retention removed {record} too early",
+    "S6": "a damaged file has made the log of {broker} shorter",
+    "S7": "{broker} has changed a file that it did not write",
     # Metadata quorum
     "K1": "the metadata quorum has two leaders in one epoch",
     "K6": f"{{broker}} commits metadata that no majority of the voters has on disk, {_RISK}",
@@ -120,6 +122,7 @@ SENTENCES: dict[str, str] = {
     "L9": "the brokers are busy although no client does anything",
     "L10": "{group} does not deliver all records",
     "L11": "old data is not removed",
+    "L12": "a damaged file is not repaired",
     # Histories of clients
     "lost-write": "{record} was acknowledged or read, and is gone",
     "inconsistent-offsets": "two clients saw different records at {record}",

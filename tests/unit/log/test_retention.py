@@ -6,7 +6,8 @@ from typing import Any
 
 from minikafka.log.partition_log import PartitionLog
 from minikafka.log.retention import apply_retention
-from tests.support.builders import append, batch_of, open_log
+from minikafka.log.storage import MemoryStorage
+from tests.support.builders import PARTITION, TOPIC_ID, append, batch_of, log_config, open_log
 
 SIZE = batch_of().size
 
@@ -68,10 +69,15 @@ def test_negative_limits_are_none() -> None:
     assert apply_retention(_log(retention_ms=-1, retention_bytes=-1), 10**15) == 0
 
 
-def test_records_without_timestamps_do_not_age() -> None:
-    """There is nothing to measure from."""
-    log = open_log(segment_bytes=100, retention_ms=1)
-    for _ in range(3):
+def test_records_without_timestamps_age_by_the_clock_of_the_broker() -> None:
+    """The active segment rolls `segment.ms` after it began, and expires after its last append."""
+    now_ms = 5_000
+    config = log_config(retention_ms=1_000, segment_ms=100)
+    log = PartitionLog(
+        PARTITION, TOPIC_ID, config, MemoryStorage(), name="t-0", wall_ms=lambda: now_ms
+    )
+    for now_ms in (5_000, 5_100, 5_101):  # noqa: B007 - the clock reads it
         append(log, timestamp_ms=-1)
     log.advance_high_watermark(3)
-    assert apply_retention(log, 10**9) == 0
+    assert [each.base_offset for each in log.segments] == [0, 2]
+    assert [apply_retention(log, at_ms) for at_ms in (6_100, 6_101, 6_102)] == [0, 2, 3]

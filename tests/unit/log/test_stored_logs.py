@@ -79,7 +79,7 @@ def test_damaged_byte_is_reported_and_makes_the_shutdown_unclean(
     with caplog.at_level(logging.WARNING):
         assert StoredLogs(storage).previous_broker_epoch == -1
     assert f"{FIRST} is damaged at byte 0" in caplog.text
-    assert "from offset 0 on" in caplog.text
+    assert "offsets 0 to 1 are unreadable" in caplog.text
 
 
 @pytest.mark.parametrize("segment", [0, -1])
@@ -99,7 +99,7 @@ def test_missing_directory_makes_the_shutdown_unclean(caplog: pytest.LogCaptureF
     for name in storage.list("orders-0/"):
         storage.delete(name)
     assert StoredLogs(storage).previous_broker_epoch == -1
-    assert "orders-0 ended at offset 6, and now at 0" in caplog.text
+    assert "offsets 4 to 5 are unreadable" in caplog.text
 
 
 def test_swapped_files_make_the_shutdown_unclean() -> None:

@@ -10,18 +10,26 @@ from minikafka.log.storage import MemoryStorage
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
+SEGMENT = f"{0:020}.log"
 
-def test_only_logs_of_partitions_that_are_not_hosted_go() -> None:
-    """The metadata log has no claim of a topic, and no quorum state is a log."""
-    storage = MemoryStorage()
-    for name in ("t-0", "t-1"):
-        claim_directory(storage, name, uuid.UUID(int=7))
-        storage.append(f"{name}/0.log", b"x")
-    kept = ["__cluster_metadata-0/0.log", "meta.properties"]
-    for name in kept:
+
+def test_only_own_files_of_partitions_that_are_not_hosted_go() -> None:
+    """The metadata log has no claim of a topic, and a user's copies and notes stay."""
+    storage, topic_id = MemoryStorage(), uuid.UUID(int=7)
+    for name in ("t-0", "t-1", "t-0.bak", "backup/t-0", "t-0-copy-2"):
+        claim_directory(storage, name, topic_id)
+        storage.append(f"{name}/{SEGMENT}", b"x")
+    others = [
+        f"__cluster_metadata-0/{SEGMENT}",
+        "meta.properties",
+        f"t-0/{SEGMENT}.bak",
+        "t-0/7.log",
+    ]
+    for name in others:
         storage.append(name, b"x")
-    delete_strays(storage, ["t-1"])
-    assert storage.list("") == sorted([*kept, "t-1/0.log", "t-1/partition.metadata"])
+    before = set(storage.list(""))
+    assert delete_strays(storage, ["t-1"], {topic_id: "t"}) == ["t-0"]
+    assert before - set(storage.list("")) == {f"t-0/{SEGMENT}", "t-0/partition.metadata"}
 
 
 def test_partition_that_has_left_a_stopped_broker_can_return() -> None:

@@ -8,17 +8,19 @@ from random import Random
 from typing import Any
 
 import aiokafka  # noqa: F401 - clients are plugged if they are loaded before the run
+import pytest
 from msgspec.structs import replace
 
 from minikafka.broker.partition import Partition
+from minikafka.log.log_memory import DamagedRecords
 from minikafka.sim.faults.disk_faults import changed_log
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.profiles import PROFILES
 from minikafka.sim.rules.convergence import (
     STEPS_PER_S_MAX,
-    damaged_logs,
     storm,
     unmet,
+    unrepaired,
     wrong_replicas,
 )
 from minikafka.sim.scenario import run
@@ -243,7 +245,7 @@ def test_busy_idle_cluster_breaks_l9() -> None:
 
 
 def test_damage_that_a_start_does_not_read_is_found_and_repaired() -> None:
-    """Brokers with little memory read a file when a reader needs it."""
+    """Brokers with little memory verify their files after the start, and keep running."""
 
     async def scenario(s: Simulation) -> None:
         for _ in range(60):
@@ -254,13 +256,10 @@ def test_damage_that_a_start_does_not_read_is_found_and_repaired() -> None:
         await follower.shut_down()
         follower.disk.rot("t-0/00000000000000000000.log", 900, 0)
         follower.restart()
-        await s.until(lambda: len(s.cluster.isr("t", 0)) == 3)
-        assert damaged_logs(s) == [("t", 0)]
-        await s.sleep(2)
-        assert not follower.up
-        follower.restart()
-        await s.converged()
-        assert damaged_logs(s) == []
+        await s.until(lambda: follower.running)
+        assert unrepaired(s) == f"broker {follower.id} has not repaired t-0/{0:020}.log"
+        await s.sleep(5)
+        assert (unrepaired(s), follower.host.incarnation.number) == (None, 2)
 
     config = {"log.memory.max.bytes": 2000}
     assert run(scenario, seed=1, topics={"t": 1}, config=config).error is None
@@ -281,8 +280,8 @@ def test_damage_that_a_start_finds_counts_as_an_unclean_shutdown() -> None:
     assert (result.error, result.value) == (None, True)
 
 
-def test_trial_restarts_a_broker_that_reads_damage_after_the_last_fault() -> None:
-    """The cluster could not converge without it."""
+def test_trial_waits_for_the_repair_of_damage_after_the_last_fault() -> None:
+    """The broker repairs the file that a reader has found damaged."""
     profile = dataclasses.replace(PROFILES["calm"], consumers=0)
     shape = dataclasses.replace(
         drawn_trial(1, profile="calm").shape, topics={"t": 1}, acks=(), racks=None
@@ -296,10 +295,13 @@ def test_trial_restarts_a_broker_that_reads_damage_after_the_last_fault() -> Non
             for _ in range(20):
                 await s.cluster.client().produce("damaged", 0, [b"x" * 500])
             follower.disk.rot("damaged-0/00000000000000000000.log", 900, 0)
-            s.at(s.now, damaged_logs, s)
+            living = s.invariants.model.brokers[follower.id].replicas.partition(("damaged", 0))
+            assert living is not None
+            with pytest.raises(DamagedRecords):
+                living.log.all_bytes()
 
         await Trial(s, profile, shape, 60).run(strike, 1, changes_voters=False)
-        assert follower.host.incarnation.number == 2
+        assert (unrepaired(s), follower.host.incarnation.number) == (None, 1)
 
     result = run(scenario, seed=1, topics={"t": 1}, config={"log.memory.max.bytes": 2000})
     assert result.error is None, result.text()

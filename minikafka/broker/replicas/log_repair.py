@@ -1,0 +1,236 @@
+"""Finds the damage in a broker's logs, and copies the damaged records from other replicas.
+
+The broker keeps its roles meanwhile. If a hole stays, one line names its file and the command that
+removes it. Kafka has no counterpart: DIVERGENCE(damaged-log).
+
+Rules of this file
+    damage-heals: A broker finds damage by itself, and repairs it if a replica has the records.
+"""
+
+from __future__ import annotations
+
+import logging
+import shlex
+from collections.abc import Awaitable, Callable
+from functools import partial
+
+from minikafka.base.errors import ErrorCode, KafkaError
+from minikafka.base.ids import NO_LEADER, BrokerId, Offset
+from minikafka.broker.partition import Partition
+from minikafka.broker.replicas.hole_copy import HoleCopy, copy_file
+from minikafka.broker.replicas.replica_manager import ReplicaManager
+from minikafka.broker.services import BrokerServices
+from minikafka.log.checking.verification import verification
+from minikafka.log.damage.holes import Hole
+from minikafka.log.log_memory import DamagedRecords
+from minikafka.log.segment import Segment
+from minikafka.log.storage import Storage
+from minikafka.net.channel import ChannelClosed
+
+__all__ = ["LogRepair"]
+
+logger = logging.getLogger(__name__)
+
+VERIFY_AFTER_MS = 1000
+"""The verification begins this long after the start, which needs the disk and the processor."""
+_STEP_BYTES = 1 << 20
+_BATCH_BYTES = 1000  # checking a batch takes as long as reading so many bytes
+_STEP_PAUSE_MS = 5
+_ASK_AGAIN_MS = 250
+_LOST_ASK_AGAIN_MS = 5000
+_PATIENCE_MS = 10_000
+
+
+class LogRepair:
+    """The verification and the repairs of one broker.
+
+    Args:
+        on_change: called after a log has got records back.
+    """
+
+    def __init__(
+        self,
+        services: BrokerServices,
+        replicas: ReplicaManager,
+        storage: Storage,
+        on_change: Callable[[], None],
+    ) -> None:
+        self._services, self._replicas, self._storage = services, replicas, storage
+        self._on_change = on_change
+        self._unverified: dict[Partition, None] = {}
+        self._suspects: dict[Segment, None] = {}
+        self._healing: dict[Partition, None] = {}
+
+    def watch(self, partition: Partition) -> None:
+        """Start to verify and to repair a log, if it needs that."""
+        if partition.deleted:
+            return
+        if partition.log.unverified_below and partition not in self._unverified:
+            self._unverified[partition] = None
+            if len(self._unverified) == 1:
+                self._start("log verification", self._verify_all)
+        if partition.log.holes and partition not in self._healing:
+            self._healing[partition] = None
+            self._start("log repair", partial(self._heal, partition))
+
+    def on_damage(self, damage: DamagedRecords) -> None:
+        """Mend the file in which a reader has found damage, after the reader has finished."""
+        topic, _, index = damage.name.rpartition("/")[0].rpartition("-")
+        partition = self._replicas.partition((topic, int(index)))
+        for segment in () if partition is None else partition.log.segments:
+            if segment.name == damage.name and segment not in self._suspects:
+                assert partition is not None
+                self._suspects[segment] = None
+                self._start("log repair", partial(self._mend, partition, segment))
+
+    def _start(self, what: str, work: Callable[[], Awaitable[None]]) -> None:
+        async def until_the_disk_fails() -> None:
+            try:
+                await work()
+            except KafkaError as error:
+                if error.code != ErrorCode.KAFKA_STORAGE_ERROR:
+                    raise
+                logger.debug("the %s ends, because the broker halts: %s", what, error)
+
+        self._services.work.keep_going(what, until_the_disk_fails())
+
+    async def _mend(self, partition: Partition, segment: Segment) -> None:
+        if not partition.deleted:
+            partition.log.mend(segment)
+            self._after_mending(partition)
+        del self._suspects[segment]
+
+    def _after_mending(self, partition: Partition) -> None:
+        if partition.log.holes:
+            self.watch(partition)
+        else:
+            self._replicas.on_copied(partition)  # only an index was wrong
+
+    async def _verify_all(self) -> None:
+        await self._services.purgatory.pause(VERIFY_AFTER_MS)
+        while self._unverified:
+            partition = next(iter(self._unverified))
+            if not partition.deleted:
+                await self._verify(partition)
+            del self._unverified[partition]
+
+    async def _verify(self, partition: Partition) -> None:
+        cost = 0
+        for size in verification(partition.log):
+            cost += size + _BATCH_BYTES
+            if cost >= _STEP_BYTES:
+                cost = 0
+                self.watch(partition)
+                await self._services.purgatory.pause(_STEP_PAUSE_MS)
+                if partition.deleted:
+                    return
+        self._after_mending(partition)
+
+    async def _heal(self, partition: Partition) -> None:
+        """Ask the other replicas again and again, until the log has no hole."""
+        log, clock = partition.log, self._services.clock
+        patient_until_ms = clock.steady_ms() + _PATIENCE_MS
+        reported: dict[tuple[Hole, bool], None] = {}
+        while log.holes and not partition.deleted:
+            holes = log.holes
+            silent = [await self._ask_all(partition, hole) for hole in holes]
+            if partition.deleted or log.holes != holes:
+                continue
+            log.awaits_copy = any(silent)
+            if partition.is_held and self._has_leader_responded(partition, silent):
+                self._replicas.on_copied(partition)
+            has_leader = self._leader(partition) != NO_LEADER
+            for hole, brokers in zip(holes, silent, strict=True):
+                is_due = (has_leader and not brokers) or clock.steady_ms() >= patient_until_ms
+                if is_due and (hole, not brokers) not in reported:
+                    reported[hole, not brokers] = None
+                    _report(log.name, hole, brokers)
+            pause_ms = _LOST_ASK_AGAIN_MS if has_leader and not any(silent) else _ASK_AGAIN_MS
+            await self._services.purgatory.pause(pause_ms)
+        del self._healing[partition]
+        if not partition.deleted:
+            self._storage.delete(copy_file(log.name))
+            self._replicas.on_copied(partition)
+            self._on_change()
+
+    def _has_leader_responded(self, partition: Partition, silent: list[list[BrokerId]]) -> bool:
+        leader = self._leader(partition)
+        return leader != NO_LEADER and all(leader not in brokers for brokers in silent)
+
+    def _leader(self, partition: Partition) -> BrokerId:
+        state = self._services.metadata.image.partition(partition.topic_partition)
+        return NO_LEADER if state is None else state.leader
+
+    async def _ask_all(self, partition: Partition, hole: Hole) -> list[BrokerId]:
+        """Ask each replica for a hole's records; return the brokers that have not responded."""
+        image, leader = self._services.metadata.image, self._leader(partition)
+        state = image.partition(partition.topic_partition)
+        replicas = () if state is None else state.replicas
+        others = [each for each in replicas if each != self._services.node_id]
+        silent, starts = [], []
+        for broker_id in sorted(others, key=lambda each: each != leader):
+            if partition.deleted or hole not in partition.log.holes:
+                return others
+            copy = await self._ask(partition, hole, broker_id)
+            if copy is None:
+                silent.append(broker_id)
+            elif copy.other_start is not None and copy.end == copy.start:
+                starts.append(copy.other_start)
+                if broker_id == leader:  # the leader has deleted these records
+                    self._skip(partition, hole, copy.other_start)
+        is_missing = not any(map(self._storage.size, hole.files))
+        if is_missing and not silent and partition.leader is not None:
+            self._skip(partition, hole, min(starts, default=hole.end))
+        return silent
+
+    async def _ask(
+        self, partition: Partition, hole: Hole, broker_id: BrokerId
+    ) -> HoleCopy | None:
+        """Copy what one replica has of a hole; return None if it has not responded."""
+        broker = self._services.metadata.image.brokers.get(broker_id)
+        if broker is None or broker.fenced:
+            return None
+        copy = HoleCopy(self._services, self._storage, partition, hole)
+        try:
+            await copy.run(broker_id)
+        except (ChannelClosed, KafkaError) as error:
+            logger.debug("%s: no copy from broker %d: %s", hole.files[0], broker_id, error)
+            if isinstance(error, DamagedRecords):
+                self.on_damage(error)
+            return None
+        if copy.end > copy.start:
+            logger.warning(
+                "%s is repaired: copied offsets %d to %d from broker %d",
+                partition.log.name,
+                copy.start,
+                copy.end - 1,
+                broker_id,
+            )
+        return copy
+
+    def _skip(self, partition: Partition, hole: Hole, offset: Offset) -> None:
+        """Start a log later if its first records are gone, as Kafka does."""
+        log, offset = partition.log, min(offset, hole.end)
+        if not partition.deleted and hole in log.holes and hole.start <= log.log_start_offset:
+            logger.warning(
+                "%s starts at offset %d now, and not at %d: the other replicas lack these "
+                "records, too",
+                log.name,
+                offset,
+                log.log_start_offset,
+            )
+            log.skip_hole(offset)
+            partition.wake_all()
+
+
+def _report(log_name: str, hole: Hole, silent: list[BrokerId]) -> None:
+    brokers = ", ".join(map(str, silent))
+    logger.warning(
+        "%s lacks the %s, and %s. Consumers, followers and coordinators stop there. To go on "
+        "without these records, stop this broker, and delete their damaged bytes in its data "
+        "directory: rm -- %s",
+        log_name,
+        hole,
+        f"waits for a copy from broker {brokers}" if silent else "no replica has a copy",
+        shlex.join(hole.files),
+    )

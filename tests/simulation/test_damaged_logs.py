@@ -1,0 +1,167 @@
+"""Running brokers repair damaged logs from each other, and report what they cannot repair."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from minikafka.sim.rules.convergence import unrepaired
+from minikafka.sim.scenario import run
+from minikafka.sim.simulation import BrokerHost, Simulation
+
+VALUES = [b"%03d" % number * 100 for number in range(30)]
+FILE = f"t-0/{0:020}.log"
+SMALL_AND_LARGE = pytest.mark.parametrize("memory", [None, 2000], ids=["read", "unread"])
+
+
+@pytest.fixture
+def said(caplog: pytest.LogCaptureFixture) -> Iterator[pytest.LogCaptureFixture]:
+    """The warnings of the brokers."""
+    with caplog.at_level(logging.WARNING):
+        yield caplog
+
+
+async def stopped(s: Simulation, replicas: list[int], **config: Any) -> list[BrokerHost]:
+    """Fill a topic, and stop its replicas in turn. Broker 1 is the controller, and goes on."""
+    await s.cluster.create_topic("t", replication_factor=1, config=config)
+    await s.cluster.reassign("t", 0, replicas)
+    for value in VALUES:
+        await s.cluster.client().produce("t", 0, [(value[:2], value)])
+    await s.converged()
+    if config:
+        await s.cluster.compact("t")
+    for each in replicas:
+        await s.broker(each).shut_down()
+    return [s.broker(each) for each in replicas]
+
+
+async def repaired(s: Simulation) -> list[bytes | None]:
+    """Wait until no disk is damaged, and return what consumers get."""
+    await s.converged()
+    for _ in range(20):
+        await s.sleep(1 if unrepaired(s) else 0)
+    assert unrepaired(s) is None
+    assert all(broker.host.incarnation.number <= 2 for broker in s.brokers)
+    return [record.value for record in s.cluster.records("t")]
+
+
+def outcome(scenario: Any, memory: int | None) -> Any:
+    """Return what the scenario returns."""
+    config = {} if memory is None else {"log.memory.max.bytes": memory}
+    result = run(scenario, seed=1, brokers=4, voters=1, config=config, keep_trace=False)
+    assert result.error is None, result.text()
+    return result.value
+
+
+@SMALL_AND_LARGE
+@pytest.mark.parametrize("size", [None, 0, 3000])
+def test_last_replica_in_sync_gets_its_records_back(
+    size: int | None, memory: int | None
+) -> None:
+    """It leads before the others run, and they keep what it lacks."""
+
+    async def scenario(s: Simulation) -> list[bytes | None]:
+        *others, last = await stopped(s, [2, 3, 4])
+        last.disk.rot(FILE, 3000, 0) if size is None else last.disk.cut(FILE, size)
+        last.restart()
+        await s.until(lambda: s.cluster.leader("t", 0) == last.id)
+        await s.sleep(15)
+        await s.cluster.client().produce("t", 0, [b"later"])
+        for broker in others:
+            broker.restart()
+        return await repaired(s)
+
+    assert outcome(scenario, memory) == [*VALUES, b"later"]
+
+
+@SMALL_AND_LARGE
+def test_replicas_that_are_all_damaged_repair_each_other(memory: int | None) -> None:
+    """Each batch has one good copy."""
+
+    async def scenario(s: Simulation) -> list[bytes | None]:
+        brokers = await stopped(s, [2, 3, 4])
+        for index, broker in enumerate(brokers):
+            for place in (index, (index + 1) % 3):
+                broker.disk.rot(FILE, 1000 + 370 * place, 0)
+            broker.restart()
+        return await repaired(s)
+
+    assert outcome(scenario, memory) == VALUES
+
+
+@SMALL_AND_LARGE
+@pytest.mark.parametrize("position", [7, 15, 70])
+def test_compacted_log_is_repaired(position: int, memory: int | None) -> None:
+    """The copy has gaps, and a gap can hide a changed offset."""
+
+    async def scenario(s: Simulation) -> list[bytes | None]:
+        brokers = await stopped(s, [2, 3], **{"cleanup.policy": "compact"})
+        brokers[-1].disk.rot(FILE, position, 5)
+        for broker in brokers:
+            broker.restart()
+        return await repaired(s)
+
+    assert outcome(scenario, memory) == VALUES[9::10]
+
+
+@SMALL_AND_LARGE
+def test_hole_without_a_copy_is_reported_once_by_leader_and_follower(
+    memory: int | None, said: pytest.LogCaptureFixture
+) -> None:
+    """The leader names the file and the command, and the follower says why it stays behind."""
+
+    async def scenario(s: Simulation) -> None:
+        follower, leader = await stopped(s, [2, 3])
+        follower.replace_disk()
+        leader.disk.rot(FILE, 3000, 0)
+        leader.restart()
+        follower.restart()
+        await s.sleep(60)
+        assert s.cluster.isr("t", 0) == {leader.id}
+
+    outcome(scenario, memory)
+    [lost] = [line for line in said.messages if "no replica has a copy" in line]
+    assert lost.endswith(f"rm -- t-0/{8:020}-{9:020}.damaged")
+    stuck = [line for line in said.messages if "(CORRUPT_MESSAGE)" in line]
+    assert [line.partition(":")[0] for line in stuck] == [
+        "broker 2 cannot follow t-0 from offset 8 on"
+    ]
+
+
+def test_follower_reports_the_committed_records_that_it_removes(
+    said: pytest.LogCaptureFixture,
+) -> None:
+    """The last replica in sync has lost its disk, which loses records in Kafka, too."""
+
+    async def scenario(s: Simulation) -> None:
+        follower, leader = await stopped(s, [2, 3])
+        leader.restart()
+        await s.until(lambda: s.cluster.leader("t", 0) == leader.id)
+        leader.crash()
+        leader.replace_disk()
+        leader.restart()
+        follower.restart()
+        await s.converged()
+
+    outcome(scenario, None)
+    assert "broker 2 removed the committed offsets 0 to 29 of t-0" in said.text
+
+
+def test_broker_copies_the_metadata_and_keeps_its_records() -> None:
+    """The advice for a damaged metadata log must not empty the next leader of a partition."""
+
+    async def scenario(s: Simulation) -> list[bytes | None]:
+        follower, leader = await stopped(s, [2, 3])
+        for name in leader.disk.list("__cluster_metadata-0/"):
+            moved = name.replace("__cluster_metadata-0", "metadata.damaged")
+            leader.disk.put(moved, leader.disk.content(name))
+            leader.disk.lose(name)
+        s.invariants.model.quorum_epochs.pop(leader.id, None)
+        leader.restart()
+        follower.restart()
+        return await repaired(s)
+
+    assert outcome(scenario, None) == VALUES
