@@ -170,6 +170,7 @@ def import_brokers() -> None:
     """Import every module that a cluster would import later."""
     for name in (
         "cluster.replica_reading",
+        "log.checking.mended_start",
         "log.compaction",
         "log.stored_segments",
         "wire.produce_codec",

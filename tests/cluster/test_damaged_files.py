@@ -191,13 +191,21 @@ def has_all(directory: Path, stored: dict[str, list[bytes]]) -> bool:
     return same and not list(directory.glob("*/*.damaged"))
 
 
+@pytest.fixture(scope="module")
+def own_ports() -> list[int]:
+    """The ports of all combinations, because a process gets each free port only once."""
+    return list(free_ports(5))
+
+
 @pytest.mark.parametrize("seed", range(300))
-def test_nothing_acknowledged_is_missing(seed: int, tmp_path: Path) -> None:
+def test_nothing_acknowledged_is_missing(
+    seed: int, tmp_path: Path, own_ports: list[int]
+) -> None:
     """Clients find everything, each replica gets its records back, and no process ends."""
     draws = Random(seed)
     chosen = drawn(draws)
     print(chosen)
-    *ports, voter_port = free_ports(5)
+    *ports, voter_port = own_ports
     config = {**CONFIG, "min.insync.replicas": chosen.min_isr}
     config["transaction.state.log.min.isr"] = chosen.min_isr
     settings = [word for item in config.items() for word in ("--set", "{}={}".format(*item))]

@@ -223,5 +223,5 @@ def _in_other_epochs(
             continue  # the verification finds it
         if header is None or header.base_offset >= end:
             continue
-        if epochs.epoch_of(max(start, header.base_offset)) != header.leader_epoch:
+        if epochs.epoch_of(max(offset, header.base_offset)) != header.leader_epoch:
             yield segment

@@ -98,8 +98,8 @@ def _keeps_a_torn_tail() -> list[Patch]:
 
     real = file_batches.checked_batches
 
-    def stored_batches(storage: Any, name: str, position: int = 0) -> Iterator[Any]:
-        for batch in real(storage, name, position):
+    def stored_batches(storage: Any, name: str, position: int = 0, *more: int) -> Iterator[Any]:
+        for batch in real(storage, name, position, *more):
             position += batch.size
             yield batch
         rest = b"".join(storage.read(name, position, storage.size(name)))

@@ -23,7 +23,7 @@ def _expires_offsets_since_their_commit() -> list[Patch]:
 def _measures_age_from_the_first_record() -> list[Patch]:
     from minikafka.log import retention
 
-    def expired(segment: Any, config: Any, now_timestamp_ms: int) -> bool:
+    def expired(segment: Any, config: Any, now_timestamp_ms: int, lead_ms: Any) -> bool:
         if config.retention_ms < 0 or not segment.batches:
             return False
         first_ms = segment.batches[0].max_timestamp_ms

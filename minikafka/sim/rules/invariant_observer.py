@@ -164,6 +164,7 @@ class InvariantObserver:
         if replica.leads and log.high_watermark > expected.true_watermark:
             self._note_promise(expected, log)
             expected.committed += chain.between(expected.true_watermark, log.high_watermark)
+            log = _readable(log, expected)
             if log.partition.topic == OFFSETS_TOPIC:
                 self._model.groups.committed(
                     log, expected.true_watermark, may_have_lost=expected.may_have_lost
@@ -388,6 +389,15 @@ class InvariantObserver:
             return None
         partition = self._broker.replicas.partition(log.partition)
         return None if partition is None or partition.log is not log else partition
+
+
+def _readable(log: PartitionLog, expected: PartitionModel) -> PartitionLog:
+    """Return the log; if it has holes, that of another replica with the committed records."""
+    if log.holes and expected.committed:
+        for chain in expected.chains.values():
+            if not chain.log.holes and chain.holds(expected.committed[-1]):
+                return chain.log
+    return log
 
 
 def _may_lack_earlier(log: PartitionLog, old: PartitionLog) -> bool:

@@ -81,7 +81,7 @@ async def test_every_start_is_another_incarnation(tmp_path: Path) -> None:
         "__cluster_metadata-0/quorum-state",
         "orders-0/partition.metadata",
         "orders-0/log-start-offset-checkpoint",
-        "orders-0/leader-epoch-checkpoint",
+        "orders-0/compaction-checkpoint",
     ],
 )
 async def test_damaged_file_is_named_and_stays(tmp_path: Path, name: str) -> None:

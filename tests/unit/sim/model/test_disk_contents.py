@@ -16,12 +16,20 @@ def batch(base_offset: int) -> Batch:
     return made
 
 
-def disk() -> MemoryStorage:
+class Disk(MemoryStorage):
+    """A storage that the model can read, as it reads a simulated disk."""
+
+    def content(self, name: str) -> bytes:
+        """Return the bytes of a file."""
+        return b"".join(self.read(name, 0, self.size(name)))
+
+
+def disk() -> Disk:
     """Return a disk with four records in two files of one log, and another file."""
-    storage = MemoryStorage()
-    for name, offsets in (("00", (0, 1)), ("02", (2, 3))):
+    storage = Disk()
+    for name, offsets in ((0, (0, 1)), (2, (2, 3))):
         for offset in offsets:
-            storage.append(f"t-0/{name}.log", batch(offset).view)
+            storage.append(f"t-0/{name:020}.log", batch(offset).view)
     storage.append("t-0/partition.metadata", b"version: 0")
     return storage
 
@@ -34,22 +42,24 @@ def test_whole_log_ends_with_its_last_batch() -> None:
 def test_torn_batch_ends_the_log() -> None:
     """What follows it does not count."""
     storage = disk()
-    storage.truncate("t-0/00.log", storage.size("t-0/00.log") - 1)
+    storage.truncate(f"t-0/{0:020}.log", storage.size(f"t-0/{0:020}.log") - 1)
     assert sound_ends(storage) == {"t-0": 1}
 
 
 def test_missing_file_ends_the_log() -> None:
     """A later file does not follow."""
     storage = disk()
-    storage.append("t-0/05.log", batch(5).view)
+    storage.append(f"t-0/{5:020}.log", batch(5).view)
     assert sound_ends(storage) == {"t-0": 4}
 
 
 def test_damaged_batch_ends_the_log() -> None:
     """Its checksum is wrong."""
     storage = disk()
-    data = bytearray(b"".join(storage.read("t-0/02.log", 0, storage.size("t-0/02.log"))))
+    data = bytearray(
+        b"".join(storage.read(f"t-0/{2:020}.log", 0, storage.size(f"t-0/{2:020}.log")))
+    )
     data[-1] ^= 1
-    storage.truncate("t-0/02.log", 0)
-    storage.append("t-0/02.log", bytes(data))
+    storage.truncate(f"t-0/{2:020}.log", 0)
+    storage.append(f"t-0/{2:020}.log", bytes(data))
     assert sound_ends(storage) == {"t-0": 3}
