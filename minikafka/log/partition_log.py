@@ -429,6 +429,7 @@ class PartitionLog(ReadableLog):
         rest = placeholders(after, hole.end, self.epochs)
         self._splice(hole, chain(before, batches, rest), first)
         close_holes(self._storage, self.name, hole.start, after)
+        self.compacted_to = 0  # the copy may have records that this log had removed
         self._note_holes()
         self._replay()
 

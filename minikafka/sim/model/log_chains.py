@@ -35,15 +35,27 @@ class Chain:
     Attributes:
         log: the log of the running broker, or of the last process if the broker is down.
         disk_losses: how often the disk had lost data when the log was opened.
+        is_mixed: the log was opened with damage. The copy that repairs it may be compacted
+            differently, so `remaining` does not hold.
     """
 
-    __slots__ = ("_base_offsets", "_gone", "disk_losses", "entries", "log", "root", "root_hash")
+    __slots__ = (
+        "_base_offsets",
+        "_gone",
+        "disk_losses",
+        "entries",
+        "is_mixed",
+        "log",
+        "root",
+        "root_hash",
+    )
 
     def __init__(
         self, log: PartitionLog, root: Offset = 0, root_hash: int = 0, disk_losses: int = 0
     ) -> None:
         self.log = log
         self.disk_losses = disk_losses
+        self.is_mixed = False
         self.root = root
         self.root_hash = root_hash
         self.entries: list[Entry] = []

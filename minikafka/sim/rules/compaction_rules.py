@@ -59,7 +59,9 @@ def _compaction_spares_the_newest(event: CompactedLog) -> str | None:
 def _compaction_changes_no_other_batch(event: CompactedLog) -> str | None:
     """The log has exactly the batches that no compaction has removed (KAFKA-6264)."""
     segments = event.log.segments
-    if event.chain is None or not all(segment.is_in_memory for segment in segments):
+    if event.chain is None or event.chain.is_mixed:
+        return None
+    if not all(segment.is_in_memory for segment in segments):
         return None
     found = [batch.base_offset for segment in segments for batch in segment.batches]
     expected = event.chain.remaining(segments[0].base_offset)

@@ -99,6 +99,7 @@ class InvariantObserver:
             # The log still stands for the damaged records: the broker copies them later.
             chain.take(old.between(chain.end, log.log_end_offset))
             chain.disk_losses -= 1
+            chain.is_mixed = True
         self._run("opened", Opened(self._id, log, expected, chain, old))
         expected.kept.pop(self._id, None)
         if old is not None and chain.end < old.end:
