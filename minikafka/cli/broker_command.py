@@ -251,7 +251,7 @@ async def _start(running: StandaloneBroker) -> None:
     note = asyncio.get_running_loop().call_later(PATIENCE_S, _note_waiting, running)
     try:
         await running.ready()
-    except TimeoutError as error:
+    except (TimeoutError, DataDirectoryRefused) as error:
         raise CommandFailed(COMMAND, str(error)) from error
     except OSError as error:
         raise CommandFailed(COMMAND, _listen_failure(error)) from error

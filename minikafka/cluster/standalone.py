@@ -24,6 +24,7 @@ from minikafka.base.clock import LoopClock
 from minikafka.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
 from minikafka.base.config_listeners import secured_link
 from minikafka.base.config_unused import concerns_security
+from minikafka.base.errors import KafkaError
 from minikafka.base.ids import ZERO_ID, short_id
 from minikafka.base.seeds import Seeds, random_id
 from minikafka.cluster.data_directory import DataDirectory, DataDirectoryRefused
@@ -318,6 +319,20 @@ class StandaloneBroker:
             await self._node.start()
         except DamagedFile as error:
             raise DataDirectoryRefused(f"{self.options.data}/{error}") from error
+        except KafkaError:
+            self._refuse_failed_directory()
+            raise
+
+    def _refuse_failed_directory(self) -> None:
+        """Raise DataDirectoryRefused if a call of the file system has failed."""
+        error = (
+            self.failed.exception()
+            if self.failed.done() and not self.failed.cancelled()
+            else None
+        )
+        if isinstance(error, OSError):
+            message = f"cannot use {self.options.data}: {error.strerror or error}"
+            raise DataDirectoryRefused(message) from error
 
     async def ready(self) -> None:
         """Wait until this broker is registered and unfenced and accepts clients.
@@ -325,10 +340,17 @@ class StandaloneBroker:
         Raises:
             TimeoutError: not within `initial.broker.registration.timeout.ms`; the message has
                 the reason.
+            DataDirectoryRefused: the data directory has failed meanwhile.
         """
         timeout_s = self._node.config.initial_broker_registration_timeout_ms / 1000
+        loop = asyncio.get_running_loop()
+        registered = loop.create_task(self._node.ready(loop.time() + timeout_s))
+        self.failed.add_done_callback(lambda _: registered.cancel())
         try:
-            await self._node.ready(asyncio.get_running_loop().time() + timeout_s)
+            await registered
+        except asyncio.CancelledError:
+            self._refuse_failed_directory()
+            raise
         except TimeoutError as error:
             raise TimeoutError(f"not registered within {timeout_s:g} s{self.why}") from error
         self.security.keep_authority()
