@@ -10,6 +10,7 @@ Rules of this file
     proportional to the length of the text times the length of the program.
     Greedy and lazy repetitions compile to the same program, because they match the
     same whole texts.
+    An expression has limits that re2j lacks, because a broker waits while it matches.
 """
 
 from __future__ import annotations
@@ -28,7 +29,9 @@ __all__ = [
     "POSIX",
     "Assertion",
     "CharacterReader",
+    "Part",
     "Program",
+    "ProgramBuilder",
     "RegexError",
     "Step",
     "compile_regex",
@@ -61,33 +64,61 @@ class Step(Struct):
 Assertion: TypeAlias = Callable[[str, int], bool]
 
 
+_Threads: TypeAlias = tuple[int, ...]
+
+_KEPT_MAX = 100_000
+"""The limit of the steps in all moves that a program remembers."""
+
+
 class Program:
     """A compiled expression. It begins at step `start`."""
 
     def __init__(self, steps: list[Step], start: int) -> None:
         self._steps = steps
         self._start = start
+        self._looks_back = any(step.check is not None for step in steps)
+        # Names of topics have common beginnings, for which the moves are the same.
+        self._moves: dict[tuple[_Threads, str, str], _Threads] = {}
+        self._kept = 0
+
+    @property
+    def first_threads(self) -> _Threads:
+        """The steps before the first character."""
+        return (self._start,)
+
+    def __len__(self) -> int:
+        return len(self._steps)
 
     def matches(self, text: str) -> bool:
         """Return whether the whole text matches."""
-        threads = self._reached([self._start], text, 0)
+        threads = self.first_threads
         for position, char in enumerate(text):
-            bit = 1 << ord(char)
-            following: list[int] = []
-            for number in threads:
-                step = self._steps[number]
-                if step.reads and step.mask & bit:
-                    following += step.to
+            # An assertion of RE2 depends on the characters before and after its position.
+            before = text[position - 1] if self._looks_back and position else ""
+            move = (threads, before, char)
+            following = self._moves.get(move)
+            if following is None:
+                following = self.advance(threads, text, position)[0]
+                self._remember(move, following)
             if not following:
                 return False
-            threads = self._reached(following, text, position + 1)
-        return any(self._ends(number) for number in threads)
+            threads = following
+        return self.advance(threads, text, len(text))[1]
 
-    def _ends(self, number: int) -> bool:
-        step = self._steps[number]
-        return not step.reads and not step.to
+    def _remember(self, move: tuple[_Threads, str, str], following: _Threads) -> None:
+        self._kept += len(following) + 1
+        if self._kept > _KEPT_MAX:
+            self._moves, self._kept = {}, len(following)
+        self._moves[move] = following
 
-    def _reached(self, begin: list[int], text: str, position: int) -> list[int]:
+    def advance(self, threads: _Threads, text: str, position: int) -> tuple[_Threads, bool]:
+        """Return the steps after the character at a position, and whether a match ends before it."""
+        bit = 1 << min(ord(text[position]), _SIZE) if position < len(text) else 0
+        steps = [self._steps[number] for number in self._reached(threads, text, position)]
+        following = {step.to[0] for step in steps if step.mask & bit}
+        return tuple(sorted(following)), any(not step.reads for step in steps)
+
+    def _reached(self, begin: Iterable[int], text: str, position: int) -> list[int]:
         """Return the steps that read a character or end, and are reached without reading."""
         seen = bytearray(len(self._steps))
         waiting, found = list(begin), []
@@ -230,6 +261,7 @@ class CharacterReader:
     def __init__(self, regex: str) -> None:
         self._text = regex
         self._at = 0
+        self._last_posix_end = regex.rfind(":]")
 
     # --- the text --------------------------------------------------------------------------
 
@@ -251,6 +283,14 @@ class CharacterReader:
         self._at += len(text)
         return True
 
+    def _until(self, end: str) -> str | None:
+        """Read to the next `end`, and return the text before it; None if there is no `end`."""
+        found = self._text.find(end, self._at)
+        if found < 0:
+            return None
+        text, self._at = self._text[self._at : found], found + len(end)
+        return text
+
     def _escaped_class(self) -> int | None:
         """Read a class after a backslash, or return None if it is another escape."""
         char = self._next()
@@ -264,12 +304,9 @@ class CharacterReader:
         return None
 
     def _unicode_class(self, *, negated: bool) -> int:
-        name = self._take()
-        if name == "{":
-            name, end, _ = self._text[self._at :].partition("}")
-            if not end:
-                raise RegexError(INVALID_RANGE)
-            self._at += len(name) + 1
+        name = self._until("}") if self._skip("{") else self._take()
+        if name is None:
+            raise RegexError(INVALID_RANGE)
         if name.startswith("^"):
             name, negated = name[1:], not negated
         mask = unicode_class(name)
@@ -299,10 +336,7 @@ class CharacterReader:
 
     def _hexadecimal(self) -> int:
         if self._skip("{"):
-            digits, end, _ = self._text[self._at :].partition("}")
-            self._at += len(digits) + 1
-            if not end:
-                raise RegexError(INVALID_ESCAPE)
+            digits = self._until("}") or ""
         else:
             digits = self._text[self._at : self._at + 2]
             self._at += 2
@@ -332,15 +366,15 @@ class CharacterReader:
         return ALL & ~mask if negated else mask
 
     def _class_item(self) -> int:
-        if self._text.startswith("[:", self._at):
-            name, end, _ = self._text[self._at + 2 :].partition(":]")
-            if end:
-                self._at += len(name) + 4
+        begin = self._at
+        if begin < self._last_posix_end and self._skip("[:"):
+            name = self._until(":]")
+            if name is not None:
                 found = POSIX.get(name.removeprefix("^"))
                 if found is None:
                     raise RegexError(INVALID_RANGE)
                 return ALL & ~found if name.startswith("^") else found
-        begin = self._at
+            self._at = begin
         if self._skip("\\"):
             known = self._escaped_class()
             if known is not None:
@@ -367,12 +401,99 @@ INVALID_REPEAT = "invalid repeat count"
 INVALID_NESTING = "invalid nested repetition operator"
 
 _REPEAT_MAX = 1000
-_STEPS_MAX = 10_000
-"""The limit of a program's length. Nested repetitions multiply it."""
+_LENGTH_MAX = 100_000
+"""The limit of an expression's characters, and of a program's steps."""
+_BRANCHES_MAX = 10_000
+"""The limit of the alternatives in a program, which the matcher follows for each character."""
+_EXPANSION_MAX = 500_000
+"""The limit of parts after the expansion of repetitions, empty parts included."""
 _NEST_MAX = 100
-"""The limit of nested groups, because the parser is recursive."""
+"""The limit of nested groups and repetitions, because the compiler is recursive."""
+TOO_DEEP = "expression nests too deeply"
 
 Part: TypeAlias = Callable[[int], int]
+"""Adds the steps of a part of an expression before a given step, and returns the first one."""
+
+
+def _too_large(limit: int, things: str) -> RegexError:
+    return RegexError(f"expression too large: the limit is {limit:,} {things}")
+
+
+class ProgramBuilder:
+    """Makes the parts of an expression, and the program of one part."""
+
+    def __init__(self) -> None:
+        self._steps: list[Step] = []
+        self._branches = 0
+        self._expanded = 0
+        self._depth = 0
+
+    def program(self, part: Part) -> Program:
+        """Return the program of a whole expression; raises RegexError if it exceeds a limit."""
+        self._steps = []
+        start = part(self._lay(Step()))
+        return Program(self._steps, start)
+
+    def _lay(self, step: Step, branches: int = 0) -> int:
+        self._branches += branches
+        if self._branches > _BRANCHES_MAX:
+            raise _too_large(_BRANCHES_MAX, "alternatives and repetitions")
+        if len(self._steps) > _LENGTH_MAX:
+            raise _too_large(_LENGTH_MAX, "characters after the expansion of repetitions")
+        self._steps.append(step)
+        return len(self._steps) - 1
+
+    def char(self, mask: int) -> Part:
+        """Return a part that reads one of some characters."""
+        return lambda to: self._lay(Step(reads=True, mask=mask, to=(to,)))
+
+    def check(self, check: Assertion) -> Part:
+        """Return a part that matches without reading, if an assertion holds."""
+        return lambda to: self._lay(Step(check=check, to=(to,)))
+
+    def sequence(self, parts: list[Part]) -> Part:
+        """Return a part that matches one part after the other."""
+
+        def begin(to: int) -> int:
+            for part in reversed(parts):
+                to = self._expand(part, to)
+            return to
+
+        return begin
+
+    def either(self, parts: list[Part]) -> Part:
+        """Return a part that matches if one of the parts does."""
+        if len(parts) == 1:
+            return parts[0]
+        return lambda to: self._lay(Step(to=tuple(part(to) for part in parts)), len(parts))
+
+    def repeat(self, part: Part, low: int, high: int | None) -> Part:
+        """Return a part that matches `low` to `high` times; None is no limit."""
+
+        def begin(to: int) -> int:
+            first = to
+            if high is None:
+                loop = Step()
+                first = self._lay(loop, 1)
+                loop.to = (self._expand(part, first), to)
+            for _ in range(0 if high is None else high - low):
+                first = self._lay(Step(to=(self._expand(part, first), to)), 1)
+            for _ in range(low):
+                first = self._expand(part, first)
+            return first
+
+        return begin
+
+    def _expand(self, part: Part, to: int) -> int:
+        self._expanded += 1
+        if self._expanded > _EXPANSION_MAX:
+            raise _too_large(_EXPANSION_MAX, "parts after the expansion of repetitions")
+        if self._depth > 2 * _NEST_MAX:  # each group can have a repetition
+            raise RegexError(TOO_DEEP)
+        self._depth += 1
+        first = part(to)
+        self._depth -= 1
+        return first
 
 
 class _Flags(Struct, frozen=True):
@@ -383,72 +504,24 @@ class _Flags(Struct, frozen=True):
 
 def compile_regex(regex: str) -> Program:
     """Return the program of an expression; raises RegexError if it is invalid."""
-    parser = _Parser(regex)
+    if len(regex) > _LENGTH_MAX:
+        raise _too_large(_LENGTH_MAX, "characters")
+    builder = ProgramBuilder()
+    parser = _Parser(regex, builder)
     part = parser.alternatives(_Flags())
     if parser.more():
         # An unmatched closing parenthesis. The message is re2j's.
         raise RegexError("regexp/syntax: internal error")
-    end = parser.lay(Step())
-    return Program(parser.steps, part(end))
+    return builder.program(part)
 
 
 class _Parser(CharacterReader):
-    def __init__(self, regex: str) -> None:
+    def __init__(self, regex: str, builder: ProgramBuilder) -> None:
         super().__init__(regex)
-        self.steps: list[Step] = []
+        self._build = builder
         self._depth = 0
         self._names: dict[str, None] = {}
         self._flags = _Flags()
-
-    # --- the program -----------------------------------------------------------------------
-
-    def lay(self, step: Step) -> int:
-        """Add a step, and return its number."""
-        if len(self.steps) >= _STEPS_MAX:
-            raise RegexError(INVALID_REPEAT)
-        self.steps.append(step)
-        return len(self.steps) - 1
-
-    def _char(self, mask: int) -> Part:
-        return lambda to: self.lay(Step(reads=True, mask=mask, to=(to,)))
-
-    def _check(self, check: Assertion) -> Part:
-        return lambda to: self.lay(Step(check=check, to=(to,)))
-
-    def _sequence(self, parts: list[Part]) -> Part:
-        def begin(to: int) -> int:
-            for part in reversed(parts):
-                to = part(to)
-            return to
-
-        return begin
-
-    def _either(self, parts: list[Part]) -> Part:
-        if len(parts) == 1:
-            return parts[0]
-        return lambda to: self.lay(Step(to=tuple(part(to) for part in parts)))
-
-    def _star(self, part: Part) -> Part:
-        def begin(to: int) -> int:
-            loop = Step()
-            number = self.lay(loop)
-            loop.to = (part(number), to)
-            return number
-
-        return begin
-
-    def _repeat(self, part: Part, low: int, high: int | None) -> Part:
-        parts = [part] * low
-        if high is None:
-            return self._sequence([*parts, self._star(part)])
-
-        def rest(to: int) -> int:
-            begin = to
-            for _ in range(high - low):
-                begin = self.lay(Step(to=(part(begin), to)))
-            return begin
-
-        return self._sequence([*parts, rest])
 
     # --- the grammar -----------------------------------------------------------------------
 
@@ -456,27 +529,28 @@ class _Parser(CharacterReader):
         """Read to the end, or to the closing parenthesis."""
         self._depth += 1
         if self._depth > _NEST_MAX:
-            raise RegexError("expression nests too deeply")
+            raise RegexError(TOO_DEEP)
         outer, self._flags = self._flags, flags
         parts: list[Part] = []
         sequence: list[Part] = []
         while self.more() and self._next() != ")":
             if self._skip("|"):
-                parts.append(self._sequence(sequence))
+                parts.append(self._build.sequence(sequence))
                 sequence = []
             else:
                 self._item(sequence)
-        parts.append(self._sequence(sequence))
+        parts.append(self._build.sequence(sequence))
         self._flags = outer
         self._depth -= 1
-        return self._either(parts)
+        return self._build.either(parts)
 
     def _item(self, sequence: list[Part]) -> None:
         """Read an atom and its repetition."""
         if self._skip(r"\Q"):
-            literal, _, rest = self._text[self._at :].partition(r"\E")
-            self._at = len(self._text) - len(rest)
-            sequence += [self._char(self._literal(char)) for char in literal]
+            literal = self._until(r"\E")
+            if literal is None:
+                literal, self._at = self._text[self._at :], len(self._text)
+            sequence += [self._build.char(self._literal(char)) for char in literal]
             if not literal:
                 return
         else:
@@ -496,7 +570,7 @@ class _Parser(CharacterReader):
             return
         low, high = bounds
         self._skip("?")
-        sequence[-1] = self._repeat(sequence[-1], low, high)
+        sequence[-1] = self._build.repeat(sequence[-1], low, high)
         before = self._at
         if self._bounds() is not None:
             self._at = before
@@ -545,15 +619,15 @@ class _Parser(CharacterReader):
         if char == "(":
             return self._group()
         if char == "[":
-            return self._char(self._class(folds=self._flags.fold))
+            return self._build.char(self._class(folds=self._flags.fold))
         if char == ".":
             newline = 0 if self._flags.dot_newline else mask_of(10)
-            return self._char(ALL & ~newline)
+            return self._build.char(ALL & ~newline)
         if char == "^":
-            return self._check(_at_begin if self._flags.one_line else _at_line_begin)
+            return self._build.check(_at_begin if self._flags.one_line else _at_line_begin)
         if char == "$":
-            return self._check(_at_end if self._flags.one_line else _at_line_end)
-        return self._escaped() if char == "\\" else self._char(self._literal(char))
+            return self._build.check(_at_end if self._flags.one_line else _at_line_end)
+        return self._escaped() if char == "\\" else self._build.char(self._literal(char))
 
     def _is_counts(self) -> bool:
         begin = self._at
@@ -581,17 +655,12 @@ class _Parser(CharacterReader):
         return part
 
     def _name(self) -> None:
-        name, end, _ = self._text[self._at :].partition(">")
-        if (
-            not end
-            or not name
-            or not all(c == "_" or (c.isascii() and c.isalnum()) for c in name)
-        ):
+        name = self._until(">")
+        if not name or not all(c == "_" or (c.isascii() and c.isalnum()) for c in name):
             raise RegexError("invalid named capture")
         if name in self._names:
             raise RegexError("duplicate capture group name")
         self._names[name] = None
-        self._at += len(name) + 1
 
     def _group_flags(self) -> _Flags | None:
         """Read flags. Return those of a group, or None if they hold for the rest of the text."""
@@ -619,12 +688,12 @@ class _Parser(CharacterReader):
         checks = {"A": _at_begin, "z": _at_end, "b": _at_word_edge, "B": _not_at_word_edge}
         if char in checks:
             self._at += 1
-            return self._check(checks[char])
+            return self._build.check(checks[char])
         found = self._escaped_class()
         if found is not None:
-            return self._char(folded(found) if self._flags.fold else found)
+            return self._build.char(folded(found) if self._flags.fold else found)
         mask = mask_of(self._escaped_code())
-        return self._char(folded(mask) if self._flags.fold else mask)
+        return self._build.char(folded(mask) if self._flags.fold else mask)
 
 
 def _with_flag(flags: _Flags, char: str, value: bool) -> _Flags:
@@ -652,7 +721,7 @@ def _at_line_end(text: str, position: int) -> bool:
 
 
 def _is_word(text: str, position: int) -> bool:
-    return 0 <= position < len(text) and bool(PERL["w"] >> ord(text[position]) & 1)
+    return 0 <= position < len(text) and bool(_WORD >> ord(text[position]) & 1)
 
 
 def _at_word_edge(text: str, position: int) -> bool:
