@@ -9,6 +9,8 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from minikafka.cluster.loop_thread import LoopThread
 
 __all__ = ["RegistryBeside", "SyncRegistryBeside"]
@@ -19,6 +21,8 @@ class _Server(Protocol):
 
     @property
     def url(self) -> str: ...
+
+    def set_users(self, users: Mapping[str, str] | None) -> None: ...
 
     async def start(self) -> None: ...
 
@@ -74,6 +78,19 @@ class RegistryBeside:
         """
         await self._running_registry().start()
 
+    async def set_schema_registry_users(self, users: Mapping[str, str] | None) -> None:
+        """Make the schema registry require basic authentication, from the next request on.
+
+        Args:
+            users: names and passwords, for the clients' setting `basic.auth.user.info`. With None,
+                the registry accepts all requests again.
+
+        Raises:
+            RuntimeError: the cluster has no registry, or is not started.
+            ValueError: there is no user, or a name has a colon.
+        """
+        self._running_registry().set_users(users)
+
     def _running_registry(self) -> _Server:
         if self._registry_port is None:
             raise RuntimeError("the cluster has no schema registry: pass schema_registry=True")
@@ -114,3 +131,7 @@ class SyncRegistryBeside:
     def start_schema_registry(self) -> None:
         """Start the schema registry again; see `AsyncCluster.start_schema_registry`."""
         self._thread.run(self._cluster.start_schema_registry())
+
+    def set_schema_registry_users(self, users: Mapping[str, str] | None) -> None:
+        """Require passwords at the schema registry; see `AsyncCluster.set_schema_registry_users`."""
+        self._thread.run(self._cluster.set_schema_registry_users(users))

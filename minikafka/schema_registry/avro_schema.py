@@ -6,18 +6,23 @@ org.apache.avro.SchemaCompatibility, io.confluent.kafka.schemaregistry.avro.Avro
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING
+from collections.abc import Generator, Iterator, Mapping
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
 from minikafka.schema_registry.avro_text import avro_text
 from minikafka.schema_registry.avro_types import AvroField, AvroType, AvroTypes, parse_avro
+from minikafka.schema_registry.deep_comparison import Comparing, TypePair, compare_deeply
+from minikafka.schema_registry.schema_limits import parse_json, spend
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema
 
 __all__ = ["AvroSchema", "parse_avro_schema"]
+
+_PATH_LENGTH_MAX = 1_000
 
 # The types that a reader of each type accepts, besides its own.
 _PROMOTED: Mapping[str, tuple[str, ...]] = {
@@ -35,7 +40,9 @@ def parse_avro_schema(text: str, references: Mapping[str, str], *, is_new: bool)
     for referenced in references.values():
         parse_avro(referenced, known, is_new=False)
     defined = tuple(known)
-    return AvroSchema(parse_avro(text, known, is_new=is_new), defined)
+    schema = AvroSchema(parse_avro(text, known, is_new=is_new), defined)
+    parse_json(schema.text)  # definitions move to their first use, which can be nested deeper
+    return schema
 
 
 class AvroSchema:
@@ -50,20 +57,25 @@ class AvroSchema:
         self.root = root
         self._defined = defined
 
-    @property
+    @cached_property
     def text(self) -> str:
         """The canonical text."""
         return avro_text(self.root, self._defined)
 
-    @property
+    @cached_property
     def normal_text(self) -> str:
         """The text with sorted aliases and properties."""
         return avro_text(self.root, self._defined, in_order=True)
 
-    @property
+    @cached_property
     def whole_text(self) -> str:
         """The text with all definitions."""
         return avro_text(self.root)
+
+    @property
+    def comparable_text(self) -> str:
+        """The normal text: Avro's library ignores the order of aliases and properties."""
+        return self.normal_text
 
     def text_in(self, notation: str) -> str:
         """Return the text; with all definitions if the notation is "resolved"."""
@@ -75,7 +87,9 @@ class AvroSchema:
         return [
             f"{{errorType:'{problem.kind}', description:'{problem.sentence}', "
             f"additionalInfo:'{problem.detail}'}}"
-            for problem in _Comparison(*names).problems(self.root, written.root, "")
+            for problem in compare_deeply(
+                _Comparison(*names).compare, TypePair(self.root, written.root, "")
+            )
         ]
 
 
@@ -86,26 +100,20 @@ class _Problem(msgspec.Struct, frozen=True):
 
 
 class _Comparison:
-    """Compares the types of a reader and a writer; each pair once, because they can recur."""
+    """Compares the types of a reader and a writer. The context of a pair is its path."""
 
     def __init__(self, reader_name: str, writer_name: str) -> None:
         self._reader, self._writer = reader_name, writer_name
-        self._found: dict[tuple[int, int], list[_Problem]] = {}
+        self._branches: dict[int, dict[str, list[AvroType]]] = {}
 
-    def problems(self, reader: AvroType, writer: AvroType, path: str) -> list[_Problem]:
-        """Return why `reader` cannot read all data of `writer`."""
-        pair = (id(reader), id(writer))
-        if pair not in self._found:
-            self._found[pair] = []  # a recursion back to this pair adds nothing
-            self._found[pair] = list(self._compare(reader, writer, path))
-        return self._found[pair]
-
-    def _compare(self, reader: AvroType, writer: AvroType, path: str) -> Iterator[_Problem]:
+    def compare(self, pair: TypePair) -> Comparing:
+        """Yield why the first type cannot read all data of the other one."""
+        reader, writer, path = pair.one, pair.other, pair.context[:_PATH_LENGTH_MAX]
         place = path or "/"
         if writer.kind == "union":
             yield from self._compare_branches(reader, writer, path)
         elif reader.kind == "union":
-            if all(self.problems(branch, writer, path) for branch in reader.parts):
+            if not (yield from self._has_reading_branch(reader, writer, path)):
                 yield _Problem(
                     "MISSING_UNION_BRANCH",
                     f"The {self._reader} schema is missing a type inside a union field at path '{place}' in "
@@ -123,18 +131,38 @@ class _Comparison:
                 )
         elif reader.kind in ("array", "map"):
             part = "items" if reader.kind == "array" else "values"
-            yield from self.problems(reader.parts[0], writer.parts[0], f"{path}/{part}")
+            yield from _inner(reader.parts[0], writer.parts[0], f"{path}/{part}")
         elif reader.name:
             yield from self._compare_named(reader, writer, path)
+            fields = {each.name: each for each in writer.fields}
+            for number, field in enumerate(reader.fields):
+                yield from self._compare_field(field, fields, f"{path}/fields/{number}")
 
-    def _compare_branches(
-        self, reader: AvroType, writer: AvroType, path: str
-    ) -> Iterator[_Problem]:
+    def _has_reading_branch(
+        self, union: AvroType, writer: AvroType, path: str
+    ) -> Generator[Any, Any, bool]:
+        """Return True if a branch reads the type. A named type is tried only if its name fits."""
+        by_name = self._branches.get(id(union))
+        if by_name is None:
+            by_name = self._branches[id(union)] = {}
+            for branch in union.parts:
+                spend(2 + len(branch.aliases))
+                for name in (branch.short_name, *branch.aliases):
+                    by_name.setdefault(name, []).append(branch)
+        for name in (writer.short_name, writer.name):
+            candidates = by_name.get(name, [])
+            spend(len(candidates) // 10)
+            # Types of many namespaces can have the same short name.
+            for branch in sorted(candidates, key=lambda each: each.name != writer.name):
+                if not (yield TypePair(branch, writer, path)):
+                    return True
+        return False
+
+    def _compare_branches(self, reader: AvroType, writer: AvroType, path: str) -> Comparing:
         for number, branch in enumerate(writer.parts):
-            found = self.problems(reader, branch, path)
-            if found and reader.kind != "union":
-                yield from found
-            elif found:
+            if reader.kind != "union":
+                yield from _inner(reader, branch, path)
+            elif (yield TypePair(reader, branch, path)):
                 yield _Problem(
                     "MISSING_UNION_BRANCH",
                     f"The {self._reader} schema is missing a type inside a union field at path "
@@ -145,6 +173,9 @@ class _Comparison:
     def _compare_named(
         self, reader: AvroType, writer: AvroType, path: str
     ) -> Iterator[_Problem]:
+        spend(
+            len(reader.symbols) + len(writer.symbols) + len(writer.fields) + len(reader.aliases)
+        )
         if reader.short_name != writer.short_name and writer.name not in reader.aliases:
             yield _Problem(
                 "NAME_MISMATCH",
@@ -167,17 +198,15 @@ class _Comparison:
                 f"the {self._writer} schema",
                 listed,
             )
-        fields = {each.name: each for each in writer.fields}
-        for number, field in enumerate(reader.fields):
-            yield from self._compare_field(field, fields, f"{path}/fields/{number}")
 
     def _compare_field(
         self, field: AvroField, written: Mapping[str, AvroField], path: str
-    ) -> Iterator[_Problem]:
+    ) -> Comparing:
         names = (field.name, *field.aliases)
+        spend(1 + len(names))
         other = next((written[name] for name in names if name in written), None)
         if other is not None:
-            yield from self.problems(field.type, other.type, f"{path}/type")
+            yield from _inner(field.type, other.type, f"{path}/type")
         elif field.default is msgspec.UNSET:
             yield _Problem(
                 "READER_FIELD_MISSING_DEFAULT_VALUE",
@@ -185,3 +214,9 @@ class _Comparison:
                 f"and is missing in the {self._writer} schema",
                 field.name,
             )
+
+
+def _inner(reader: AvroType, writer: AvroType, path: str) -> Comparing:
+    """Yield the problems of two inner types."""
+    for problem in (yield TypePair(reader, writer, path)):  # noqa: UP028 - a list has no `send`
+        yield problem

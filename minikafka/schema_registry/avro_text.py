@@ -13,6 +13,7 @@ from typing import Any
 import msgspec
 
 from minikafka.schema_registry.avro_types import AvroField, AvroType
+from minikafka.schema_registry.schema_limits import check_depth, spend
 
 __all__ = ["avro_text"]
 
@@ -25,7 +26,7 @@ def avro_text(kind: AvroType, defined: Iterable[str] = (), *, in_order: bool = F
         defined: full names that are defined elsewhere.
         in_order: sort aliases and properties, so that their order does not matter.
     """
-    return msgspec.json.encode(_Writer(set(defined), in_order).type_node(kind, "")).decode()
+    return msgspec.json.encode(_Writer(set(defined), in_order).type_node(kind, "", 0)).decode()
 
 
 class _Writer:
@@ -33,10 +34,12 @@ class _Writer:
         self._defined = defined
         self._in_order = in_order
 
-    def type_node(self, kind: AvroType, namespace: str) -> Any:
+    def type_node(self, kind: AvroType, namespace: str, depth: int) -> Any:
         """Return the JSON node of a type inside a namespace."""
+        check_depth(depth)
+        spend(4 + len(kind.name) // 20)
         if not kind.name:
-            return self._unnamed(kind, namespace)
+            return self._unnamed(kind, namespace, depth + 1)
         if kind.name in self._defined:
             return kind.short_name if kind.namespace == namespace else kind.name
         self._defined.add(kind.name)
@@ -50,7 +53,9 @@ class _Writer:
         elif kind.kind == "fixed":
             node["size"] = kind.size
         else:
-            node["fields"] = [self._field(each, kind.namespace) for each in kind.fields]
+            node["fields"] = [
+                self._field(each, kind.namespace, depth + 1) for each in kind.fields
+            ]
         if kind.default is not None:
             node["default"] = kind.default
         node |= self._properties(kind.properties)
@@ -60,28 +65,30 @@ class _Writer:
             ]
         return node
 
-    def _unnamed(self, kind: AvroType, namespace: str) -> Any:
+    def _unnamed(self, kind: AvroType, namespace: str, depth: int) -> Any:
         if kind.kind == "union":
-            return [self.type_node(part, namespace) for part in kind.parts]
+            return [self.type_node(part, namespace, depth) for part in kind.parts]
         properties = self._properties(kind.properties)
         if kind.parts:
             part = "items" if kind.kind == "array" else "values"
             return {
                 "type": kind.kind,
-                part: self.type_node(kind.parts[0], namespace),
+                part: self.type_node(kind.parts[0], namespace, depth),
                 **properties,
             }
         return {"type": kind.kind, **properties} if properties else kind.kind
 
-    def _field(self, field: AvroField, namespace: str) -> dict[str, Any]:
+    def _field(self, field: AvroField, namespace: str, depth: int) -> dict[str, Any]:
         node: dict[str, Any] = {
             "name": field.name,
-            "type": self.type_node(field.type, namespace),
+            "type": self.type_node(field.type, namespace, depth),
         }
         if field.doc is not None:
             node["doc"] = field.doc
         if field.default is not msgspec.UNSET:
-            node["default"] = field.default
+            node["default"] = self._value(field.default)
+            if self._in_order and field.type.kind in ("float", "double"):
+                node["default"] = _as_float(field.default)
         if field.order != "ascending":
             node["order"] = field.order
         if field.aliases:
@@ -92,10 +99,20 @@ class _Writer:
         return sorted(names) if self._in_order else names
 
     def _properties(self, properties: Mapping[str, Any]) -> Mapping[str, Any]:
-        return dict(sorted(properties.items())) if self._in_order else properties
+        found: Mapping[str, Any] = self._value(properties) if properties else properties
+        return found
+
+    def _value(self, value: Any) -> Any:
+        return msgspec.to_builtins(value, order="sorted") if self._in_order else value
+
+
+def _as_float(value: Any) -> Any:
+    return float(value) if type(value) is int and abs(value) < 2**53 else value
 
 
 def _relative(name: str, namespace: str) -> str:
     """Return an alias without its namespace, if that is `namespace`."""
     is_near = namespace and name.rpartition(".")[0] == namespace
+    if namespace and "." not in name:
+        return f".{name}"  # the alias has no namespace
     return name[len(namespace) + 1 :] if is_near else name

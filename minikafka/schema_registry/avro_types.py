@@ -5,6 +5,7 @@ Named types can refer to themselves, so a type can contain itself.
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Iterable, Mapping
 from typing import Any, TypeAlias
@@ -12,23 +13,39 @@ from typing import Any, TypeAlias
 import msgspec
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
+from minikafka.schema_registry.schema_limits import check_depth, parse_json, spend
 
 __all__ = ["PRIMITIVES", "AvroField", "AvroType", "AvroTypes", "parse_avro"]
 
 PRIMITIVES = frozenset(("null", "boolean", "int", "long", "float", "double", "bytes", "string"))
 _NAMED = frozenset(("record", "error", "enum", "fixed"))
 _NAME = re.compile(r"[^\W\d]\w*\Z", re.ASCII)
-_DEEPEST = 200
+_UNRESOLVED = "name"  # the kind of a name before its definition; `aliases` has its meanings
+_SIZE_MAX = 2**31 - 9  # the longest array of Java
+_TEXT_OR_COMMENT = re.compile(
+    r'("(?:[^"\\]++|\\.)*+"?)|//[^\n]*+|/\*(?:.*?\*/|(.*))', re.DOTALL
+)
+_DECIMAL = re.compile(
+    r"[+-]?(?:NaN|Infinity|(?:\d++\.?\d*+|\.\d++)(?:[eE][+-]?\d++)?)", re.ASCII
+)
 
 # Attributes of the notation; all others are properties, which a schema keeps.
-_RESERVED = {
-    "record": {"type", "name", "namespace", "doc", "fields", "aliases"},
-    "enum": {"type", "name", "namespace", "doc", "symbols", "default", "aliases"},
-    "fixed": {"type", "name", "namespace", "doc", "size", "aliases"},
-    "array": {"type", "items"},
-    "map": {"type", "values"},
-    "field": {"name", "type", "doc", "default", "order", "aliases"},
-}
+_OF_TYPES = frozenset(
+    (
+        "type",
+        "name",
+        "namespace",
+        "doc",
+        "aliases",
+        "fields",
+        "symbols",
+        "size",
+        "items",
+        "values",
+    )
+)
+_OF_ENUMS = _OF_TYPES | {"default"}
+_OF_FIELDS = frozenset(("name", "type", "doc", "default", "order", "aliases"))
 
 # The Python types of a default value, by Avro type; other Avro types have a string.
 _PYTHON_TYPES: Mapping[str, tuple[type, ...]] = {
@@ -101,103 +118,122 @@ def parse_avro(text: str, known: AvroTypes, *, is_new: bool) -> AvroType:
     Raises:
         InvalidSchema: the text is no schema.
     """
-    try:
-        node = msgspec.json.decode(text)
-    except (msgspec.DecodeError, RecursionError) as error:
-        raise InvalidSchema(f"this is not JSON: {error}") from None
-    return _Parser(known, is_new=is_new).type_of(node, "", 0)
+    if "/" in text:
+        text = _TEXT_OR_COMMENT.sub(_without_comment, text)
+    return _Parser(known, is_new=is_new).whole(parse_json(text))
+
+
+def _without_comment(found: re.Match[str]) -> str:
+    spend()
+    if found[2] is not None:
+        raise InvalidSchema("this is not JSON: a comment has no end")
+    return found[1] or " "
 
 
 class _Parser:
+    """Reads one text. A name can be used before its definition, so names are resolved last."""
+
     def __init__(self, known: AvroTypes, *, is_new: bool) -> None:
         self._known = known
         self._is_new = is_new
+        self._made: list[AvroType] = []
+        self._repeated: list[AvroType] = []
+        self._primitives = {name: AvroType(name) for name in sorted(PRIMITIVES)}
 
-    def type_of(self, node: Any, namespace: str, depth: int) -> AvroType:
-        """Return the type of a JSON node."""
-        if depth > _DEEPEST:
-            raise InvalidSchema(f"the schema is nested more than {_DEEPEST} levels deep")
+    def whole(self, node: Any) -> AvroType:
+        """Return the type of the text's JSON value."""
+        root = self._resolved(self._type(node, "", 0))
+        for kind in self._made:
+            kind.parts = tuple(map(self._resolved, kind.parts))
+            for field in kind.fields:
+                field.type = self._resolved(field.type)
+            if (repeated := _repeated(each.label for each in kind.parts)) is not None:
+                raise InvalidSchema(f"Duplicate in union: {repeated}")
+        for kind in self._repeated:
+            if not _is_equal(kind, self._known[kind.name]):
+                raise InvalidSchema(f"Can't redefine: {kind.name}")
+        if self._is_new:
+            for kind in self._made:
+                _check_defaults(kind)
+        return root
+
+    def _resolved(self, kind: AvroType) -> AvroType:
+        spend()
+        if kind.kind != _UNRESOLVED:
+            return self._known.get(kind.name, kind)
+        for name in kind.aliases:
+            if name in self._known:
+                return self._known[name]
+        raise InvalidSchema(f"Undefined schema: {kind.aliases[0]}")
+
+    def _type(self, node: Any, namespace: str, depth: int) -> AvroType:
+        check_depth(depth)
+        spend(5 + len(namespace) // 20)
         if isinstance(node, str):
             return self._named(node, namespace)
         if isinstance(node, list):
-            return self._union(node, namespace, depth)
+            if any(isinstance(each, list) for each in node):
+                raise InvalidSchema(f"Nested union: {_shown(node)}")
+            parts = [self._type(each, namespace, depth + 1) for each in node]
+            return self._keep(AvroType("union", parts=tuple(parts)))
         if not isinstance(node, dict):
             raise InvalidSchema(f"Schema not yet supported: {_shown(node)}")
-        return self._described(node, namespace, depth)
-
-    def _described(self, node: dict[str, Any], namespace: str, depth: int) -> AvroType:
-        """Return the type of a JSON object."""
-        kind = node.get("type")
-        if isinstance(kind, dict | list):
-            return self.type_of(kind, namespace, depth + 1)
-        if not isinstance(kind, str):
-            raise InvalidSchema(f"No type: {_shown(node)}")
+        kind = _required(node, "type", str, "No type")
         if kind in PRIMITIVES:
-            return AvroType(kind, properties=_properties(node, {"type"}))
+            return AvroType(kind, properties=_properties(node, _OF_TYPES))
         if kind in _NAMED:
             return self._definition(kind, node, namespace, depth)
-        if kind in ("array", "map"):
-            part = "items" if kind == "array" else "values"
-            if part not in node:
-                raise InvalidSchema(f"{kind.capitalize()} has no {part} type: {_shown(node)}")
-            inner = self.type_of(node[part], namespace, depth + 1)
-            return AvroType(kind, parts=(inner,), properties=_properties(node, _RESERVED[kind]))
-        return self._named(kind, namespace)
+        if kind not in ("array", "map"):
+            return self._named(kind, namespace)
+        part = "items" if kind == "array" else "values"
+        if part not in node:
+            raise InvalidSchema(f"{kind.capitalize()} has no {part} type: {_shown(node)}")
+        inner = self._type(node[part], namespace, depth + 1)
+        return self._keep(
+            AvroType(kind, parts=(inner,), properties=_properties(node, _OF_TYPES))
+        )
+
+    def _keep(self, kind: AvroType) -> AvroType:
+        self._made.append(kind)
+        return kind
 
     def _named(self, name: str, namespace: str) -> AvroType:
         if name in PRIMITIVES:
-            return AvroType(name)
-        if "." not in name and namespace and f"{namespace}.{name}" in self._known:
-            name = f"{namespace}.{name}"
-        found = self._known.get(name)
-        if found is None:
-            raise InvalidSchema(f"Undefined schema: {name}")
-        return found
+            return self._primitives[name]
+        names = (_full(name, namespace), name)
+        known = self._known.get(names[0]) or self._known.get(name)
+        return known or AvroType(_UNRESOLVED, aliases=names)
 
-    def _union(self, node: list[Any], namespace: str, depth: int) -> AvroType:
-        branches = tuple(self.type_of(each, namespace, depth + 1) for each in node)
-        labels = [each.label for each in branches]
-        if "union" in labels:
-            raise InvalidSchema(f"Nested union: {_shown(node)}")
-        if (repeated := _repeated(labels)) is not None:
-            raise InvalidSchema(f"Duplicate in union: {repeated}")
-        return AvroType("union", parts=branches)
-
-    def _definition(
-        self, kind: str, node: dict[str, Any], outer_namespace: str, depth: int
-    ) -> AvroType:
+    def _definition(self, kind: str, node: dict[str, Any], outer: str, depth: int) -> AvroType:
         name = _required(node, "name", str, "No name in schema")
-        stated = node.get("namespace")
-        if "." not in name:
-            namespace = outer_namespace if stated is None else stated
-            name = f"{namespace}.{name}" if namespace else name
-        for part in name.split("."):
-            self._check_name(part)
-        if name in self._known:
-            raise InvalidSchema(f"Can't redefine: {name}")
-        reserved = _RESERVED["record" if kind == "error" else kind]
-        found = AvroType(
-            kind,
-            name,
-            node.get("doc"),
-            tuple(_full(alias, name) for alias in node.get("aliases") or ()),
-            properties=_properties(node, reserved),
-        )
-        self._known[name] = found
+        stated = _text(node, "namespace")
+        name = _full(name, outer if stated is None else stated)
+        found = AvroType(kind, name, _text(node, "doc"))
+        found.aliases = tuple(_full(alias, found.namespace) for alias in self._aliases(node))
+        found.properties = _properties(node, _OF_ENUMS if kind == "enum" else _OF_TYPES)
+        for each in (name, *found.aliases):
+            for part in each.split("."):
+                self._check_name(part)
+        if self._is_new and name in PRIMITIVES:
+            raise InvalidSchema(f"Schemas may not be named after primitives: {name}")
+        if self._known.setdefault(name, found) is not found:
+            self._repeated.append(found)
         if kind == "enum":
             self._fill_enum(found, node)
         elif kind == "fixed":
             found.size = _required(node, "size", int, "Invalid or no size")
+            if self._is_new and not 0 <= found.size <= _SIZE_MAX:
+                raise InvalidSchema(f"Invalid fixed size of {name}: it is 0 to {_SIZE_MAX}")
         else:
             fields = _required(node, "fields", list, "Record has no fields")
-            found.fields = tuple(self._field(each, found, depth) for each in fields)
+            found.fields = tuple([self._field(each, found, depth) for each in fields])
             if (repeated := _repeated(each.name for each in found.fields)) is not None:
                 raise InvalidSchema(f"Duplicate field {repeated} in record {found.name}")
-        return found
+        return self._keep(found)
 
     def _fill_enum(self, found: AvroType, node: dict[str, Any]) -> None:
         found.symbols = tuple(_required(node, "symbols", list, "Enum has no symbols"))
-        found.default = node.get("default")
+        found.default = _text(node, "default")
         for symbol in found.symbols:
             self._check_name(symbol)
         if (repeated := _repeated(found.symbols)) is not None:
@@ -205,40 +241,86 @@ class _Parser:
         if found.default is not None and found.default not in found.symbols:
             raise InvalidSchema(
                 f"The Enum Default: {found.default} is not in the enum symbol set: "
-                f"{list(found.symbols)}"
+                f"{_shown(found.symbols)}"
             )
 
     def _field(self, node: Any, record: AvroType, depth: int) -> AvroField:
+        spend(5)
         name = _required(node, "name", str, "No field name")
         self._check_name(name)
         if "type" not in node:
             raise InvalidSchema(f"No field type: {_shown(node)}")
-        field_type = self.type_of(node["type"], record.namespace, depth + 1)
+        kind = self._type(node["type"], record.namespace, depth + 1)
         default = node.get("default", msgspec.UNSET)
-        if self._is_new and default is not msgspec.UNSET and not _fits(default, field_type):
-            raise InvalidSchema(
-                f"Invalid default for field {name}: {_shown(default)} not a "
-                f"{field_type.label} ({record.name})"
-            )
+        if kind.kind in ("float", "double") and isinstance(default, str):
+            default = _number(default)
         order = str(node.get("order", "ascending")).lower()
         if order not in ("ascending", "descending", "ignore"):
-            raise InvalidSchema(f"field {name} has the unknown order {order}")
-        return AvroField(
-            name,
-            field_type,
-            node.get("doc"),
-            default,
-            order,
-            tuple(node.get("aliases") or ()),
-            _properties(node, _RESERVED["field"]),
-        )
+            raise InvalidSchema(f"field {name} has the unknown order {order:.200}")
+        properties = _properties(node, _OF_FIELDS)
+        aliases = self._aliases(node)
+        return AvroField(name, kind, _text(node, "doc"), default, order, aliases, properties)
+
+    def _aliases(self, node: dict[str, Any]) -> tuple[str, ...]:
+        if "aliases" not in node:
+            return ()
+        stated = _required(node, "aliases", list, "aliases not an array")
+        names = [each for each in stated if isinstance(each, str)]
+        if self._is_new and len(names) < len(stated):
+            raise InvalidSchema(f"alias not a string: {_shown(stated)}")
+        spend(len(names))
+        return tuple(dict.fromkeys(names))
 
     def _check_name(self, name: object) -> None:
+        spend()
         if not isinstance(name, str) or (self._is_new and not _NAME.match(name)):
             raise InvalidSchema(
                 f"Illegal name {_shown(name)}: a name has letters, digits and underscores, and "
                 "does not begin with a digit"
             )
+
+
+def _number(text: str) -> float | str:
+    """Return the number in a text, as Java reads it. NaN and the infinities stay texts."""
+    if not _DECIMAL.fullmatch(text.strip()):
+        return text
+    value = float(text)
+    if math.isfinite(value):
+        return value
+    return "NaN" if math.isnan(value) else "Infinity" if value > 0 else "-Infinity"
+
+
+def _check_defaults(record: AvroType) -> None:
+    for field in record.fields:
+        value = field.default
+        if field.type.kind in ("float", "double") and value in ("NaN", "Infinity", "-Infinity"):
+            continue
+        if value is not msgspec.UNSET and not _fits(value, field.type, 0):
+            raise InvalidSchema(
+                f"Invalid default for field {field.name}: {_shown(value)} not a "
+                f"{field.type.label} ({record.name})"
+            )
+
+
+def _is_equal(one: AvroType, other: AvroType) -> bool:
+    """Return whether two definitions are equal for Avro, which ignores `doc` and aliases."""
+    spend(3 + len(one.symbols))
+    if one is other:
+        return True
+    facts = [
+        (each.kind, each.name, each.size, each.symbols, each.properties, len(each.parts))
+        for each in (one, other)
+    ]
+    fields = [
+        [(field.name, field.default, field.order, field.properties) for field in each.fields]
+        for each in (one, other)
+    ]
+    inner = [(*each.parts, *(field.type for field in each.fields)) for each in (one, other)]
+    return (
+        facts[0] == facts[1]
+        and fields[0] == fields[1]
+        and all(a is b or (not a.name and _is_equal(a, b)) for a, b in zip(*inner, strict=True))
+    )
 
 
 def _repeated(names: Iterable[str]) -> str | None:
@@ -251,10 +333,18 @@ def _repeated(names: Iterable[str]) -> str | None:
     return None
 
 
-def _full(alias: str, name: str) -> str:
-    """Return the full name of an alias, which is in the namespace of its type by default."""
-    namespace = name.rpartition(".")[0]
-    return alias if "." in alias or not namespace else f"{namespace}.{alias}"
+def _full(name: str, namespace: str) -> str:
+    """Return the full name. A name with a dot has its own namespace, which can be empty."""
+    spend(len(namespace) // 20)
+    if "." in name or not namespace:
+        return name[1:] if name.rfind(".") == 0 else name
+    return f"{namespace}.{name}"
+
+
+def _text(node: dict[str, Any], name: str) -> str | None:
+    """Return an attribute if it is a text; Avro ignores other values."""
+    value = node.get(name)
+    return value if isinstance(value, str) else None
 
 
 def _required(node: Any, name: str, kind: type, message: str) -> Any:
@@ -264,7 +354,7 @@ def _required(node: Any, name: str, kind: type, message: str) -> Any:
     return value
 
 
-def _properties(node: dict[str, Any], reserved: set[str]) -> dict[str, Any]:
+def _properties(node: dict[str, Any], reserved: frozenset[str]) -> dict[str, Any]:
     return {name: value for name, value in node.items() if name not in reserved}
 
 
@@ -273,20 +363,23 @@ def _shown(node: object) -> str:
     return text if len(text) <= 200 else f"{text[:200]}…"
 
 
-def _fits(value: Any, kind: AvroType) -> bool:
+def _fits(value: Any, kind: AvroType, depth: int) -> bool:
     """Return whether a default value in JSON has the type."""
+    check_depth(depth)  # the defaults of fields can lead to each other
+    spend(2)
     match kind.kind:
         case "int" | "long":
             limit = 2**31 if kind.kind == "int" else 2**63
             return type(value) is int and -limit <= value < limit
         case "union":
-            return any(_fits(value, branch) for branch in kind.parts)
+            return any(_fits(value, branch, depth + 1) for branch in kind.parts)
         case "array" | "map":
             fits = isinstance(value, list if kind.kind == "array" else dict)
             parts = value.values() if isinstance(value, dict) else value
-            return fits and all(_fits(each, kind.parts[0]) for each in parts)
+            return fits and all(_fits(each, kind.parts[0], depth + 1) for each in parts)
         case "record" | "error":
             return isinstance(value, dict) and all(
-                _fits(value.get(each.name, each.default), each.type) for each in kind.fields
+                _fits(value.get(each.name, each.default), each.type, depth + 1)
+                for each in kind.fields
             )
     return type(value) in _PYTHON_TYPES.get(kind.kind, (str,))

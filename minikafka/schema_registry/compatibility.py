@@ -5,26 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+from minikafka.schema_registry.schema_reading import limited_work
+
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema
     from minikafka.schema_registry.registry_records import StoredSchema
     from minikafka.schema_registry.schema_reading import SchemaReader
 
-__all__ = ["LEVELS", "incompatibilities"]
-
-LEVELS = (
-    "NONE",
-    "BACKWARD",
-    "BACKWARD_TRANSITIVE",
-    "FORWARD",
-    "FORWARD_TRANSITIVE",
-    "FULL",
-    "FULL_TRANSITIVE",
-)
-"""BACKWARD: the new schema reads older data. FORWARD: older schemas read new data. FULL: both.
-
-Only the latest earlier schema counts, unless the level is transitive.
-"""
+__all__ = ["incompatibilities"]
 
 _LONGEST_TEXT = 10 * 1024
 
@@ -71,9 +59,12 @@ def _problems(
     parsed = reader.parse(old)
     problems: list[str] = []
     if direction in ("FORWARD", "FULL"):
-        problems += parsed.problems_with(new, ("old", "new"))
+        with limited_work(schema):
+            problems += parsed.problems_with(new, ("old", "new"))
     if direction in ("BACKWARD", "FULL"):
-        problems += new.problems_with(parsed, ("new", "old"))
+        with limited_work(schema):
+            problems += new.problems_with(parsed, ("new", "old"))
+    problems = [each[:_LONGEST_TEXT] for each in problems]
     if problems:
         shown = f"'{old.schema}'"
         if len(old.schema) > _LONGEST_TEXT:

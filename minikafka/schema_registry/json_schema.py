@@ -17,10 +17,10 @@ __all__ = ["JsonSchema", "parse_json_schema"]
 
 
 def parse_json_schema(
-    text: str, references: Mapping[str, str], *, is_new: bool = False
+    text: str, references: Mapping[str, str], *, is_new: bool = True
 ) -> JsonSchema:
     """Return the parsed schema; see `SchemaParser`."""
-    return JsonSchema(JsonDocuments(text, references))
+    return JsonSchema(JsonDocuments(text, references, strict=is_new))
 
 
 class JsonSchema:
@@ -32,14 +32,15 @@ class JsonSchema:
     @property
     def text(self) -> str:
         """The text without spaces."""
-        return msgspec.json.encode(self._documents.root.node).decode()
+        return msgspec.json.encode(self._documents.root).decode()
 
     @property
     def normal_text(self) -> str:
         """The text with sorted names."""
-        return msgspec.json.encode(self._documents.root.node, order="sorted").decode()
+        return msgspec.json.encode(self._documents.root, order="sorted").decode()
 
     whole_text = text
+    comparable_text = text
 
     def text_in(self, notation: str) -> str:
         """Return the text; JSON schemas have one notation."""

@@ -30,6 +30,11 @@ class ParsedSchema(Protocol):
         """The text with the definitions of all referenced schemas."""
         ...
 
+    @property
+    def comparable_text(self) -> str:
+        """A text that is equal if a look-up without normalization finds one schema by the other."""
+        ...
+
     def text_in(self, notation: str) -> str:
         """Return the text in a notation that clients can ask for; an unknown one has no effect."""
         ...
@@ -56,7 +61,7 @@ class SchemaParser(Protocol):
             text: of the schema.
             references: the texts of the schemas that it may use, by their names in it. A schema
                 comes after those that it uses itself.
-            is_new: check also what the registry tolerates in schemas of older releases.
+            is_new: check also what the registry tolerates in stored and in imported schemas.
 
         Raises:
             InvalidSchema: the text is not valid.

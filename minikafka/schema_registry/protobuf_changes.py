@@ -9,17 +9,20 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from minikafka.schema_registry.deep_comparison import Comparing, TypePair, compare_deeply
 from minikafka.schema_registry.protobuf_types import (
     SCALARS,
     NamedType,
     ProtobufField,
     ProtobufTypes,
 )
+from minikafka.schema_registry.schema_limits import spend
 
 __all__ = ["ProtobufChange", "changed_encodings"]
 
 _ENUM = SCALARS["int32"]
 _TEXT = SCALARS["string"]
+_PATH_LENGTH_MAX = 1_000
 
 
 class ProtobufChange(NamedTuple):
@@ -36,19 +39,24 @@ class ProtobufChange(NamedTuple):
 
 def changed_encodings(old: ProtobufTypes, new: ProtobufTypes) -> list[ProtobufChange]:
     """Return why `new` cannot read all data of `old`."""
-    return list(_Comparison(old, new).all())
+    return compare_deeply(_Comparison(old, new).compare, TypePair(old, new))
 
 
 class _Comparison:
     def __init__(self, old: ProtobufTypes, new: ProtobufTypes) -> None:
         self._old, self._new = old, new
-        self._open: set[str] = set()  # messages that are being compared, because they can recur
 
-    def all(self) -> Iterator[ProtobufChange]:
-        """Yield the changes of the whole file."""
+    def compare(self, pair: TypePair) -> Comparing:
+        """Yield the changes of two files, or of two messages with their path as the context."""
+        if pair.context is None:
+            return self._files()
+        return self._messages(pair.one, pair.other, pair.context[:_PATH_LENGTH_MAX])
+
+    def _files(self) -> Comparing:
         if self._old.package != self._new.package:
             yield ProtobufChange("PACKAGE_CHANGED", "#/")
         for name, before in self._old.own.items():
+            spend(10)
             after = self._new.own.get(name)
             path = f"#/{name.replace('.', '/')}"
             if before.is_enum:
@@ -58,18 +66,14 @@ class _Comparison:
             else:
                 yield from self._messages(before, after, path)
 
-    def _messages(
-        self, before: NamedType, after: NamedType, path: str
-    ) -> Iterator[ProtobufChange]:
-        if before.full_name in self._open:
-            return
-        self._open.add(before.full_name)
+    def _messages(self, before: NamedType, after: NamedType, path: str) -> Comparing:
         yield from _joined(before, after, path)
         gone = _one_ofs(before.fields.values()) - _one_ofs(after.fields.values())
         gone -= _one_ofs(
             before.fields[number] for number in after.fields if number in before.fields
         )
         for number in sorted({**before.fields, **after.fields}):
+            spend(4)
             former, field = before.fields.get(number), after.fields.get(number)
             place = path if field is None or not field.one_of else f"{path}/{field.one_of}"
             if former is None:
@@ -81,7 +85,6 @@ class _Comparison:
                 yield ProtobufChange("REQUIRED_FIELD_REMOVED", f"{path}/{number}")
             elif former.one_of and former.one_of not in gone:
                 yield ProtobufChange("ONEOF_FIELD_REMOVED", f"{path}/{former.one_of}/{number}")
-        self._open.remove(before.full_name)
 
     def _fields(
         self,
@@ -90,7 +93,7 @@ class _Comparison:
         before: NamedType,
         after: NamedType,
         path: str,
-    ) -> Iterator[ProtobufChange]:
+    ) -> Comparing:
         pairs = [(former.type, field.type)]
         if former.key_type and field.key_type:
             pairs.insert(0, (former.key_type, field.key_type))
@@ -117,7 +120,7 @@ class _Comparison:
         new_name: str,
         new_type: NamedType | None,
         path: str,
-    ) -> Iterator[ProtobufChange]:
+    ) -> Comparing:
         """Compare the messages of two fields."""
         if old_type is None or new_type is None:
             if old_name != new_name:
@@ -125,7 +128,7 @@ class _Comparison:
         elif old_type.local_name != new_type.local_name:
             yield ProtobufChange("FIELD_NAMED_TYPE_CHANGED", path)
         elif (old_type.file or new_type.file) and (
-            found := list(self._messages(old_type, new_type, path))
+            found := (yield TypePair(old_type, new_type, path))
         ):
             yield from found
             yield ProtobufChange("FIELD_NAMED_TYPE_CHANGED", path)

@@ -6,13 +6,19 @@ keep their order, because serialized records name them by their position.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
-from json import dumps
 from typing import Any
 
 from proto_schema_parser import ast
 
-__all__ = ["protobuf_text"]
+from minikafka.schema_registry.schema_limits import spend
+
+__all__ = ["option_value_text", "protobuf_text"]
+
+_ESCAPES = dict(zip("\a\b\f\n\r\t\v\\'\"", "abfnrtv\\'\"", strict=True))
+# Surrogates stand for bytes that are not UTF-8.
+_SPECIAL = re.compile("[\x00-\x1f\\\\'\"\udc80-\udcff]")
 
 
 def protobuf_text(file: ast.File) -> str:
@@ -27,7 +33,7 @@ def protobuf_text(file: ast.File) -> str:
         key=lambda each: each.public,
     )
     sections = [
-        [f"import {_modifier(each)}{dumps(each.name)};" for each in imports],
+        [f"import {_modifier(each)}{_quoted(each.name)};" for each in imports],
         _options(elements),
         _types(elements),
         _lines(_extension(each) for each in elements if isinstance(each, ast.Extension)),
@@ -59,14 +65,24 @@ def _block(head: str, *sections: Sequence[str]) -> list[str]:
     for section in sections:
         if section:
             inner += [""] if inner else []
-            inner += [f"  {line}" if line else "" for line in section]
+            inner += _indented(section)
     return [f"{head} {{", *inner, "}"] if inner else [f"{head} {{}}"]
+
+
+def _indented(lines: Sequence[str]) -> list[str]:
+    spend(2 + len(lines) // 8)
+    return [f"  {line}" for line in lines]
 
 
 def _message(found: ast.Message) -> list[str]:
     elements = found.elements
     one_ofs = (
-        _block(f"oneof {each.name}", _options(each.elements), _fields(each.elements))
+        _block(
+            f"oneof {each.name}",
+            _options(each.elements),
+            _fields(each.elements),
+            _groups(each.elements),
+        )
         for each in elements
         if isinstance(each, ast.OneOf)
     )
@@ -77,8 +93,10 @@ def _message(found: ast.Message) -> list[str]:
         _options(elements),
         _fields(elements),
         _lines(one_ofs),
-        _lines(_group(each) for each in elements if isinstance(each, ast.Group)),
-        [f"extensions {', '.join(each.ranges)};" for each in ranges],
+        _groups(elements),
+        _lines(
+            _statement(f"extensions {', '.join(each.ranges)}", each.options) for each in ranges
+        ),
         _lines(_extension(each) for each in elements if isinstance(each, ast.Extension)),
         _types(elements),
     )
@@ -88,21 +106,29 @@ def _enum(found: ast.Enum) -> list[str]:
     reserved = [
         _reserved(each) for each in found.elements if isinstance(each, ast.EnumReserved)
     ]
-    values = [
-        f"{each.name} = {each.number}{_compact(each.options)};"
+    values = _lines(
+        _statement(f"{each.name} = {each.number}", each.options)
         for each in found.elements
         if isinstance(each, ast.EnumValue)
-    ]
+    )
     return _block(f"enum {found.name}", [*reserved, *_options(found.elements), *values])
+
+
+def _groups(elements: Sequence[Any]) -> list[str]:
+    return _lines(_group(each) for each in elements if isinstance(each, ast.Group))
 
 
 def _group(found: ast.Group) -> list[str]:
     label = f"{found.cardinality.value.lower()} " if found.cardinality else ""
-    return _block(f"{label}group {found.name} = {found.number}", _fields(found.elements))
+    return _block(
+        f"{label}group {found.name} = {found.number}",
+        _fields(found.elements),
+        _groups(found.elements),
+    )
 
 
 def _extension(found: ast.Extension) -> list[str]:
-    return _block(f"extend {found.typeName}", _fields(found.elements))
+    return _block(f"extend {found.typeName}", _fields(found.elements), _groups(found.elements))
 
 
 def _service(found: ast.Service) -> list[str]:
@@ -117,7 +143,7 @@ def _method(found: ast.Method) -> list[str]:
     )
     head = f"rpc {found.name} {taken} returns {returned}"
     options = _options(found.elements)
-    return [f"{head} {{", *(f"  {line}" for line in options), "};"] if options else [f"{head};"]
+    return [f"{head} {{", *_indented(options), "};"] if options else [f"{head};"]
 
 
 def _fields(elements: Sequence[Any]) -> list[str]:
@@ -130,33 +156,71 @@ def _fields(elements: Sequence[Any]) -> list[str]:
             kind = f"{label}{each.type}"
         else:
             continue
-        lines += f"{kind} {each.name} = {each.number}{_compact(each.options)};".split("\n")
+        lines += _statement(f"{kind} {each.name} = {each.number}", each.options)
     return lines
 
 
 def _reserved(found: ast.Reserved | ast.EnumReserved) -> str:
-    return f"reserved {', '.join([*found.ranges, *map(dumps, found.names)])};"
+    return f"reserved {', '.join([*found.ranges, *map(_quoted, found.names)])};"
 
 
 def _options(elements: Sequence[Any]) -> list[str]:
     found = (each for each in elements if isinstance(each, ast.Option))
-    return [f"option {each.name} = {_value(each.value)};" for each in found]
+    return _lines(_framed("option ", _option(each), ";") for each in found)
 
 
-def _compact(options: Sequence[ast.Option]) -> str:
-    """Return the options of a field or an enum value."""
-    listed = [f"{each.name} = {_value(each.value)}" for each in options]
+def _option(found: ast.Option) -> list[str]:
+    value: Any = found.value
+    if isinstance(value, list) and len(value) == 1:
+        return _framed(f"{found.name} = [", _value(value[0]), "]")
+    return _framed(f"{found.name} = ", _value(value), "")
+
+
+def _statement(head: str, options: Sequence[ast.Option]) -> list[str]:
+    """Return the lines of a field, an enum value or a range, with its options in brackets."""
+    spend(2)
+    listed = [_option(each) for each in options]
     if len(listed) < 2:
-        return f" [{listed[0]}]" if listed else ""
-    return " [\n  " + ",\n  ".join(listed) + "\n]"
+        return _framed(f"{head} [", listed[0], "];") if listed else [f"{head};"]
+    return [f"{head} [", *_listed(listed), "];"]
 
 
-def _value(value: Any) -> str:
+def _framed(before: str, lines: list[str], after: str) -> list[str]:
+    spend()
+    lines[0] = before + lines[0]
+    lines[-1] += after
+    return lines
+
+
+def _listed(entries: list[list[str]]) -> list[str]:
+    """Return the indented lines of entries, with commas between the entries."""
+    for entry in entries[:-1]:
+        entry[-1] += ","
+    return _indented(_lines(entries))
+
+
+def option_value_text(value: Any) -> str:
+    """Return the value of an option in Protobuf's text format."""
+    return "\n".join(_value(value))
+
+
+def _value(value: Any) -> list[str]:
+    spend(2)
     if isinstance(value, ast.Identifier):
-        return str(value.name)
+        return [value.name]
     if isinstance(value, ast.MessageLiteral):
-        fields = (each for each in value.elements if isinstance(each, ast.MessageLiteralField))
-        return "{ " + ", ".join(f"{each.name}: {_value(each.value)}" for each in fields) + " }"
+        fields: list[Any] = value.elements
+        entries = [_framed(f"{each.name}: ", _value(each.value), "") for each in fields]
+        return ["{", *_listed(entries), "}"]
     if isinstance(value, list):
-        return f"[{', '.join(map(_value, value))}]"
-    return dumps(value, ensure_ascii=False)
+        return ["[", *_listed([_value(each) for each in value]), "]"]
+    return [_quoted(value)]
+
+
+def _quoted(text: str) -> str:
+    return f'"{_SPECIAL.sub(_escape, text)}"'
+
+
+def _escape(found: re.Match[str]) -> str:
+    spend()
+    return "\\" + (_ESCAPES.get(found[0]) or f"{ord(found[0]) & 0xFF:03o}")

@@ -6,8 +6,9 @@ are written. Counterpart: io.confluent.kafka.schemaregistry.storage.KafkaSchemaR
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -19,25 +20,31 @@ from minikafka.schema_registry.registry_errors import (
     incompatible,
     invalid_schema,
     not_permitted,
+    not_supported,
     subject_not_found,
     version_not_found,
 )
 from minikafka.schema_registry.registry_records import (
     ContextKey,
+    Int32,
     RegistryRecord,
     SchemaKey,
     SchemaReference,
     StoredSchema,
     SubjectKey,
+    checked_metadata,
+    checked_rules,
 )
 from minikafka.schema_registry.registry_state import RegistryState
 from minikafka.schema_registry.schema_reading import SchemaReader
 from minikafka.schema_registry.subject_names import DEFAULT_CONTEXT, SubjectName
 
-__all__ = ["MODES", "RegistryCommands", "SchemaRequest", "requested_schema"]
+if TYPE_CHECKING:
+    from minikafka.schema_registry.parsed_schema import ParsedSchema
+
+__all__ = ["RegistryCommands", "SchemaRequest"]
 
 _DEFAULT_LEVEL = "BACKWARD"
-MODES = ("READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT", "FORWARD")
 _IMPORTING = ("IMPORT", "FORWARD")
 
 
@@ -54,8 +61,17 @@ class SchemaRequest(Struct, rename="camel"):
     references: tuple[SchemaReference, ...] | None = None
     metadata: dict[str, Any] | None = None
     rule_set: dict[str, Any] | None = None
-    id: int | None = None
-    version: int | None = None
+    id: Int32 | None = None
+    version: Int32 | None = None
+    schema_tags_to_add: Any = None
+    schema_tags_to_remove: Any = None
+    propagate_schema_tags: Any = None
+
+    def __post_init__(self) -> None:
+        if self.schema_tags_to_add or self.schema_tags_to_remove or self.propagate_schema_tags:
+            raise not_supported("changes of tags in a schema")
+        self.metadata = None if self.metadata is None else checked_metadata(self.metadata)
+        self.rule_set = None if self.rule_set is None else checked_rules(self.rule_set)
 
 
 class RegistryCommands:
@@ -80,15 +96,29 @@ class RegistryCommands:
         Raises:
             RegistryError: the schema is invalid or incompatible, or the mode forbids it.
         """
+        try:
+            return self._register(subject, request, normalize=normalize, force=force)
+        except RegistryError as error:
+            # A serializer registers its schema at each start. That changes nothing, so it also
+            # works in read-only mode, and for a version that is not valid as a new one.
+            if (
+                error.code in (42201, 42205)
+                and not request.version
+                and request.id in (None, -1)
+            ):
+                with suppress(RegistryError):
+                    if same := self.look_up(subject, request, normalize=normalize):
+                        return Decision((), same)
+            raise
+
+    def _register(
+        self, subject: str, request: SchemaRequest, *, normalize: bool, force: bool
+    ) -> Decision[StoredSchema]:
         imports = self._check_mode(subject, request)
         state = self._state
-        kept = state.versions(subject)
-        config = self.config_in_scope(subject)
-        candidate = self._candidate(subject, request, kept, config)
-        schema, parsed = self.reader.canonical(
-            candidate,
-            is_new=not imports and config.get("validateNewSchemas") is not False,
-            normalize=normalize or bool(config.get("normalize")),
+        kept, config = state.versions(subject), self.config_in_scope(subject)
+        schema, parsed = self._prepared(
+            subject, request, is_new=not imports, normalize=normalize
         )
         wanted = request.version or 0
         if wanted <= 0:
@@ -106,6 +136,9 @@ class RegistryCommands:
         context = SubjectName.parse(subject).context
         new_id = self._id_for(context, schema, request)
         schema = replace(schema, version=wanted if wanted > 0 else version, id=new_id)
+        replaced = state.version(subject, schema.version, deleted=True)
+        if replaced is not None and replaced.content != schema.content:
+            self._check_unused(SchemaKey(subject, schema.version), (), deleted=True)
         records: list[RegistryRecord] = []
         if context != DEFAULT_CONTEXT and context not in state.contexts:
             content = {"tenant": "default", "context": context}
@@ -116,6 +149,57 @@ class RegistryCommands:
                 records.append(RegistryRecord(key, None))
         records.append(RegistryRecord(SchemaKey(subject, schema.version), schema))
         return Decision(tuple(records), schema)
+
+    def problems(
+        self,
+        subject: str,
+        request: SchemaRequest,
+        earlier: Sequence[StoredSchema],
+        *,
+        normalize: bool = False,
+    ) -> list[str]:
+        """Return why a schema is incompatible with some versions, by the rules of `register`."""
+        if not (request.schema or "").strip():
+            raise invalid_schema("Empty schema")
+        schema, parsed = self._prepared(subject, request, is_new=True, normalize=normalize)
+        return incompatibilities(
+            self.reader, self.config_in_scope(subject), parsed, schema, earlier
+        )
+
+    def look_up(
+        self,
+        subject: str,
+        request: SchemaRequest,
+        *,
+        normalize: bool = False,
+        deleted: bool = False,
+    ) -> StoredSchema | None:
+        """Return the latest version of a subject that has the schema of a request, or None."""
+        if not (request.schema or "").strip():
+            return None
+        filled, _ = self._prepared(subject, request, is_new=False, normalize=normalize)
+        stated = replace(
+            filled, metadata=request.metadata or None, rule_set=request.rule_set or None
+        )
+        found = self.find_equal(subject, stated, deleted=deleted)
+        if found is None and stated != filled:
+            return self.find_equal(subject, filled, deleted=deleted)
+        return found
+
+    def _prepared(
+        self, subject: str, request: SchemaRequest, *, is_new: bool, normalize: bool
+    ) -> tuple[StoredSchema, ParsedSchema]:
+        """Return the schema that a request would store, and the parsed schema."""
+        config = self.config_in_scope(subject)
+        candidate = self._candidate(subject, request, self._state.versions(subject), config)
+        is_lenient = (
+            candidate.schema_type == "AVRO" and config.get("validateNewSchemas") is False
+        )
+        return self.reader.canonical(
+            candidate,
+            is_new=is_new and not is_lenient,
+            normalize=normalize or bool(config.get("normalize")),
+        )
 
     def _check_mode(self, subject: str, request: SchemaRequest) -> bool:
         """Return whether the subject imports schemas with their ids."""
@@ -144,10 +228,15 @@ class RegistryCommands:
                 raise invalid_schema("Empty schema")
             found = replace(latest, version=0, id=-1)
         else:
-            found = requested_schema(subject, request)
+            kind, references = request.schema_type or "AVRO", request.references or ()
+            found = StoredSchema(subject, 0, -1, request.schema or "", kind, references)
         before = (None, None) if latest is None else (latest.metadata, latest.rule_set)
-        metadata = _merged(config, "Metadata", request.metadata or before[0])
-        rules = _merged(config, "RuleSet", request.rule_set or before[1])
+        metadata = _merged(
+            config, "Metadata", before[0] if request.metadata is None else request.metadata
+        )
+        rules = _merged(
+            config, "RuleSet", before[1] if request.rule_set is None else request.rule_set
+        )
         return replace(found, metadata=metadata, rule_set=rules)
 
     def find_equal(
@@ -158,8 +247,9 @@ class RegistryCommands:
         A schema without references is also equal to one that refers to the same definitions.
         """
         versions = self._state.versions(subject, deleted=deleted)
+        content = schema.content
         for old in reversed(versions):
-            if old.content == schema.content:
+            if old.content == content:
                 return old
         for old in reversed(versions):
             if self.reader.means_the_same(schema, old):
@@ -194,7 +284,9 @@ class RegistryCommands:
         self._check_writable(subject)
         affected = known if permanent else kept
         for schema in affected:
-            self._check_unused(SchemaKey(subject, schema.version), subject, deleted=permanent)
+            self._check_unused(
+                SchemaKey(subject, schema.version), (subject,), deleted=permanent
+            )
         if permanent and kept:
             raise RegistryError(
                 40405,
@@ -223,7 +315,7 @@ class RegistryCommands:
             )
         self._check_writable(subject)
         key = SchemaKey(subject, schema.version)
-        self._check_unused(key, None, deleted=permanent)
+        self._check_unused(key, (), deleted=permanent)
         if not permanent:
             hidden = replace(schema, deleted=True)
             return Decision((RegistryRecord(key, hidden),), schema.version)
@@ -241,10 +333,10 @@ class RegistryCommands:
             context = SubjectName.parse(subject).prefix
             raise not_permitted(f"Subject {subject} in context {context} is in read-only mode")
 
-    def _check_unused(self, key: SchemaKey, subject: str | None, *, deleted: bool) -> None:
-        """Raise an error if a schema outside of `subject` refers to a version."""
+    def _check_unused(self, key: SchemaKey, removed: Collection[str], *, deleted: bool) -> None:
+        """Raise an error if a schema outside of the `removed` subjects refers to a version."""
         users = self._state.users_of(key, deleted=deleted)
-        if any(user.subject != subject for user in users):
+        if any(user.subject not in removed for user in users):
             raise RegistryError(
                 42206,
                 "One or more references exist to the schema {magic=1,keytype=SCHEMA,"
@@ -313,37 +405,47 @@ class RegistryCommands:
         importing = mode == "IMPORT" and self.mode_in_scope(subject) != "IMPORT" and not force
         records: list[RegistryRecord] = []
         if importing:
-            prefix = subject or ""
-            if self._state.subjects(prefix):
+            if self._state.subjects_in(subject):
                 raise not_permitted("Cannot import since found existing subjects")
-            records += [
-                RegistryRecord(SchemaKey(name, schema.version), None)
-                for name in self._state.subjects(prefix, deleted=True)
-                for schema in self._state.versions(name, deleted=True)
-            ]
+            names = self._state.subjects_in(subject, deleted=True)
+            for name in names:
+                for schema in self._state.versions(name, deleted=True):
+                    self._check_unused(SchemaKey(name, schema.version), names, deleted=True)
+                    records.append(RegistryRecord(SchemaKey(name, schema.version), None))
             cleared = {} if subject is None else {"subject": subject}
             records.append(RegistryRecord(SubjectKey("CLEAR_SUBJECT", subject), cleared))
         value = {"mode": mode} if subject is None else {"subject": subject, "mode": mode}
         records.append(RegistryRecord(SubjectKey("MODE", subject), value))
         return Decision(tuple(records), mode)
 
-    def remove_setting(self, kind: str, subject: str | None) -> Decision[None]:
-        """Remove the config or the mode of a subject, which then follows its context."""
-        return Decision((RegistryRecord(SubjectKey(kind, subject), None),), None)
+    def remove_setting(
+        self, kind: str, subject: str | None, *, recursive: bool = False
+    ) -> Decision[None]:
+        """Remove the config or the mode of a subject, which then follows its context.
 
+        Args:
+            kind: CONFIG or MODE.
+            subject: a subject or a context.
+            recursive: for a context, also remove the setting of each of its subjects.
+        """
+        places = [subject]
+        context, name = SubjectName.parse(subject or "")
+        if recursive and not name:
+            places += [
+                each
+                for each in self._state.places_with(kind)
+                if each != subject and SubjectName.parse(each).context == context
+            ]
+        return Decision(
+            tuple(RegistryRecord(SubjectKey(kind, each), None) for each in places), None
+        )
 
-def requested_schema(subject: str, request: SchemaRequest) -> StoredSchema:
-    """Return the schema of a request unchanged, without id and version."""
-    return StoredSchema(
-        subject,
-        0,
-        -1,
-        request.schema or "",
-        request.schema_type or "AVRO",
-        request.references or (),
-        request.metadata,
-        request.rule_set,
-    )
+    def delete_context(self, context: str) -> Decision[None]:
+        """Remove a context that has no subjects."""
+        prefix = SubjectName(context, "").prefix
+        if self._state.subjects(prefix, deleted=True):
+            raise RegistryError(42211, f"The specified context '{context}' is not empty.")
+        return Decision((RegistryRecord(ContextKey(context), None),), None)
 
 
 def _stated(config: Mapping[str, Any]) -> dict[str, Any]:
@@ -359,5 +461,13 @@ def _merged(
     for layer in (config.get(f"default{part}"), stated, config.get(f"override{part}")):
         for name, value in (layer or {}).items():
             old = merged.get(name)
-            merged[name] = {**old, **value} if isinstance(old, dict) else value
+            if isinstance(old, dict):
+                value = {**old, **value}
+            elif isinstance(old, list):  # names, or rules with names
+                by_name = {
+                    each if name == "sensitive" else each.get("name"): each
+                    for each in old + value
+                }
+                value = list(by_name.values())
+            merged[name] = value
     return merged or None

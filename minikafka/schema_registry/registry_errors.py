@@ -6,7 +6,9 @@ __all__ = [
     "RegistryError",
     "incompatible",
     "invalid_schema",
+    "invalid_subject",
     "not_permitted",
+    "not_supported",
     "schema_not_found",
     "subject_not_found",
     "version_not_found",
@@ -61,6 +63,16 @@ def incompatible(subject: str, problems: list[str]) -> RegistryError:
 def invalid_schema(message: str) -> RegistryError:
     """Return the error for a schema that cannot be parsed or is not valid."""
     return RegistryError(42201, message)
+
+
+def invalid_subject(subject: str) -> RegistryError:
+    """Return the error for a name that no subject can have."""
+    return RegistryError(42208, f"The specified subject '{subject}' is not a valid.")
+
+
+def not_supported(feature: str) -> RegistryError:
+    """Return the error for a feature of Confluent Schema Registry that this registry lacks."""
+    return RegistryError(422, f"this registry does not support {feature}: leave it out")
 
 
 def not_permitted(message: str) -> RegistryError:

@@ -7,23 +7,47 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Mapping
+from contextlib import suppress
 from struct import pack
-from typing import Any, NamedTuple, TypeAlias
+from typing import Annotated, Any, Literal, NamedTuple, TypeAlias
 from uuid import UUID
 
 import msgspec
 from msgspec import Struct
 
 __all__ = [
+    "LEVELS",
+    "MODES",
     "ContextKey",
+    "Int32",
     "RegistryRecord",
     "SchemaKey",
     "SchemaReference",
     "StoredSchema",
     "SubjectKey",
+    "checked_metadata",
+    "checked_rules",
+    "checked_setting",
     "decode_record",
     "encode_record",
 ]
+
+LEVELS = (
+    "NONE",
+    "BACKWARD",
+    "BACKWARD_TRANSITIVE",
+    "FORWARD",
+    "FORWARD_TRANSITIVE",
+    "FULL",
+    "FULL_TRANSITIVE",
+)
+"""BACKWARD: the new schema reads older data. FORWARD: older schemas read new data. FULL: both.
+
+Only the latest earlier schema counts, unless the level is transitive.
+"""
+MODES = ("READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT", "FORWARD")
+
+Int32: TypeAlias = Annotated[int, msgspec.Meta(ge=-(2**31), le=2**31 - 1)]
 
 
 class SchemaKey(NamedTuple):
@@ -54,7 +78,7 @@ class SchemaReference(Struct, frozen=True):
 
     name: str
     subject: str
-    version: int
+    version: Int32
 
 
 class StoredSchema(Struct, frozen=True, rename="camel"):
@@ -157,13 +181,107 @@ def decode_record(
         case {"keytype": "SCHEMA", "subject": str(subject), "version": int(version)}:
             stored = None
             if content is not None:
-                stored = msgspec.convert({**content, "ts": timestamp_ms}, StoredSchema)
+                stored = _stored_schema({**content, **fields, "ts": timestamp_ms})
             return RegistryRecord(SchemaKey(subject, version), stored)
         case {"keytype": "CONTEXT", "context": str(context)}:
             return RegistryRecord(ContextKey(context), content)
         case {"keytype": "CONFIG" | "MODE" | "DELETE_SUBJECT" | "CLEAR_SUBJECT" as kind}:
-            return RegistryRecord(SubjectKey(kind, fields.get("subject")), content)
+            name = msgspec.convert(fields.get("subject"), str | None)
+            return RegistryRecord(SubjectKey(kind, name), _stored_value(kind, content))
     return None
+
+
+def _stored_schema(fields: dict[str, Any]) -> StoredSchema:
+    """Return a stored version, without metadata or rules that no client could read."""
+    for name, checked in (("metadata", checked_metadata), ("ruleSet", checked_rules)):
+        stated = fields.pop(name, None)
+        with suppress(msgspec.ValidationError):
+            fields[name] = None if stated is None else checked(stated)
+    return msgspec.convert(fields, StoredSchema)
+
+
+def _stored_value(kind: str, content: dict[str, Any] | None) -> dict[str, Any] | None:
+    if content is None:
+        return None
+    if kind == "MODE":
+        msgspec.convert(content.get("mode"), Literal[MODES])
+    elif kind == "DELETE_SUBJECT":
+        msgspec.convert(content.get("version"), int)
+    elif kind == "CONFIG":
+        valid = {}
+        for name, value in content.items():
+            with suppress(msgspec.ValidationError):
+                valid[name] = checked_setting(name, value)
+        return {name: value for name, value in valid.items() if value is not None}
+    return content
+
+
+# --- values that users choose ------------------------------------------------------------------
+
+_Scalar: TypeAlias = str | int | float | bool
+
+
+class _Metadata(Struct, omit_defaults=True):
+    tags: dict[str, list[str]] | None = None
+    properties: dict[str, _Scalar] | None = None
+    sensitive: list[str] | None = None
+
+
+class _Rule(Struct, rename="camel"):
+    name: str | None = None
+    doc: str | None = None
+    kind: str | None = None
+    mode: str | None = None
+    type: str | None = None
+    tags: list[str] | None = None
+    params: dict[str, str] | None = None
+    expr: str | None = None
+    on_success: str | None = None
+    on_failure: str | None = None
+    disabled: bool | None = None
+
+
+class _RuleSet(Struct, rename="camel"):
+    migration_rules: list[_Rule] | None = None
+    domain_rules: list[_Rule] | None = None
+    encoding_rules: list[_Rule] | None = None
+    enable_at: str | None = None
+
+
+def checked_metadata(value: object) -> dict[str, Any]:
+    """Return metadata with texts as properties. Raises ValidationError if it is invalid."""
+    found = msgspec.convert(value, _Metadata)
+    for name, each in (found.properties or {}).items():
+        if found.properties and not isinstance(each, str):
+            found.properties[name] = msgspec.json.encode(each).decode()
+    return {name: part for name, part in msgspec.to_builtins(found).items() if part}
+
+
+def checked_rules(value: object) -> dict[str, Any]:
+    """Return a rule set without empty values. Raises ValidationError if it is invalid."""
+    found = _without_none(msgspec.to_builtins(msgspec.convert(value, _RuleSet)))
+    return {
+        name: part if isinstance(part, str) else list(map(_without_none, part))
+        for name, part in found.items()
+    }
+
+
+def _without_none(fields: dict[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def checked_setting(name: str, value: Any) -> Any:
+    """Return the value of a config. Raises ValidationError if it is invalid."""
+    if value is None:
+        return None
+    if name.endswith("Metadata"):
+        return checked_metadata(value)
+    if name.endswith("RuleSet"):
+        return checked_rules(value)
+    if name == "compatibilityLevel":
+        return msgspec.convert(msgspec.convert(value, str).upper(), Literal[LEVELS])
+    is_flag = name == "normalize" or name.startswith("validate")
+    return msgspec.convert(value, bool if is_flag else str, strict=not is_flag)
 
 
 def _hash_metadata(metadata: Mapping[str, Any]) -> bytes:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
@@ -28,11 +29,31 @@ class SchemaRegistryServer:
         cluster: a started cluster.
         host: address to listen on.
         port: port to listen on; 0 picks a free one.
+        hosts: host names to accept in requests, besides localhost, IP addresses, `host` and the
+            names of the brokers.
+        token: required as a bearer token, or as the password of any user; None requires none.
+        users: names and passwords for basic authentication; see `set_users`.
+
+    Raises:
+        ValueError: the token is empty, or a user is invalid.
     """
 
     def __init__(
-        self, cluster: AsyncCluster, *, host: str = "127.0.0.1", port: int = 0
+        self,
+        cluster: AsyncCluster,
+        *,
+        host: str = "127.0.0.1",
+        port: int = 0,
+        hosts: tuple[str, ...] = (),
+        token: str | None = None,
+        users: Mapping[str, str] | None = None,
     ) -> None:
+        if token is not None and not token.strip():
+            raise ValueError("the token of the schema registry must not be empty")
+        self._hosts = hosts
+        self._token = None if token is None else token.strip()
+        self._users: dict[str, str] = {}
+        self.set_users(users)
         self._cluster = cluster
         self._host = host
         self._port = port
@@ -48,6 +69,30 @@ class SchemaRegistryServer:
         """Whether the registry accepts requests."""
         return self._runner is not None
 
+    def set_users(self, users: Mapping[str, str] | None) -> None:
+        """Require the password of one of these users from now on; with None, of no user.
+
+        Raises:
+            ValueError: there is no user, a name has a colon, or a password is no text.
+        """
+        if users is not None and not (
+            isinstance(users, Mapping)
+            and users
+            and all(isinstance(each, str) for pair in users.items() for each in pair)
+            and not any(":" in name for name in users)
+        ):
+            raise ValueError(
+                'users must be None, or names without a colon and their passwords: {"app": "secret"}'
+            )
+        self._users.clear()
+        self._users.update(users or {})
+
+    def _host_names(self) -> tuple[str, ...]:
+        """Return the names by which clients may address the registry."""
+        cluster = self._cluster
+        addresses = ",".join(cluster.addresses(each) for each in cluster.listeners).split(",")
+        return (self._host, *self._hosts, *(each.rpartition(":")[0] for each in addresses))
+
     async def start(self) -> None:
         """Start to listen; after a `stop`, on the same port.
 
@@ -61,7 +106,12 @@ class SchemaRegistryServer:
         from minikafka.schema_registry.registry_app import registry_app
         from minikafka.schema_registry.schema_topic import SchemaTopic
 
-        app = registry_app(SchemaTopic(self._cluster))
+        app = registry_app(
+            SchemaTopic(self._cluster),
+            hosts=self._host_names(),
+            token=self._token,
+            users=self._users,
+        )
         runner = web.AppRunner(
             app, access_log=None, handle_signals=False, shutdown_timeout=SHUTDOWN_SECONDS
         )

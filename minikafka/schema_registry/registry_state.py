@@ -17,7 +17,7 @@ from minikafka.schema_registry.registry_records import (
     SchemaReference,
     StoredSchema,
 )
-from minikafka.schema_registry.subject_names import EVERY_CONTEXT, GLOBAL_CONTEXT, SubjectName
+from minikafka.schema_registry.subject_names import GLOBAL_CONTEXT, SubjectName, has_prefix
 
 __all__ = ["RegistryState"]
 
@@ -55,7 +55,7 @@ class RegistryState:
         elif key.kind == "DELETE_SUBJECT" and isinstance(value, Mapping):
             self._hide(str(key.subject), value["version"])
         elif key.kind == "CLEAR_SUBJECT":
-            self._clear(key.subject or "")
+            self._clear(key.subject)
         elif isinstance(value, Mapping):
             self._settings[key] = value
         else:
@@ -66,9 +66,9 @@ class RegistryState:
             if schema.version <= last_version:
                 self._add(replace(schema, deleted=True))
 
-    def _clear(self, prefix: str) -> None:
-        """Remove the deleted versions of all subjects that begin with `prefix`."""
-        for subject in self.subjects(prefix, deleted=True):
+    def _clear(self, place: str | None) -> None:
+        """Remove the deleted versions of a subject or a context."""
+        for subject in self.subjects_in(place, deleted=True):
             for schema in self.versions(subject, deleted=True):
                 if schema.deleted:
                     self._forget(SchemaKey(subject, schema.version))
@@ -104,19 +104,21 @@ class RegistryState:
             prefix: begins with `:*:` for subjects of all contexts.
             deleted: include subjects whose versions are all deleted.
         """
-        everywhere = prefix.startswith(EVERY_CONTEXT)
-        context, start = SubjectName.parse(prefix.removeprefix(EVERY_CONTEXT))
-        named = ((subject, SubjectName.parse(subject)) for subject in self._subjects)
         return sorted(
             subject
-            for subject, name in named
-            if (everywhere or name.context == context)
-            and name.name.startswith(start)
+            for subject in self._subjects
+            if has_prefix(subject, prefix)
             and (
                 deleted
                 or any(not schema.deleted for schema in self._subjects[subject].values())
             )
         )
+
+    def subjects_in(self, place: str | None, *, deleted: bool = False) -> list[str]:
+        """Return the subjects of a context, or the one with this name; None is the default context."""
+        if place is None or not SubjectName.parse(place).name:
+            return self.subjects(place or "", deleted=deleted)
+        return [place] if self.versions(place, deleted=deleted) else []
 
     def versions(self, subject: str, *, deleted: bool = False) -> list[StoredSchema]:
         """Return the versions of a subject, oldest first."""
@@ -166,6 +168,15 @@ class RegistryState:
     def setting(self, kind: str, subject: str | None) -> Mapping[str, Any] | None:
         """Return the setting of a subject or context itself, or None."""
         return self._settings.get((kind, subject))
+
+    def places_with(self, kind: str) -> list[str]:
+        """Return the subjects and the named contexts that have a setting, sorted."""
+        return sorted(place for each, place in self._settings if each == kind and place)
+
+    def aliased(self, subject: str) -> str:
+        """Return the subject that a name stands for: its `alias`, or the name itself."""
+        alias = (self.setting("CONFIG", subject) or {}).get("alias")
+        return SubjectName.parse(subject).sibling(alias) if alias else subject
 
     def setting_in_scope(self, kind: str, subject: str | None) -> Mapping[str, Any] | None:
         """Return a subject's effective setting: its own, its context's, or the global one."""

@@ -2,22 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator
+from contextlib import contextmanager
+from hashlib import sha256
 from importlib import import_module
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.registry_errors import invalid_schema
+from minikafka.schema_registry.registry_errors import RegistryError, invalid_schema
+from minikafka.schema_registry.schema_limits import (
+    LEVELS_MAX,
+    REFERENCED_BYTES_MAX,
+    SCHEMA_BYTES_MAX,
+    counting_steps,
+)
 from minikafka.schema_registry.subject_names import SubjectName
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema, SchemaParser
-    from minikafka.schema_registry.registry_records import StoredSchema
+    from minikafka.schema_registry.registry_records import SchemaReference, StoredSchema
     from minikafka.schema_registry.registry_state import RegistryState
 
-__all__ = ["SCHEMA_TYPES", "SchemaReader"]
+__all__ = ["SCHEMA_TYPES", "SchemaReader", "limited_work"]
 
 _PARSERS = {
     "AVRO": ("avro_schema", "parse_avro_schema"),
@@ -25,7 +33,19 @@ _PARSERS = {
     "PROTOBUF": ("protobuf_schema", "parse_protobuf_schema"),
 }
 SCHEMA_TYPES = tuple(_PARSERS)
-_MOST_PARSED = 1000
+_KEPT_BYTES_MAX = 2 << 20
+"""The limit of the texts whose parsed schemas are kept. Their objects lengthen the collector's pauses."""
+
+
+@contextmanager
+def limited_work(schema: StoredSchema) -> Iterator[None]:
+    """Limit the work of a block, and report its InvalidSchema as a RegistryError."""
+    try:
+        with counting_steps():
+            yield
+    except InvalidSchema as error:
+        message = f"Invalid schema of type {schema.schema_type}, details: {error!s:.2000}"
+        raise invalid_schema(message) from None
 
 
 class SchemaReader:
@@ -33,7 +53,9 @@ class SchemaReader:
 
     def __init__(self, state: RegistryState) -> None:
         self.state = state
-        self._parsed: dict[object, ParsedSchema] = {}
+        self._parsed: dict[object, tuple[ParsedSchema, int]] = {}  # the last used one is last
+        self._kept_bytes = 0
+        self._digests: dict[tuple[str, int, int], bytes] = {}
 
     def parse(self, schema: StoredSchema, *, is_new: bool = False) -> ParsedSchema:
         """Return the parsed schema.
@@ -41,76 +63,130 @@ class SchemaReader:
         Raises:
             RegistryError: the schema is not valid, or a reference is missing.
         """
-        references = self._texts(schema, {}, set())
+        parser = _parser(schema.schema_type)
+        references: dict[str, str] = {}
+        self._add_texts(schema, references, set(), 1)
+        size = sum(map(len, references.values()))
+        if size > REFERENCED_BYTES_MAX:
+            raise RegistryError(
+                42209,
+                f"the schemas that this one refers to have {size:,} characters, and the limit "
+                f"is {REFERENCED_BYTES_MAX:,}: use fewer references",
+            )
         key = (schema.schema_type, schema.schema, tuple(references.items()), is_new)
-        found = self._parsed.get(key)
-        if found is None:
-            parser = _parser(schema.schema_type)
-            try:
-                found = parser(schema.schema, references, is_new=is_new)
-            except InvalidSchema as error:
-                raise invalid_schema(
-                    f"Invalid schema of type {schema.schema_type}, details: {error}"
-                ) from None
-            if len(self._parsed) >= _MOST_PARSED:
-                self._parsed.clear()
-            self._parsed[key] = found
+        if key not in self._parsed:
+            size += len(schema.schema) + 100
+            while self._parsed and self._kept_bytes + size > _KEPT_BYTES_MAX:
+                self._kept_bytes -= self._parsed.pop(next(iter(self._parsed)))[1]
+            with limited_work(schema):
+                self._parsed[key] = parser(schema.schema, references, is_new=is_new), size
+            self._kept_bytes += size
+        found, _ = self._parsed[key] = self._parsed.pop(key)
         return found
 
     def canonical(
         self, schema: StoredSchema, *, is_new: bool = False, normalize: bool = False
     ) -> tuple[StoredSchema, ParsedSchema]:
-        """Return a schema with its canonical text, and the parsed schema."""
+        """Return the schema of a request with its canonical text, and the parsed schema.
+
+        A reference to version -1 gets the number of the latest version.
+        """
+        if (size := len(schema.schema.encode())) > SCHEMA_BYTES_MAX:
+            raise RegistryError(
+                42209,
+                f"the schema is too large: it has {size:,} bytes, and the limit is "
+                f"{SCHEMA_BYTES_MAX:,}. Move some of its types to references",
+            )
+        references = tuple(
+            replace(each, version=self._target(schema, each, deleted=not is_new).version)
+            for each in schema.references
+        )
         parsed = self.parse(schema, is_new=is_new)
-        references = schema.references
         if normalize:
             references = tuple(
                 sorted(
                     set(references), key=lambda each: (each.name, each.subject, each.version)
                 )
             )
-        text = parsed.normal_text if normalize else parsed.text
+        with limited_work(schema):
+            text = parsed.normal_text if normalize else parsed.text
         return replace(schema, schema=text, references=references), parsed
 
+    def text_in(self, schema: StoredSchema, notation: str) -> str:
+        """Return the text of a version in the notation of the parameter `format`."""
+        if not notation:
+            return schema.schema
+        parsed = self.parse(schema)
+        with limited_work(schema):
+            return parsed.text_in(notation)
+
     def means_the_same(self, schema: StoredSchema, stored: StoredSchema) -> bool:
-        """Return whether two schemas define the same, and only their references differ."""
+        """Return whether a canonical schema defines the same as a version, in another notation."""
         if (schema.schema_type, schema.metadata, schema.rule_set) != (
             stored.schema_type,
             stored.metadata,
             stored.rule_set,
         ):
             return False
-        if stored.references and not schema.references:
-            return self.parse(schema).whole_text == self.parse(stored).whole_text
-        return (
-            schema.schema == stored.schema
-            and bool(schema.references)
-            and self._texts(schema, {}, set()) == self._texts(stored, {}, set())
-        )
+        try:
+            if stored.references and not schema.references:
+                one, other = self.parse(schema), self.parse(stored)
+                with limited_work(schema):
+                    return one.whole_text == other.whole_text
+            key = (stored.subject, stored.version, stored.id)
+            if schema.references != stored.references:
+                return False
+            if key not in self._digests:
+                self._digests[key] = self._digest(stored)
+            return self._digest(schema) == self._digests[key]
+        except RegistryError:
+            return False  # an imported version need not be valid
 
-    def _texts(
-        self, schema: StoredSchema, found: dict[str, str], open_schemas: set[object]
-    ) -> Mapping[str, str]:
-        """Return the texts of all schemas that one refers to; those that others need come first."""
+    def _digest(self, schema: StoredSchema) -> bytes:
+        parsed = self.parse(schema)
+        with limited_work(schema):
+            return sha256(parsed.comparable_text.encode()).digest()
+
+    def _add_texts(
+        self, schema: StoredSchema, found: dict[str, str], seen: set[str], depth: int
+    ) -> None:
+        """Add the texts of all schemas that one refers to; those that others need come first."""
         for reference in schema.references:
-            subject = SubjectName.parse(schema.subject).sibling(reference.subject)
-            target = self.state.version(subject, reference.version, deleted=True)
-            if target is None:
+            if depth > LEVELS_MAX:
                 raise invalid_schema(
-                    f'Invalid schema, details: No schema reference found for subject "{subject}" '
-                    f"and version {reference.version}"
+                    f"the references are nested more than {LEVELS_MAX} levels deep"
                 )
-            place = (target.subject, target.version)
-            if reference.name not in found and place not in open_schemas:
-                self._texts(target, found, {*open_schemas, place})
+            target = self._target(schema, reference, deleted=True)
+            if reference.name not in seen:
+                seen.add(reference.name)
+                self._add_texts(target, found, seen, depth + 1)
                 found[reference.name] = target.schema
-        return found
+
+    def _target(
+        self, schema: StoredSchema, reference: SchemaReference, *, deleted: bool
+    ) -> StoredSchema:
+        subject = SubjectName.parse(schema.subject).sibling(reference.subject)
+        target = self.state.version(subject, reference.version, deleted=deleted)
+        if target is None:
+            raise invalid_schema(
+                f'Invalid schema, details: No schema reference found for subject "{subject}" '
+                f"and version {reference.version}"
+            )
+        return target
 
 
 def _parser(schema_type: str) -> SchemaParser:
     """Return the parser of a type; its module is loaded when the first schema comes."""
     if schema_type not in _PARSERS:
-        raise invalid_schema(f"Invalid schema type {schema_type}")
+        raise invalid_schema(f"Invalid schema type {schema_type:.100}")
     module, name = _PARSERS[schema_type]
-    found: SchemaParser = getattr(import_module(f"minikafka.schema_registry.{module}"), name)
+    try:
+        found: SchemaParser = getattr(
+            import_module(f"minikafka.schema_registry.{module}"), name
+        )
+    except ImportError as error:
+        if schema_type != "PROTOBUF":
+            raise
+        message = "Protobuf schemas need another package: pip install 'minikafka[protobuf]'"
+        raise invalid_schema(message) from error
     return found

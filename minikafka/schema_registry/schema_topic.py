@@ -6,7 +6,9 @@ Counterpart: io.confluent.kafka.schemaregistry.storage.KafkaStore.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from contextlib import asynccontextmanager
+from itertools import cycle
 from typing import TYPE_CHECKING, TypeVar
 
 import msgspec
@@ -32,8 +34,7 @@ WAIT_S = 10.0
 """Time for the topic to become available, for example while it elects a leader."""
 _RETRY_S = 0.05
 _BYTES = 1 << 20
-
-_GONE = (ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.OFFSET_OUT_OF_RANGE)
+_EARLIEST = -2
 
 T = TypeVar("T")
 
@@ -63,6 +64,13 @@ class SchemaTopic:
         except KafkaError as error:
             raise RegistryError(50001, f"the topic {SCHEMAS_TOPIC} answered {error}") from error
 
+    @asynccontextmanager
+    async def newest_state(self) -> AsyncIterator[RegistryState]:
+        """Catch up, and leave the state unchanged during the block, for a reader in a thread."""
+        await self.catch_up()
+        async with self._reading:
+            yield self.state
+
     async def append(self, records: Sequence[RegistryRecord]) -> None:
         """Write records, and read them into the state.
 
@@ -86,39 +94,54 @@ class SchemaTopic:
     async def cluster_id(self) -> str:
         """Return the id of the Kafka cluster."""
         request = build_request(ApiKey.DESCRIBE_CLUSTER, 0, {})
-        broker = self._cluster.brokers[0]
-        answer = await self._cluster.client().call(broker, ApiKey.DESCRIBE_CLUSTER, 0, request)
-        return str(answer.cluster_id)
+        brokers = cycle(self._cluster.brokers)
+
+        async def ask() -> str:
+            client = self._cluster.client()
+            answer = await client.call(next(brokers), ApiKey.DESCRIBE_CLUSTER, 0, request)
+            return str(answer.cluster_id)
+
+        return await self._insist(ask)
 
     async def _read_alone(self) -> None:
         """Read under a lock: a concurrent reader could apply old records after new ones."""
         async with self._reading:
-            await self._read()
+            try:
+                await self._read()
+            except KafkaError as error:
+                if error.code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+                    self.state, self._position = RegistryState(), 0
+                    await self._create()
+                elif error.code is ErrorCode.OFFSET_OUT_OF_RANGE:
+                    await self._go_to_start()
+                else:
+                    raise
+                await self._read()
+
+    async def _go_to_start(self) -> None:
+        """Continue at the first offset. The state stays if the topic only lost old records."""
+        start = await self._cluster.client().list_offsets(SCHEMAS_TOPIC, 0, _EARLIEST)
+        if start.offset <= self._position:
+            self.state = RegistryState()
+        self._position = start.offset
 
     async def _read(self) -> None:
         client = self._cluster.client()
         while True:
-            try:
-                found = await client.fetch(
-                    SCHEMAS_TOPIC, 0, self._position, max_wait_ms=0, max_bytes=_BYTES
-                )
-            except KafkaError as error:
-                if error.code not in _GONE:
-                    raise
-                self.state, self._position = RegistryState(), 0
-                if error.code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-                    await self._create()
-                continue
+            found = await client.fetch(
+                SCHEMAS_TOPIC, 0, self._position, max_wait_ms=0, max_bytes=_BYTES
+            )
             for record in found.records:
                 try:
                     decoded = decode_record(record.key, record.value, record.timestamp_ms)
-                except msgspec.MsgspecError:
+                except (msgspec.MsgspecError, UnicodeError, RecursionError):
                     continue  # another program wrote it; Confluent's registry skips it, too
                 if decoded is not None:
                     self.state.replay(decoded)
-            self._position = found.next_offset
-            if found.next_offset >= found.high_watermark:
+            before, self._position = self._position, found.next_offset
+            if not before < found.next_offset < found.high_watermark:
                 return
+            await asyncio.sleep(0)  # the brokers run in the same loop
 
     async def _create(self) -> None:
         try:

@@ -14,6 +14,7 @@ __all__ = [
     "EVERY_CONTEXT",
     "GLOBAL_CONTEXT",
     "SubjectName",
+    "has_prefix",
     "is_valid_subject",
 ]
 
@@ -52,6 +53,14 @@ class SubjectName(NamedTuple):
         """Return the full name of a subject that this one refers to, in this context by default."""
         other = SubjectName.parse(text)
         return text if other.context != DEFAULT_CONTEXT else self.prefix + other.name
+
+
+def has_prefix(subject: str, prefix: str) -> bool:
+    """Return True if a subject begins with a prefix, in its context or with `:*:` in any."""
+    context, name = SubjectName.parse(subject)
+    wanted = SubjectName.parse(prefix.removeprefix(EVERY_CONTEXT))
+    is_near = prefix.startswith(EVERY_CONTEXT) or context == wanted.context
+    return is_near and name.startswith(wanted.name)
 
 
 def is_valid_subject(text: str, *, for_settings: bool = False) -> bool:

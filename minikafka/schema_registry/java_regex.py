@@ -1,0 +1,336 @@
+"""The patterns of JSON schemas, in the syntax of `java.util.regex`, searched without backtracking.
+
+Confluent Schema Registry compiles each pattern with Java, so Java decides which patterns are valid.
+A comparison of two schemas searches the patterns of `patternProperties` in names of properties. The
+machine of `groups/re2.py` does that in linear time; a lookahead starts a search of its own.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections.abc import Callable
+from typing import NoReturn, TypeAlias
+
+from minikafka.groups.re2 import PERL, POSIX, Part, Program, ProgramBuilder, RegexError
+from minikafka.schema_registry.parsed_schema import InvalidSchema
+from minikafka.schema_registry.schema_limits import spend
+
+__all__ = ["JavaPattern"]
+
+_Class: TypeAlias = Callable[[str], bool]
+
+_NEST_MAX = 100
+_ANY = -1  # the mask with all bits
+_LINE_ENDS = "\n\r\x85\u2028\u2029"
+_COUNTS = re.compile(r"[*+?]|\{([0-9]{1,10})(,([0-9]{0,10}))?\}")
+_GROUP = re.compile(
+    r"\?(?:(<?[=!]|>)|<([A-Za-z][A-Za-z0-9]*)>|([idmsuxUc]*)(?:-([idmsuxUc]*))?([:)]))"
+)
+_CODE = re.compile(
+    r"x([0-9A-Fa-f]{2})|x\{([0-9A-Fa-f]{1,6})\}|u([0-9A-Fa-f]{4})|0([0-3][0-7]{2}|[0-7]{1,2})|c(.)",
+    re.DOTALL,
+)
+_PROPERTY = re.compile(r"([pP])(?:\{([\w =-]+)\}|([A-Z]))")
+_QUOTE_OR_ESCAPE = re.compile(r"\\Q(.*?)(?:\\E|\Z)|\\.", re.DOTALL)
+_CONTROLS = {"t": "\t", "n": "\n", "r": "\r", "f": "\f", "a": "\a", "e": "\x1b"}
+_CATEGORY = re.compile("L[ultmo]?|M[nce]?|N[dlo]?|P[cdseifo]?|S[mcko]?|Z[slp]?|C[cfson]?")
+_ASCII_NAMES = "Lower Upper ASCII Alpha Digit Alnum Punct Graph Print Blank Cntrl XDigit Space"
+_CHECKS: dict[str, Callable[[str, int], bool]] = {
+    **dict.fromkeys(("^", r"\A", r"\G"), lambda _, at: at == 0),
+    **dict.fromkeys(("$", r"\Z"), lambda text, at: text[at : at + 2] in ("", "\n")),
+    r"\z": lambda text, at: at == len(text),
+    r"\b": lambda text, at: _is_word(text, at - 1) != _is_word(text, at),
+    r"\B": lambda text, at: _is_word(text, at - 1) == _is_word(text, at),
+}
+
+
+class JavaPattern:
+    """A valid pattern.
+
+    Raises:
+        InvalidSchema: Java refuses the pattern.
+    """
+
+    def __init__(self, pattern: str) -> None:
+        self._parser = _Parser(pattern)
+        self._part = self._parser.whole()
+        self._program: Program | None = None
+
+    def is_found_in(self, text: str) -> bool:
+        """Return whether a part of the text matches.
+
+        Raises:
+            InvalidSchema: the pattern needs backtracking, or is too large.
+        """
+        if self._program is None:
+            self._program = self._parser.compiled(self._part)
+        return _search(self._program, text, 0, anywhere=True)
+
+
+def _search(program: Program, text: str, begin: int, *, anywhere: bool) -> bool:
+    threads = program.first_threads
+    for position in range(begin, len(text) + 1):
+        spend(3 + len(program) // 4)
+        threads, ends = program.advance(threads, text, position)
+        threads += program.first_threads if anywhere else ()
+        if ends or not threads:
+            return ends
+    return False
+
+
+def _is_word(text: str, position: int) -> bool:
+    return 0 <= position < len(text) and (text[position].isalnum() or text[position] == "_")
+
+
+def _among(mask: int) -> _Class:
+    return lambda char: bool(mask >> ord(char) & 1)
+
+
+def _opposite(members: _Class) -> _Class:
+    return lambda char: not members(char)
+
+
+_CLASSES: dict[str, _Class] = {
+    "d": _among(PERL["d"]),
+    "w": _among(PERL["w"]),
+    "s": _among(POSIX["space"]),
+    "h": lambda char: char == "\t" or unicodedata.category(char) == "Zs",
+    "v": lambda char: char in f"{_LINE_ENDS}\v\f",
+}
+
+
+def _unquoted(found: re.Match[str]) -> str:
+    spend()
+    return found[0] if found[1] is None else "".join(f"\\x{{{ord(c):x}}}" for c in found[1])
+
+
+class _Parser:
+    def __init__(self, pattern: str) -> None:
+        self._shown = pattern if len(pattern) <= 200 else f"{pattern[:200]}…"
+        self._text = _QUOTE_OR_ESCAPE.sub(_unquoted, pattern)
+        self._at = 0
+        self._build = ProgramBuilder()
+        self._flags = ""
+        self._names: set[str] = set()
+        self._unsupported = ""
+
+    def whole(self) -> Part:
+        """Read the whole pattern."""
+        part = self._alternatives(0)
+        if self._next():
+            self._fail("unmatched closing parenthesis")
+        return part
+
+    def compiled(self, part: Part) -> Program:
+        """Return the program of a part."""
+        try:
+            if self._unsupported:
+                raise RegexError(f"this registry does not match {self._unsupported}")
+            program = self._build.program(part)
+        except RegexError as error:
+            raise InvalidSchema(
+                f"the pattern {self._shown!r} cannot be compared with names of properties: "
+                f"{error}"
+            ) from None
+        spend(len(program))
+        return program
+
+    def _fail(self, problem: str) -> NoReturn:
+        raise InvalidSchema(
+            f"the pattern {self._shown!r} is not a regular expression of Java: {problem}"
+        )
+
+    def _next(self) -> str:
+        return self._text[self._at : self._at + 1]
+
+    def _skip(self, text: str) -> bool:
+        found = self._text.startswith(text, self._at)
+        self._at += len(text) if found else 0
+        return found
+
+    def _read(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+        found = pattern.match(self._text, self._at)
+        self._at = found.end() if found else self._at
+        return found
+
+    def _alternatives(self, depth: int) -> Part:
+        if depth > _NEST_MAX:
+            self._fail(f"groups are nested more than {_NEST_MAX} levels deep")
+        sequences: list[list[Part]] = [[]]
+        while self._next() not in ("", ")"):
+            spend(15)
+            if self._skip("|"):
+                sequences.append([])
+            elif "x" in self._flags and self._next() in "# \t\r\n":
+                end = self._text.find("\n", self._at) if self._next() == "#" else self._at
+                self._at = len(self._text) if end < 0 else end + 1
+            elif (atom := self._atom(depth)) is not None:
+                sequences[-1].append(self._repeated(atom))
+        return self._build.either([self._build.sequence(each) for each in sequences])
+
+    def _repeated(self, part: Part) -> Part:
+        counts = self._read(_COUNTS)
+        if counts is None:
+            if self._next() == "{":
+                self._fail("illegal repetition; write \\{ for a brace")
+            return part
+        if self._skip("+"):
+            self._unsupported = "possessive repetitions"
+        else:
+            self._skip("?")
+        if counts[1] is None:
+            return self._build.repeat(part, counts[0] == "+", 1 if counts[0] == "?" else None)
+        low = int(counts[1])
+        high = low if counts[2] is None else int(counts[3]) if counts[3] else None
+        if not low <= (low if high is None else high) < 2**31:
+            self._fail("illegal repetition range")
+        return self._build.repeat(part, low, high)
+
+    def _atom(self, depth: int) -> Part | None:
+        """Read an atom, or return None if it only sets flags."""
+        char = self._next()
+        if char == "{":
+            return self._build.sequence([])  # Java repeats an empty text
+        if char in "*+?":
+            self._fail(f"dangling meta character {char}")
+        if self._skip("("):
+            return self._group(depth)
+        for mark in (char, self._text[self._at : self._at + 2]):
+            if mark in _CHECKS and self._skip(mark):
+                return self._build.check(_CHECKS[mark])
+        if self._skip("."):
+            ends = "" if "s" in self._flags else _LINE_ENDS
+            return self._one_of(lambda char: char not in ends)
+        if self._is_irregular_escape():
+            self._unsupported = "back references, \\R and \\X"
+            return self._build.sequence([])
+        item = self._item(depth)
+        return self._one_of(self._range(item, item) if isinstance(item, str) else item)
+
+    def _is_irregular_escape(self) -> bool:
+        if self._skip("\\k<"):
+            end = self._text.find(">", self._at)
+            if end < 0 or self._text[self._at : end] not in self._names:
+                self._fail("a named group does not exist")
+            self._at = end + 1
+            return True
+        return self._next() == "\\" and any(self._skip(f"\\{each}") for each in "123456789RX")
+
+    def _one_of(self, members: _Class) -> Part:
+        check = self._build.check(lambda text, at: at < len(text) and members(text[at]))
+        return self._build.sequence([check, self._build.char(_ANY)])
+
+    def _group(self, depth: int) -> Part | None:
+        outer, kind = self._flags, None
+        if self._next() == "?":
+            found = self._read(_GROUP) or self._fail("unknown kind of group")
+            kind, name, added, removed, end = found.groups()
+            if name in self._names:
+                self._fail(f"the group {name} is defined twice")
+            self._names.update([name] if name else ())
+            self._flags = "".join(sorted({*outer, *(added or "")} - {*(removed or "")}))
+            if self._flags.strip("is"):
+                self._unsupported = "other flags than i and s"
+            if end == ")":
+                return None
+        part = self._alternatives(depth + 1)
+        self._flags = outer
+        if not self._skip(")"):
+            self._fail("unclosed group")
+        if kind in ("=", "!"):
+            return self._lookahead(part, wanted=kind == "=")
+        if kind is not None:
+            self._unsupported = "lookbehinds and atomic groups"
+        return part
+
+    def _lookahead(self, part: Part, *, wanted: bool) -> Part:
+        programs: list[Program] = []
+
+        def check(text: str, position: int) -> bool:
+            if not programs:
+                programs.append(self.compiled(part))
+            return _search(programs[0], text, position, anywhere=False) == wanted
+
+        return self._build.check(check)
+
+    # --- characters ------------------------------------------------------------------------
+
+    def _item(self, depth: int) -> str | _Class:
+        """Read one character, or a class."""
+        if self._skip("["):
+            return self._class(depth + 1)
+        is_escaped = self._skip("\\")
+        if is_escaped and (found := self._read(_CODE)):
+            return self._character(found)
+        if is_escaped and (found := self._read(_PROPERTY)):
+            members = self._property(found[2] or found[3])
+            return members if found[1] == "p" else _opposite(members)
+        char = self._next() or self._fail("the pattern ends inside an escape or a class")
+        self._at += 1
+        if not is_escaped or not (char.isascii() and char.isalnum()):
+            return char
+        if char.lower() in _CLASSES:
+            return _CLASSES[char] if char.islower() else _opposite(_CLASSES[char.lower()])
+        return _CONTROLS.get(char) or self._fail(f"illegal escape sequence \\{char}")
+
+    def _character(self, found: re.Match[str]) -> str:
+        if found[5] is not None:
+            return chr(ord(found[5]) ^ 64)
+        code = int(found[4], 8) if found[4] else int(found[1] or found[2] or found[3], 16)
+        if code > 0x10FFFF:
+            self._fail("the code of a character is too large")
+        low = _CODE.match(self._text, self._at + 1) if self._next() == "\\" else None
+        if 0xD800 <= code < 0xDC00 and low and low[3] and 0xDC00 <= int(low[3], 16) < 0xE000:
+            self._at = low.end()
+            code = 0x10000 + ((code - 0xD800) << 10) + int(low[3], 16) - 0xDC00
+        return chr(code)
+
+    def _property(self, name: str) -> _Class:
+        category = name.removeprefix("Is")
+        if _CATEGORY.fullmatch(category):
+            return lambda char: unicodedata.category(char).startswith(category)
+        if name in _ASCII_NAMES.split():
+            return _among(POSIX[name.lower()])
+        if not (name.startswith(("Is", "In", "java")) or "=" in name or name in ("LC", "LD")):
+            self._fail(f"unknown character property {name}")
+        self._unsupported = f"the character property {name}"
+        return lambda _: False
+
+    def _range(self, low: str, high: str) -> _Class:
+        if "i" not in self._flags:
+            return lambda char: low <= char <= high
+        return lambda char: (
+            low <= char <= high or (char.isascii() and low <= char.swapcase() <= high)
+        )
+
+    def _class(self, depth: int) -> _Class:
+        """Read a class after its opening bracket."""
+        if depth > _NEST_MAX:
+            self._fail(f"classes are nested more than {_NEST_MAX} levels deep")
+        negated, begin = self._skip("^"), self._at
+        unions: list[list[_Class]] = [[]]  # `&&` intersects them
+        while self._at == begin or not self._skip("]"):
+            spend(5)
+            if self._skip("&&"):
+                unions.append([])
+            else:
+                unions[-1].append(self._member(depth))
+        size = sum(map(len, unions))
+
+        def members(char: str) -> bool:
+            spend(size // 4)
+            return negated != all(any(each(char) for each in one) for one in unions if one)
+
+        return members
+
+    def _member(self, depth: int) -> _Class:
+        low = self._item(depth)
+        if not isinstance(low, str):
+            return low
+        if self._text.startswith(("-]", "-["), self._at) or not self._skip("-"):
+            return self._range(low, low)
+        high = self._item(depth)
+        if not isinstance(high, str) or high < low:
+            self._fail("illegal character range")
+        return self._range(low, high)
