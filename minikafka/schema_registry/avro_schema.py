@@ -147,13 +147,11 @@ class _Comparison:
             by_name = self._branches[id(union)] = {}
             for branch in union.parts:
                 spend(2 + len(branch.aliases))
-                for name in (branch.short_name, *branch.aliases):
+                for name in (f".{branch.name}", branch.short_name, *branch.aliases):
                     by_name.setdefault(name, []).append(branch)
-        for name in (writer.short_name, writer.name):
-            candidates = by_name.get(name, [])
-            spend(len(candidates) // 10)
-            # Types of many namespaces can have the same short name.
-            for branch in sorted(candidates, key=lambda each: each.name != writer.name):
+        # The same full name comes first: types of many namespaces can have one short name.
+        for name in (f".{writer.name}", writer.short_name, writer.name):
+            for branch in by_name.get(name, ()):
                 if not (yield TypePair(branch, writer, path)):
                     return True
         return False

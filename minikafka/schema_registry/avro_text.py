@@ -12,7 +12,7 @@ from typing import Any
 
 import msgspec
 
-from minikafka.schema_registry.avro_types import AvroField, AvroType
+from minikafka.schema_registry.avro_types import PRIMITIVES, AvroField, AvroType
 from minikafka.schema_registry.schema_limits import check_depth, spend
 
 __all__ = ["avro_text"]
@@ -41,7 +41,8 @@ class _Writer:
         if not kind.name:
             return self._unnamed(kind, namespace, depth + 1)
         if kind.name in self._defined:
-            return kind.short_name if kind.namespace == namespace else kind.name
+            is_clear = kind.namespace == namespace and kind.short_name not in PRIMITIVES
+            return kind.short_name if is_clear else kind.name
         self._defined.add(kind.name)
         node: dict[str, Any] = {"type": kind.kind, "name": kind.short_name}
         if kind.namespace != namespace:

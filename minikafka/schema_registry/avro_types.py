@@ -214,6 +214,8 @@ class _Parser:
         for each in (name, *found.aliases):
             for part in each.split("."):
                 self._check_name(part)
+        if not found.short_name:
+            raise InvalidSchema(f"Empty name: {_shown(node)}")
         if self._is_new and name in PRIMITIVES:
             raise InvalidSchema(f"Schemas may not be named after primitives: {name}")
         if self._known.setdefault(name, found) is not found:

@@ -38,7 +38,8 @@ For the problems of inner types it yields a `TypePair`, and receives their list.
 
 def compare_deeply(compare: Callable[[TypePair], Comparing], first: TypePair) -> list[Any]:
     """Return the problems of a pair. A cycle back to a pair adds no problem."""
-    found: dict[tuple[int, int], list[Any]] = {(id(first.one), id(first.other)): []}
+    none: list[Any] = []
+    found = {_key(first): none}
     stack: list[tuple[TypePair, Comparing, list[Any]]] = [(first, compare(first), [])]
     answer: list[Any] | None = None
     while stack:
@@ -49,13 +50,18 @@ def compare_deeply(compare: Callable[[TypePair], Comparing], first: TypePair) ->
         except StopIteration:
             step = None
         if step is None:
-            answer = found[id(pair.one), id(pair.other)] = problems
+            answer = found[_key(pair)] = problems or none
             stack.pop()
         elif not isinstance(step, TypePair):
             problems.append(step)
             answer = None
-        elif (answer := found.get(key := (id(step.one), id(step.other)))) is None:
+        elif (answer := found.get(key := _key(step))) is None:
             spend(10)
-            found[key] = []
+            found[key] = none
             stack.append((step, compare(step), []))
     return answer or []
+
+
+def _key(pair: TypePair) -> int:
+    """Return a number, which Python's collector does not have to visit as it does a tuple."""
+    return id(pair.one) << 64 | id(pair.other)

@@ -127,7 +127,7 @@ def draft_of(root: Any) -> int:
     return _DRAFTS_BY_URL.get(url.removesuffix("#"), 7) if isinstance(url, str) else 7
 
 
-def valid_keywords(node: Mapping[str, Any], draft: int, *, strict: bool) -> dict[str, Any]:
+def valid_keywords(node: Mapping[str, Any], draft: int, *, strict: bool) -> Mapping[str, Any]:
     """Return the keywords of a schema that have an effect in its draft.
 
     Args:
@@ -150,7 +150,7 @@ def valid_keywords(node: Mapping[str, Any], draft: int, *, strict: bool) -> dict
                 found[keyword] = value
     if strict:
         _check_further(found, draft)
-    return found
+    return node if len(found) == len(node) else found
 
 
 def _check_further(keywords: Mapping[str, Any], draft: int) -> None:

@@ -18,7 +18,7 @@ from minikafka.schema_registry.protobuf_parser import BLOCK_LEVELS_MAX, literal_
 from minikafka.schema_registry.protobuf_types import SCALARS, ProtobufTypes
 from minikafka.schema_registry.schema_limits import spend
 
-__all__ = ["normal_file", "plain_file", "with_maps"]
+__all__ = ["check_types", "normal_file", "plain_file", "with_maps"]
 
 _TRUE = ast.Identifier("true")
 _CUSTOM = re.compile(r"\(([\w.]+)\)((?:\.\w+){0,%d})" % (BLOCK_LEVELS_MAX // 4))  # noqa: UP031
@@ -74,18 +74,20 @@ def _entry_types(found: Any) -> tuple[str, str] | None:
     return None
 
 
-def normal_file(file: ast.File, types: ProtobufTypes, *, strict: bool) -> ast.File:
-    """Return the normal form of a file from `plain_file`.
-
-    Raises:
-        InvalidSchema: `strict` is true, and no file defines a type.
-    """
-    elements = _Rewriter(types, strict).elements(file.file_elements, types.package)
+def normal_file(file: ast.File, types: ProtobufTypes) -> ast.File:
+    """Return the normal form of a file from `plain_file`. Unknown types keep their names."""
+    elements = _Rewriter(types, strict=False).elements(file.file_elements, types.package)
     return ast.File(file.syntax, file.edition, elements)
 
 
+def check_types(file: ast.File, types: ProtobufTypes) -> None:
+    """Raise InvalidSchema if a file from `plain_file` uses a type that no file defines."""
+    for each in file.file_elements:
+        _Rewriter(types, strict=True).elements([each], types.package)
+
+
 class _Rewriter:
-    def __init__(self, types: ProtobufTypes, strict: bool) -> None:
+    def __init__(self, types: ProtobufTypes, *, strict: bool) -> None:
         self._types = types
         self._strict = strict
 
@@ -198,6 +200,7 @@ class _Rewriter:
 
 def _rank(found: Any) -> tuple[int, str] | None:
     """Return the place of a declaration among those of its kind; None for an empty `oneof`."""
+    spend()
     if isinstance(found, ast.OneOf):
         return next(
             ((each.number, "") for each in found.elements if hasattr(each, "number")), None

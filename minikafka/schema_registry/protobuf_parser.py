@@ -37,6 +37,7 @@ _ESCAPE = re.compile(
 )
 _CONTROLS = dict(zip(b"abfnrtv", b"\a\b\f\n\r\t\v", strict=True))
 _LABELS = {each.value.lower(): each for each in ast.FieldCardinality}
+_NO_OPTIONS: Any = ()  # a list for each field would double the objects that Python's collector visits
 _LAST_OPTIONS = {"default": 1, "json_name": 2}
 
 
@@ -283,10 +284,10 @@ class _Parser:
     def _option_line(self) -> Any:
         return self._ended(self._option())
 
-    def _options(self) -> list[ast.Option]:
+    def _options(self) -> Any:
         """Read the options in brackets, if there are any."""
         if not self._skip("["):
-            return []
+            return _NO_OPTIONS
         found = self._separated(self._option)
         self._expect("]")
         return sorted(found, key=lambda each: _LAST_OPTIONS.get(each.name, 0))

@@ -15,7 +15,7 @@ from proto_schema_parser import ast
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.protobuf_changes import changed_encodings
 from minikafka.schema_registry.protobuf_descriptors import file_of_descriptor, serialized_file
-from minikafka.schema_registry.protobuf_normal import normal_file, plain_file
+from minikafka.schema_registry.protobuf_normal import check_types, normal_file, plain_file
 from minikafka.schema_registry.protobuf_parser import parse_proto
 from minikafka.schema_registry.protobuf_text import protobuf_text
 from minikafka.schema_registry.protobuf_types import SCALARS, ProtobufTypes
@@ -36,10 +36,11 @@ def parse_protobuf_schema(
     """Return the parsed schema; see `SchemaParser`."""
     file = _parsed(text)
     imported = {name: plain_file(_parsed(each)) for name, each in references.items()}
-    types = ProtobufTypes(plain_file(file), imported)
+    plain = plain_file(file)
+    types = ProtobufTypes(plain, imported)
     if is_new:
         _check_file(file)
-        normal_file(plain_file(file), types, strict=True)
+        check_types(plain, types)
     return ProtobufSchema(protobuf_text(file), types, tuple(imported))
 
 
@@ -70,7 +71,7 @@ class ProtobufSchema:
     def normal_text(self) -> str:
         """The text with full names, and with sorted imports, options and fields."""
         file = plain_file(parse_proto(self.text))
-        return protobuf_text(normal_file(file, self._types, strict=False))
+        return protobuf_text(normal_file(file, self._types))
 
     @cached_property
     def comparable_text(self) -> str:
@@ -152,6 +153,7 @@ def _check_block(elements: list[Any], place: str, *, is_proto3: bool) -> None:
     if numbers and not 0 < min(numbers) <= max(numbers) <= _FIELD_NUMBER_MAX:
         raise InvalidSchema(f"the field numbers of {place} must be 1 to {_FIELD_NUMBER_MAX}")
     for each in members:
+        spend()
         if isinstance(each, ast.Extension):
             _check_block(each.elements, f"extend {each.typeName}", is_proto3=is_proto3)
         elif isinstance(each, ast.Message | ast.Group | ast.Enum | ast.Service):

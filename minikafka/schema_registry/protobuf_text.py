@@ -24,9 +24,9 @@ _SPECIAL = re.compile("[\x00-\x1f\\\\'\"\udc80-\udcff]")
 def protobuf_text(file: ast.File) -> str:
     """Return the canonical text of a file."""
     elements = file.file_elements
-    head = [f'syntax = "{file.syntax}";'] if file.syntax else []
+    head = [f"syntax = {_quoted(file.syntax)};"] if file.syntax else []
     if file.edition:
-        head = [f'edition = "{file.edition}";']
+        head = [f"edition = {_quoted(file.edition)};"]
     head += [f"package {each.name};" for each in elements if isinstance(each, ast.Package)]
     imports = sorted(
         (each for each in elements if isinstance(each, ast.Import)),

@@ -72,7 +72,7 @@ class ProtobufField(Struct, frozen=True, gc=False):
     key_type: str = ""
 
 
-class NamedType(Struct):
+class NamedType(Struct, gc=False):
     """A message or an enum.
 
     Attributes:
