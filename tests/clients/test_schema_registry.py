@@ -161,3 +161,65 @@ def test_cluster_without_registry_names_the_argument():
         _ = Cluster(1).schema_registry_url
     with pytest.raises(ValueError, match="not 70000"):
         Cluster(1, schema_registry=70_000)
+
+
+def protobuf_order() -> Any:
+    """Return the class of a message whose file imports another one."""
+    item = descriptor_pb2.FileDescriptorProto(
+        name="item.proto", package="shop", syntax="proto3"
+    )
+    item.message_type.add(name="Item").field.add(name="name", number=1, type=9, label=1)
+    order = descriptor_pb2.FileDescriptorProto(
+        name="order.proto", package="shop", syntax="proto3", dependency=["item.proto"]
+    )
+    order.message_type.add(name="Order").field.add(
+        name="item", number=1, type=11, label=1, type_name=".shop.Item"
+    )
+    pool = descriptor_pool.DescriptorPool()
+    pool.Add(item)
+    pool.Add(order)
+    return message_factory.GetMessageClass(pool.FindMessageTypeByName("shop.Order"))
+
+
+PROTO_HEAD = 'syntax = "proto3"; package shop;'
+# By type: the name of the reference, its text, and the text that uses it.
+WITH_REFERENCE = {
+    "AVRO": (
+        "Item",
+        json.dumps({**USER, "name": "Item"}),
+        json.dumps({**USER, "fields": [{"name": "item", "type": "Item"}]}),
+    ),
+    "JSON": (
+        "item.json",
+        '{"type": "object", "required": ["name"]}',
+        '{"title": "Order", "properties": {"item": {"$ref": "item.json"}}}',
+    ),
+    "PROTOBUF": (
+        "item.proto",
+        f"{PROTO_HEAD} message Item {{ string name = 1; }}",
+        f'{PROTO_HEAD} import "item.proto"; message Order {{ Item item = 1; }}',
+    ),
+}
+
+
+@pytest.mark.parametrize("kind", WITH_REFERENCE)
+@pytest.mark.parametrize("option", ["use.latest.version", "normalize.schemas"])
+def test_serializer_uses_a_deployed_schema_with_a_reference(cluster, client, kind, option):
+    """A deployment registers the texts, and the application registers nothing."""
+    name, inner, outer = WITH_REFERENCE[kind]
+    schema = registry.Schema(outer, kind, [registry.SchemaReference(name, name, 1)])
+    client.register_schema(name, registry.Schema(inner, kind), normalize_schemas=True)
+    client.register_schema(f"{kind}-value", schema, normalize_schemas=True)
+    options, value = {"auto.register.schemas": False, option: True}, {"item": ADA}
+    with registry.SchemaRegistryClient({"url": cluster.schema_registry_url}) as fresh:
+        if kind == "AVRO":
+            write = avro.AvroSerializer(fresh, schema, conf=options)
+            read = avro.AvroDeserializer(fresh)
+        elif kind == "JSON":
+            write = json_schema.JSONSerializer(schema, fresh, conf=options)
+            read = json_schema.JSONDeserializer(None, schema_registry_client=fresh)
+        else:
+            order = protobuf_order()
+            write, value = protobuf.ProtobufSerializer(order, fresh, options), order(item=ADA)
+            read = protobuf.ProtobufDeserializer(order, {}, fresh)
+        assert read(write(value, context(kind)), context(kind)) == value

@@ -131,3 +131,40 @@ def test_what_would_be_too_large_is_refused(regex: str) -> None:
     """Depth and size of a program are bounded."""
     with pytest.raises(RegexError):
         compile_regex(regex)
+
+
+def test_long_list_of_topics_is_accepted() -> None:
+    """The limits are above the expressions that list each topic."""
+    program = compile_regex("|".join(f"orders-region-{number}" for number in range(3_000)))
+    assert [program.matches(f"orders-region-{each}") for each in (0, 2_999, 3_000)] == [
+        True,
+        True,
+        False,
+    ]
+
+
+@pytest.mark.parametrize(
+    ("regex", "reason"),
+    [
+        ("a" * 100_001, "too large: the limit is 100,000 characters"),
+        ("(a{1000}){1000}", "too large: the limit is 100,000 characters after"),
+        ("(a{0,1000}){20}", "too large: the limit is 10,000 alternatives"),
+        ("(((){1000}){1000}){1000}", "too large: the limit is 500,000 parts"),
+        ("a" + "*(?i)" * 2_000, "nests too deeply"),
+    ],
+    ids=["length", "repetitions", "alternatives", "empty groups", "stacked repetitions"],
+)
+def test_message_names_the_limit(regex: str, reason: str) -> None:
+    """An expression that is only too large is not called invalid."""
+    with pytest.raises(RegexError, match=reason):
+        compile_regex(regex)
+
+
+@given(st.lists(st.text(alphabet="ab-\n", max_size=4), max_size=8))
+def test_earlier_texts_do_not_change_a_match(texts: list[str]) -> None:
+    """A program remembers moves, which can depend on the character before."""
+    regex = r"(?sm).*\ba.?$.*"
+    used = compile_regex(regex)
+    assert [used.matches(each) for each in texts] == [
+        compile_regex(regex).matches(each) for each in texts
+    ]

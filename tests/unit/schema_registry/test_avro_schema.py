@@ -144,3 +144,56 @@ def test_referenced_type_is_named_and_not_repeated():
     assert parse(schema.whole_text).text == schema.whole_text
     with pytest.raises(InvalidSchema, match=r"Undefined schema: shop\.Address"):
         parse(text)
+
+
+FIXED = {"type": "fixed", "name": "F", "size": 1}
+
+
+@pytest.mark.parametrize(
+    ("text", "reason"),
+    [
+        (record(field("a", {"type": ["null", "long"]})), "No type"),
+        (record(aliases="Old"), "aliases not an array"),
+        (record(aliases=[1]), "alias not a string"),
+        (record(name="string"), "named after primitives"),
+        (json.dumps({**FIXED, "size": -1}), "Invalid fixed size"),
+        (record(field("a", FIXED), field("b", {**FIXED, "size": 2})), "Can't redefine: F"),
+        (record(field("a", ["double", "null"], default="NaN")), "Invalid default"),
+        (record(field("a", "User", default={})), "nested more than"),
+        ('"int" /* ', "a comment has no end"),
+    ],
+)
+def test_schema_that_the_java_library_refuses_is_refused(text, reason):
+    """Otherwise a test would pass with a schema that production refuses."""
+    with pytest.raises(InvalidSchema, match=reason):
+        parse(text)
+
+
+@pytest.mark.parametrize(
+    ("given", "plain"),
+    [
+        (f"// a\n/* b */{record(doc='http://c')}", record(doc="http://c")),
+        (
+            record(field("a", "double", default="1.5")),
+            record(field("a", "double", default=1.5)),
+        ),
+        (
+            record(field("a", "F"), field("b", FIXED)),
+            record(field("a", FIXED), field("b", "F")),
+        ),
+        (
+            record(field("a", FIXED), field("b", FIXED)),
+            record(field("a", FIXED), field("b", "F")),
+        ),
+        (record(doc=1), record()),
+    ],
+)
+def test_notations_of_the_java_library_are_accepted(given, plain):
+    """Comments, numbers as texts, and definitions that come late or twice."""
+    assert parse(given).text == parse(plain).text
+
+
+def test_name_of_a_primitive_keeps_its_namespace():
+    """Without the namespace, the registry's own text would mean another type."""
+    text = record(field("next", ["null", "shop.string"]), name="shop.string")
+    assert '["null","shop.string"]' in parse(text).text

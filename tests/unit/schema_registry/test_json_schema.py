@@ -121,3 +121,68 @@ def test_reference_can_be_another_schema():
     (problem,) = new.problems_with(old, ("new", "old"))
     assert "TYPE_CHANGED" in problem
     assert "#/properties/home" in problem
+
+
+MODERN = {"$schema": "https://json-schema.org/draft/2020-12/schema"}
+DRAFT_4 = {"$schema": "http://json-schema.org/draft-04/schema#"}
+
+
+@pytest.mark.parametrize(
+    ("schema", "is_valid"),
+    [
+        (thing({"a": {**TEXT, "required": True}}), False),
+        ({"minimum": "5"}, False),
+        ({"multipleOf": 0}, False),
+        ({"not": {"pattern": "(a"}}, False),
+        ({"exclusiveMinimum": True}, False),
+        ({**DRAFT_4, "exclusiveMinimum": True}, True),
+        ({"items": [TEXT]}, True),
+        ({**MODERN, "items": [TEXT]}, False),
+        ({"definitions": {"unused": {"type": 1}}}, True),
+        ({**MODERN, "$defs": {"unused": {"type": 1}}}, False),
+        ({"required": ["a", "a"], "minLength": -1}, True),
+        (thing({"$ref": TEXT, "enum": {"$ref": "#"}}), True),
+    ],
+)
+def test_draft_decides_which_keywords_are_valid(schema, is_valid):
+    """A stored schema is read in any case, and can be compared."""
+    text = json.dumps(schema)
+    if is_valid:
+        parse_json_schema(text, {})
+    else:
+        with pytest.raises(InvalidSchema):
+            parse_json_schema(text, {})
+    stored = parse_json_schema(text, {}, is_new=False)
+    assert stored.problems_with(stored, ("new", "old")) == []
+
+
+@pytest.mark.parametrize(("draft", "is_compatible"), [({}, True), (MODERN, False)])
+def test_keywords_beside_a_reference_count_in_modern_drafts(draft, is_compatible):
+    """Draft 7 ignores them."""
+    old = {**draft, "$defs": {"word": TEXT}, "$ref": "#/$defs/word"}
+    assert (kinds(old, {**old, "maxLength": 4}) == []) == is_compatible
+
+
+def test_new_condition_is_incompatible():
+    """Its `then` can forbid old values."""
+    assert kinds(thing(), thing(**{"if": {"required": ["a"]}, "then": False})) == [
+        "TYPE_CHANGED"
+    ]
+
+
+def test_parts_of_a_union_find_their_partners_in_any_order():
+    """The first fitting partner is not always the right one."""
+    short, long = ({**TEXT, "maxLength": each} for each in (1, 5))
+    wider = [{**TEXT, "maxLength": 9}, {**TEXT, "maxLength": 2}]
+    assert kinds({"oneOf": [short, long]}, {"oneOf": wider}) == []
+    assert kinds({"oneOf": [short, long]}, {"oneOf": [wider[1], NUMBER]}) == [
+        "COMBINED_TYPE_SUBSCHEMAS_CHANGED"
+    ]
+
+
+def test_reference_is_relative_to_the_id():
+    """The name of a reference and `$ref` can spell one URI in two ways."""
+    text = json.dumps({"$id": "https://shop.example/a/order.json", "$ref": "../b/item.json"})
+    parse_json_schema(text, {"https://shop.example/b/item.json": "{}"})
+    with pytest.raises(InvalidSchema, match="add it to the references"):
+        parse_json_schema(text, {"https://shop.example/a/item.json": "{}"})

@@ -1,6 +1,10 @@
 """Protobuf schemas in the registry. Texts and verdicts are those of Confluent Schema Registry 8."""
 
+from base64 import b64decode, b64encode
+
 import pytest
+from google.protobuf.descriptor_pb2 import FileDescriptorProto
+from google.protobuf.descriptor_pool import DescriptorPool
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.protobuf_schema import parse_protobuf_schema
@@ -119,3 +123,93 @@ def test_invalid_schema_is_refused_with_a_reason(text, reason):
     """The message names what is wrong."""
     with pytest.raises(InvalidSchema, match=reason):
         parse_protobuf_schema(text, {})
+
+
+def parse(text, **options):
+    """Parse a file without references."""
+    return parse_protobuf_schema(text, {}, **options)
+
+
+@pytest.mark.parametrize(
+    ("text", "reason"),
+    [
+        (message("required int32 a = 1;"), "proto3 forbids"),
+        ("message A { int32 a = 1; }", "needs a label in proto2"),
+        (message() + "enum Order { A = 0; }", "has the name Order twice"),
+        (message("int32 a = 1; oneof o { int32 b = 1; }"), "has the field number 1 twice"),
+        (message("int32 a = 0;"), "must be 1 to"),
+        (message("map<float, int32> a = 1;"), "the key of map a"),
+        (message("google.protobuf.Nope a = 1;"), "Could not resolve type"),
+        (HEAD + "service S { rpc R (A) returns (A); }", "Could not resolve type: A"),
+        ('edition = "2023";', "editions are not supported"),
+    ],
+)
+def test_new_file_follows_the_rules_of_protobuf(text, reason):
+    """A stored file is read in any case."""
+    with pytest.raises(InvalidSchema, match=reason):
+        parse(text)
+    assert parse(text, is_new=False).text
+
+
+@pytest.mark.parametrize(
+    ("given", "canonical"),
+    [
+        (r'"Post\\Mail"', r'"Post\\Mail"'),
+        ("""'a"' /* joined */ "b" """, r'"a\"b"'),
+        (r'"\x41\101\n\303\251"', r'"AA\né"'),
+        (r'"\377"', r'"\377"'),
+    ],
+)
+def test_string_keeps_its_value(given, canonical):
+    """So the registry's own text is the same schema."""
+    text = parse(f"{HEAD}option (a) = {given};").text
+    assert text == f"{HEAD}\noption (a) = {canonical};\n"
+    assert parse(text).text == text
+
+
+def test_normal_text_ignores_order_and_notation():
+    """Only the order of messages counts."""
+    one = message("Order b = 2 [lazy = true, deprecated = true]; reserved 9, 7; int32 a = 0x1;")
+    two = message(
+        "int32 a = 1; .shop.Order b = 2 [deprecated = true, lazy = true]; reserved 7, 9;"
+    )
+    assert parse(one).text != parse(two).text
+    assert parse(one).normal_text == parse(two).normal_text
+    first, second = "message A {}", "message B {}"
+    assert parse(first + second).normal_text != parse(second + first).normal_text
+
+
+def test_descriptor_has_all_that_clients_use():
+    """Protobuf's library builds the descriptor; defaults, extensions and tags come back."""
+    text = """syntax = "proto2"; import "confluent/meta.proto";
+        message A {
+          optional bytes b = 1 [default = "\\000\\377", json_name = "B"];
+          optional string s = 2 [(confluent.field_meta) = { tags: ["PII", "X"] }];
+          extensions 10 to max;
+        }
+        extend A { optional sint32 z = 10 [default = -1]; }"""
+    serialized = parse(text).text_in("serialized")
+    assert parse(serialized).text == parse(text).text
+    file = FileDescriptorProto.FromString(b64decode(serialized))
+    del file.dependency[:]
+    pool = DescriptorPool()
+    pool.Add(file)
+    assert pool.FindFieldByName("A.b").default_value == b"\x00\xff"
+    assert pool.FindExtensionByName("z").default_value == -1
+
+
+def test_nested_message_keeps_its_position_behind_a_map():
+    """A record names its message by position, and protoc counts the entries of maps."""
+    text = message("map<string, int32> counts = 1; message Item {}")
+    file = FileDescriptorProto.FromString(b64decode(parse(text).text_in("serialized")))
+    nested = file.message_type[0].nested_type
+    nested.reverse()
+    assert [each.name for each in nested] == ["CountsEntry", "Item"]
+    sent = parse(b64encode(file.SerializeToString()).decode())
+    returned = FileDescriptorProto.FromString(b64decode(sent.text_in("serialized")))
+    assert [each.name for each in returned.message_type[0].nested_type] == [
+        "CountsEntry",
+        "Item",
+    ]
+    assert sent.normal_text == parse(text).normal_text
+    assert kinds(text, sent.text) == kinds(sent.text, text) == []
