@@ -209,7 +209,8 @@ class _Parser:
         stated = _text(node, "namespace")
         name = _full(name, outer if stated is None else stated)
         found = AvroType(kind, name, _text(node, "doc"))
-        found.aliases = tuple(_full(alias, found.namespace) for alias in self._aliases(node))
+        aliases = (_full(alias, found.namespace) for alias in self._aliases(node))
+        found.aliases = tuple(dict.fromkeys(aliases))
         found.properties = _properties(node, _OF_ENUMS if kind == "enum" else _OF_TYPES)
         for each in (name, *found.aliases):
             for part in each.split("."):

@@ -75,7 +75,8 @@ def _indented(lines: Sequence[str]) -> list[str]:
 
 
 def _message(found: ast.Message) -> list[str]:
-    elements = found.elements
+    # A message can have very many fields, so only one pass goes over them.
+    elements = [each for each in found.elements if not isinstance(each, ast.Field)]
     one_ofs = (
         _block(
             f"oneof {each.name}",
@@ -91,7 +92,7 @@ def _message(found: ast.Message) -> list[str]:
         f"message {found.name}",
         [_reserved(each) for each in elements if isinstance(each, ast.Reserved)],
         _options(elements),
-        _fields(elements),
+        _fields(found.elements),
         _lines(one_ofs),
         _groups(elements),
         _lines(

@@ -7,12 +7,14 @@ turn of the event loop, because the brokers run in that loop.
 from __future__ import annotations
 
 import asyncio
+import gc
 import hmac
 import threading
 from base64 import b64decode
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import nullcontext
+from contextlib import ExitStack, nullcontext
+from itertools import count
 from typing import TypeVar
 
 import msgspec
@@ -35,6 +37,12 @@ _CONSUMED = (*_PRODUCED, "application/octet-stream")
 _LIMITS = Limits()
 _TURN_WAIT_S = 0.05
 """The longest pause of the thread. A test with an `AsyncCluster` can block the loop."""
+_LONG_WORK_PAUSES = 50
+"""After this many pauses the work is long, and Python's collector stays off until its end.
+
+A collection stops all threads while it visits the objects of a large schema. Most of them are freed
+by their reference counts when the work ends.
+"""
 
 T = TypeVar("T")
 
@@ -146,19 +154,22 @@ class _Worker:
     async def run(self, function: Callable[[], T]) -> T:
         """Return the result of a function. A cancellation ends the function at its next pause."""
         loop, loop_thread = asyncio.get_running_loop(), threading.get_ident()
-        is_wanted = True
+        is_wanted, pauses, at_end = True, count(), ExitStack()
 
         def pause() -> None:
             if not is_wanted:
                 raise asyncio.CancelledError
             if threading.get_ident() != loop_thread:
+                if next(pauses) == _LONG_WORK_PAUSES and gc.isenabled():
+                    gc.disable()
+                    at_end.callback(gc.enable)
                 # Without this, the loop would wait 5 ms for the GIL after each system call.
                 turn = threading.Event()
                 loop.call_soon_threadsafe(turn.set)
                 turn.wait(_TURN_WAIT_S)
 
         def work() -> T:
-            with pausing(pause):
+            with at_end, pausing(pause):
                 return function()
 
         try:

@@ -186,6 +186,7 @@ def test_schema_that_the_java_library_refuses_is_refused(text, reason):
             record(field("a", FIXED), field("b", "F")),
         ),
         (record(doc=1), record()),
+        (record(aliases=["R", ".R"]), record(aliases=["R"])),
     ],
 )
 def test_notations_of_the_java_library_are_accepted(given, plain):

@@ -1,6 +1,8 @@
 """The registry over HTTP: guards, content types, and the thread of its handlers."""
 
 import asyncio
+import gc
+import itertools
 import json
 from base64 import b64encode
 
@@ -100,14 +102,18 @@ async def test_loop_runs_during_long_work_and_can_cancel_it():
     worker, loop, started = _Worker(), asyncio.get_running_loop(), asyncio.Event()
 
     def endless():
-        loop.call_soon_threadsafe(started.set)
-        while True:
+        for number in itertools.count():
+            if number == 100:
+                loop.call_soon_threadsafe(started.set)
             with counting_steps():
                 spend()
 
+    was_collecting = gc.isenabled()
     task = loop.create_task(worker.run(endless))
     await started.wait()
+    assert not gc.isenabled()
     task.cancel()
     assert await worker.run(lambda: "next") == "next"
     assert task.cancelled()
+    assert gc.isenabled() == was_collecting
     worker.close()
