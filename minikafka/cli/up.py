@@ -223,7 +223,10 @@ async def _open_registry(cluster: AsyncCluster, options: UpOptions) -> str:
     from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
     host = options.host or HOST
-    server = SchemaRegistryServer(cluster, host=host, port=REGISTRY_PORT)
+    hosts, token = tuple(options.http_allowed_hosts), os.environ.get(TOKEN_VARIABLE) or None
+    server = SchemaRegistryServer(
+        cluster, host=host, port=REGISTRY_PORT, hosts=hosts, token=token
+    )
     try:
         await server.start()
     except OSError as error:
@@ -233,7 +236,7 @@ async def _open_registry(cluster: AsyncCluster, options: UpOptions) -> str:
             raise CommandFailed(COMMAND, message) from error
         message = f"port {REGISTRY_PORT} is in use; the schema registry uses a free port"
         sys.stderr.write(f"{COMMAND}: {message}\n")
-        server = SchemaRegistryServer(cluster, host=host)
+        server = SchemaRegistryServer(cluster, host=host, hosts=hosts, token=token)
         await server.start()
     return f"schema.registry.url={server.url}\n"
 
