@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from minikafka.base.config import ConfigError
     from minikafka.base.config_keys import ConfigWarning
     from minikafka.base.errors import ErrorCode, KafkaError
+    from minikafka.check.checking import run_check
     from minikafka.cluster.client import Client, FetchResult, ProduceResult
     from minikafka.cluster.cluster import AsyncCluster
     from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
@@ -37,6 +38,7 @@ __all__ = [
     "ReplicaState",
     "SyncClient",
     "__version__",
+    "run_check",
 ]
 
 __version__ = "0.1.0"
@@ -57,6 +59,7 @@ _HOMES = {
     "Record": "minikafka.cluster.partition_state",
     "ReplicaState": "minikafka.cluster.partition_state",
     "SyncClient": "minikafka.cluster.sync",
+    "run_check": "minikafka.check.checking",
 }
 """The module that defines each public name."""
 

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from enum import Enum
 
-__all__ = ["AnomalyCause", "is_related", "settings_against"]
+__all__ = ["AnomalyCause", "cures_of", "is_related", "settings_against"]
 
-_TRANSACTION = "write the result and the offset in one transaction, and read with isolation_level=read_committed"
-_FLUSH = (
-    "await producer.flush() before the last commit, and producer.stop() before the program ends"
-)
+_TRANSACTION = "write the result and the offset in one transaction, and read with isolation.level=read_committed"
+_FLUSH = "flush the producer before the last commit, and close it before the program ends"
+_AWAIT = "wait for the result of each send before the commit"
+_KEYS = "let readers of the result ignore repeated keys"
+_GROUP = "read as a group with a fixed group.id and auto.offset.reset=earliest, and commit after processing"
 _RESTART = "commit only after the result is acknowledged; after an error, send again or let the program end"
 
 
@@ -21,9 +23,17 @@ class AnomalyCause(Enum):
         "the offset was committed before the record was processed.",
         "commit after processing",
     )
+    COMMITTED_EARLY = (
+        "the offset was committed before a result was written.",
+        "commit after the result is written: wait for its acknowledgement, or for the commit of the database",
+    )
+    COMMITTED_BY_TIMER = (
+        "a timer committed the offset before a result was written, as auto-commit does.",
+        "set enable.auto.commit=false, and commit after the result is written",
+    )
     AUTO_COMMIT = (
         "auto-commit committed the offset before the record was processed.",
-        "set enable_auto_commit=False and commit after processing",
+        "set enable.auto.commit=false and commit after processing",
     )
     HIGHEST_OFFSET = (
         "the offset of a later record was committed while this one was still being processed.",
@@ -34,7 +44,7 @@ class AnomalyCause(Enum):
         "when the program ends, commit only the offsets of processed records",
     )
     NOT_FLUSHED = (
-        "the program ended while its producer still held the result in memory.",
+        "the program committed the offset, and ended before the result was written.",
         _FLUSH,
     )
     SOUGHT_PAST = (
@@ -43,19 +53,48 @@ class AnomalyCause(Enum):
     )
     NOT_AWAITED = (
         "the offset was committed before a broker had acknowledged the result.",
-        "await the result of send(), or use send_and_wait(), before the commit",
+        _AWAIT,
     )
     NOT_ACKNOWLEDGED = (
         "the result was sent with acks=0, so the application did not see that it was not written.",
         "set acks=all, and commit after the result is acknowledged",
     )
     ERROR_SWALLOWED = (
-        "the broker refused the result, and the application committed the offset nevertheless.",
+        "the result was refused, and the offset was committed nevertheless.",
         _RESTART,
     )
     ERROR_UNSEEN = (
         "the broker refused the result, and the application never looked at the error.",
-        "await the result of send(), or use send_and_wait(), before the commit",
+        _AWAIT,
+    )
+    WENT_ON = (
+        "the result was not stored, and the program went on with later records.",
+        "check the result of each send; after an error, send again or let the program end",
+    )
+    CLIENT_COMMITTED = (
+        "the client library committed a transaction in which a broker had refused the result.",
+        "wait for the result of each send inside the transaction, and abort it after an error",
+    )
+    SEQUENCE_GAP = (
+        "after a refused batch, the client library went on with the next sequence number, so the broker refused this result too.",
+        "wait for the result of each send; after an error, create a new producer or let the program end",
+    )
+    RENUMBERED = (
+        "the client library gave a batch the wrong sequence number, so the broker could not tell results from their copies.",
+        "wait for the acknowledgement of each result before the program sends the next one",
+    )
+    RESULT_ABORTED = (
+        "a broker acknowledged the result, but its transaction was not committed.",
+        "commit the offset in the transaction of the result",
+    )
+    IN_MEMORY = (
+        "the program keeps its results only in memory, and commits their offsets.",
+        "store the results before the commit",
+        "read the topic from its beginning at each start",
+    )
+    NO_GROUP = (
+        "the consumer has no committed offsets, and began behind the record after its restart.",
+        _GROUP,
     )
     RESULT_VANISHED = (
         "the result was acknowledged and is not in the log any more.",
@@ -75,7 +114,7 @@ class AnomalyCause(Enum):
     )
     SKIPPED = (
         "the group had no committed offset, so the consumer started behind the record.",
-        "set auto_offset_reset=earliest",
+        "set auto.offset.reset=earliest",
     )
     WRONG_OFFSET = (
         "an offset behind the record was committed before the consumer had received the record.",
@@ -83,11 +122,11 @@ class AnomalyCause(Enum):
     )
     RETRY = (
         "the producer sent the result again after a lost response, and the broker stored it twice.",
-        "set enable_idempotence=True",
+        "set enable.idempotence=true",
     )
     SENT_AGAIN = (
         "the application sent the result again, though the first one had been stored.",
-        "leave retries to the producer, with enable_idempotence=True",
+        "leave retries to the producer, with enable.idempotence=true",
     )
     FORGOTTEN = (
         "the application remembers processed records only in memory, and forgot them at its restart.",
@@ -105,34 +144,90 @@ class AnomalyCause(Enum):
     COMMIT_LATE = (
         "the application ended after it wrote the result and before it committed the offset.",
         _TRANSACTION,
-        "let readers of the result ignore repeated keys",
+        _KEYS,
+    )
+    FROM_BEGINNING = (
+        "the consumer has no committed offsets of an earlier process, so it read the partition again.",
+        _GROUP,
+        _KEYS,
     )
     READ_AGAIN = (
         "the consumer received the record again, because its offset was not committed.",
         _TRANSACTION,
-        "let readers of the result ignore repeated keys",
+        _KEYS,
     )
     READ_ABORTED = (
         "the consumer also receives records of aborted transactions, which do not count.",
-        "set isolation_level=read_committed",
+        "set isolation.level=read_committed",
     )
     REBALANCED = (
         "the group rebalanced before the offset was committed, so the consumer received the record again.",
-        "in on_partitions_revoked, finish the received records and commit",
-        "let readers of the result ignore repeated keys",
+        "when partitions are revoked, finish the received records and commit",
+        _KEYS,
     )
     OVERTAKEN = (
         "a later record's result was stored first.",
-        "send the results of one partition in order, with enable_idempotence=True",
+        "send the results of one partition in order, with enable.idempotence=true",
     )
     NOT_REACHED = (
         "the application did not process it, although its offset was never committed.",
         "let the program end on an error, so that it is started again",
     )
+    COUNTED_TWICE = (
+        "the numbers are higher than without faults, because records were processed twice.",
+        _TRANSACTION,
+        "store the offset or the id of each record together with the total, and skip known ones",
+    )
+    STATE_LOST = (
+        "the results differ from those without faults: the program lost records or a part of its state.",
+        "store the state before the commit, and restore it when partitions are assigned",
+    )
+    NOT_SENT_AGAIN = (
+        "the result was not stored, and the program did not send it again.",
+        "mark a record as sent only after a broker has acknowledged it, with acks=all",
+    )
+    SENT_TWICE = (
+        "the program wrote the result again after the fault.",
+        _KEYS,
+    )
 
     def __init__(self, sentence: str, *cures: str) -> None:
         self.sentence = sentence
         self.cures = cures
+
+
+_CLIENT_CURES = {
+    ("kafka-go", AnomalyCause.COMMITTED_EARLY): (
+        "use FetchMessage and CommitMessages: kafka-go's ReadMessage commits before it returns"
+    ),
+    ("confluent-kafka", AnomalyCause.COMMITTED_BY_TIMER): (
+        "set enable.auto.offset.store=false, and store each offset after its result: "
+        "librdkafka stores it when poll returns"
+    ),
+}
+"""Cures for a cause that lies in a client library, by a part of the name that the client sends."""
+_CLIENT_SETTING = re.compile(r"(?:enable|auto|isolation|group)\.[a-z.]+(?:=(?:true|false))?")
+
+
+def cures_of(cause: AnomalyCause, client: str, *, has_topics: bool) -> list[str]:
+    """Return the cures of a cause that fit an application.
+
+    Args:
+        client: the names of its clients. Settings for aiokafka get its spelling.
+        has_topics: False if the results are not in Kafka, so that no transaction covers them.
+    """
+    found = [each for each in cause.cures if has_topics or each != _TRANSACTION]
+    found += [
+        cure for (name, of), cure in _CLIENT_CURES.items() if of is cause and name in client
+    ]
+    if "aiokafka" in client:
+        return [_CLIENT_SETTING.sub(_as_argument, each) for each in found]
+    return found
+
+
+def _as_argument(setting: re.Match[str]) -> str:
+    name, equals, value = setting[0].partition("=")
+    return name.replace(".", "_") + equals + value.title()
 
 
 _REPLICATED = {"replication.factor": "3"}

@@ -11,12 +11,22 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_run import ApplicationRun, Position, RunStep
+from minikafka.check.application_run import CLEAN_END, ApplicationRun, Position, RunStep
 
 __all__ = ["ApplicationAnomaly", "application_anomalies"]
 
 
 _WORK = ("received", "sent", "acknowledged", "refused", "committed")
+_EARLY = (
+    AnomalyCause.COMMIT_FIRST,
+    AnomalyCause.AUTO_COMMIT,
+    AnomalyCause.HIGHEST_OFFSET,
+    AnomalyCause.COMMIT_AT_END,
+    AnomalyCause.NOT_FLUSHED,
+    AnomalyCause.NOT_AWAITED,
+)
+"""Kinds of an early commit that only the calls of the application can tell apart."""
+_OUT_OF_SEQUENCE = "outofordersequence"
 
 
 class ApplicationAnomaly(NamedTuple):
@@ -63,21 +73,23 @@ class _Known:
         self._commits: dict[tuple[str, int], list[RunStep]] = defaultdict(list)
         self._received: dict[tuple[str, int], list[RunStep]] = defaultdict(list)
         self._sought: dict[tuple[str, int], list[RunStep]] = defaultdict(list)
+        self._began: dict[tuple[str, int], list[RunStep]] = defaultdict(list)
         self._ended: list[RunStep] = []
         self._started: list[float] = []
         self._resumed: dict[tuple[str, int], list[RunStep]] = defaultdict(list)
         self._answers: dict[int, RunStep] = {}
+        by_partition = {
+            "committed": self._commits,
+            "received": self._received,
+            "resumed": self._resumed,
+            "sought": self._sought,
+            "began": self._began,
+        }
         for step in run.steps:
             for record in step.records:
                 self._of_record[record].append(step)
-            if step.kind == "committed" and step.position is not None:
-                self._commits[step.position[:2]].append(step)
-            elif step.kind == "received" and step.position is not None:
-                self._received[step.position[:2]].append(step)
-            elif step.kind == "resumed" and step.position is not None:
-                self._resumed[step.position[:2]].append(step)
-            elif step.kind == "sought" and step.position is not None:
-                self._sought[step.position[:2]].append(step)
+            if step.kind in by_partition and step.position is not None:
+                by_partition[step.kind][step.position[:2]].append(step)
             elif step.kind in ("killed", "stopped"):
                 self._ended.append(step)
             elif step.kind == "started":
@@ -96,7 +108,11 @@ class _Known:
             assert commit.position is not None
             if commit.position.offset > position.offset:
                 cause = self._why_lost(record, commit)
+                if not self._run.habits.sees_calls:
+                    cause = self._as_brokers_see(record, commit, cause)
                 other = None
+                if cause is AnomalyCause.SEQUENCE_GAP:
+                    other = self._fault_before(self._steps(record, "refused")[0])
                 if cause in (AnomalyCause.HIGHEST_OFFSET, AnomalyCause.WRONG_OFFSET):
                     other = self._committed_for(
                         commit, same=cause is AnomalyCause.HIGHEST_OFFSET
@@ -105,8 +121,53 @@ class _Known:
         if self._is_passed(record, position):
             cause = self._why_skipped(record, position, 0.0, float("inf"))
             return ApplicationAnomaly("lost", record, cause)
+        if self._went_past(position):
+            is_vanished = bool(self._steps(record, "acknowledged"))
+            cause = AnomalyCause.RESULT_VANISHED if is_vanished else AnomalyCause.WENT_ON
+            return ApplicationAnomaly("lost", record, cause)
         last = next((step for step in reversed(self._run.steps) if step.kind in _WORK), None)
         return ApplicationAnomaly("stuck", record, AnomalyCause.NOT_REACHED, other=last)
+
+    def _went_past(self, position: Position) -> bool:
+        """Return True if a program that never commits has a result for a later record."""
+        habits = self._run.habits
+        return not (habits.sees_calls or habits.commits) and any(
+            other[:2] == position[:2]
+            and other.offset > position.offset
+            and self._run.outputs.get(name)
+            for name, other in self._run.inputs.items()
+        )
+
+    def _as_brokers_see(
+        self, record: str, commit: RunStep, cause: AnomalyCause
+    ) -> AnomalyCause:
+        """Return the cause of a loss as far as the requests of a program show it."""
+        habits = self._run.habits
+        places = [step.position for step in self._steps(record, "acknowledged")]
+        if habits.in_memory:
+            return AnomalyCause.IN_MEMORY
+        if habits.idempotent and any(
+            position in places for each in self._run.outputs.values() for position in each
+        ):
+            return AnomalyCause.RENUMBERED
+        if places and habits.transactional:
+            return AnomalyCause.RESULT_ABORTED
+        if cause not in _EARLY:
+            return cause
+        if places and not habits.waits_for_replicas:
+            return AnomalyCause.RESULT_VANISHED
+        if not habits.awaits_acks and self._steps(record, "sent"):
+            return AnomalyCause.NOT_ACKNOWLEDGED
+        end = next((step for step in self._ended if step.at_s >= commit.at_s), None)
+        if end is not None and end.text == CLEAN_END:
+            return AnomalyCause.NOT_FLUSHED
+        is_timed = habits.commit_s is not None
+        return AnomalyCause.COMMITTED_BY_TIMER if is_timed else AnomalyCause.COMMITTED_EARLY
+
+    def _fault_before(self, answer: RunStep) -> RunStep | None:
+        """Return the last failed request before an answer."""
+        faults = [step for step in self._run.steps if step.kind == "fault"]
+        return next((step for step in reversed(faults) if step.at_s <= answer.at_s), None)
 
     def _committed_for(self, commit: RunStep, *, same: bool) -> RunStep | None:
         """Return the delivery of the record whose offset plus 1 was committed.
@@ -129,29 +190,45 @@ class _Known:
     def _is_passed(
         self, record: str, position: Position, until_s: float = float("inf")
     ) -> bool:
-        """Return True if the consumer received a later record of the partition, but not this one."""
-        return not any(
-            step.at_s <= until_s for step in self._steps(record, "received")
-        ) and any(
-            step.at_s <= until_s and _offset(step) > position.offset
-            for step in self._received[position[:2]]
+        """Return True if the consumer read on behind the record without having received it.
+
+        A record that the consumer received before a restart or a rebalance must come again.
+        """
+        place = position[:2]
+        since_s = 0.0
+        received = [
+            step.at_s for step in self._steps(record, "received") if step.at_s <= until_s
+        ]
+        if received:
+            breaks = [*self._started, *(step.at_s for step in self._resumed[place])]
+            since_s = min(
+                (at_s for at_s in breaks if at_s > received[-1]), default=float("inf")
+            )
+        return any(
+            since_s <= step.at_s <= until_s and _offset(step) > position.offset
+            for step in (*self._received[place], *self._began[place])
         )
 
     def _why_skipped(
         self, record: str, position: Position, since_s: float, until_s: float
     ) -> AnomalyCause:
         """Return why the consumer did not receive a record between two times."""
-        if any(_offset(step) > position.offset for step in self._sought[position[:2]]):
+        place = position[:2]
+        if any(_offset(step) > position.offset for step in self._sought[place]):
             return AnomalyCause.SOUGHT_PAST
         stored = self._steps(record, "stored")
         if stored:
             since_s = max(since_s, stored[0].at_s)
-        if self._is_passed(record, position, until_s) or any(
-            since_s <= step.at_s <= until_s and _offset(step) < 0
-            for step in self._resumed[position[:2]]
-        ):
+        resumed = [
+            _offset(step) for step in self._resumed[place] if since_s <= step.at_s <= until_s
+        ]
+        if any(offset < 0 for offset in resumed):
             return AnomalyCause.SKIPPED
-        return AnomalyCause.WRONG_OFFSET
+        if not self._is_passed(record, position, until_s):
+            return AnomalyCause.WRONG_OFFSET
+        if not self._resumed[place] and self._started:
+            return AnomalyCause.NO_GROUP
+        return AnomalyCause.SOUGHT_PAST if resumed else AnomalyCause.SKIPPED
 
     def _start_before(self, step: RunStep) -> float:
         """Return the start time of the process that made a step."""
@@ -177,11 +254,22 @@ class _Known:
         if self._is_ending(commit) and (refused or not sent):
             return AnomalyCause.COMMIT_AT_END
         if refused and self._went_on(refused[-1], commit):
-            unseen = all(answer.number in self._run.unseen for answer in refused)
-            return AnomalyCause.ERROR_UNSEEN if unseen else AnomalyCause.ERROR_SWALLOWED
+            return self._why_refused(refused)
         if any(answer.kind == "unconfirmed" for answer in answers):
             return AnomalyCause.NOT_ACKNOWLEDGED
         return self._why_early(record, commit, sent)
+
+    def _why_refused(self, refused: Sequence[RunStep]) -> AnomalyCause:
+        """Return who went on after a result was refused: the application or its client."""
+        habits = self._run.habits
+        unseen = all(answer.number in self._run.unseen for answer in refused)
+        if not unseen and habits.sees_calls:
+            return AnomalyCause.ERROR_SWALLOWED
+        if _OUT_OF_SEQUENCE in refused[0].text.lower().replace("_", ""):
+            return AnomalyCause.SEQUENCE_GAP
+        if habits.transactional:
+            return AnomalyCause.CLIENT_COMMITTED
+        return AnomalyCause.ERROR_UNSEEN if unseen else AnomalyCause.ERROR_SWALLOWED
 
     def _why_early(self, record: str, commit: RunStep, sent: Sequence[RunStep]) -> AnomalyCause:
         """Return why the application committed before it had a response for the result."""
@@ -231,8 +319,10 @@ class _Known:
     def why_repeated(self, record: str) -> AnomalyCause:
         """Return why a record has too many results."""
         received, sent = self._steps(record, "received"), self._steps(record, "sent")
-        if len(self._run.outputs[record]) > len(sent):
-            return AnomalyCause.RETRY
+        habits = self._run.habits
+        if sent and len(self._run.outputs[record]) > len(sent):
+            is_renumbered = habits.idempotent and not habits.sees_calls
+            return AnomalyCause.RENUMBERED if is_renumbered else AnomalyCause.RETRY
         if len(received) < 2:
             return AnomalyCause.SENT_AGAIN
         position = self._run.inputs[record]
@@ -263,7 +353,11 @@ class _Known:
         if resumed and _offset(resumed[-1]) > position.offset:
             return AnomalyCause.BEHIND_END
         if between(self._ended):
-            forgotten = self._run.ignores_copies
+            if not self._resumed[place] or (
+                is_committed and resumed and _offset(resumed[-1]) < 0
+            ):
+                return AnomalyCause.FROM_BEGINNING
+            forgotten = self._run.habits.ignores_copies
             return AnomalyCause.FORGOTTEN if forgotten else AnomalyCause.COMMIT_LATE
         return AnomalyCause.REBALANCED if resumed else None
 

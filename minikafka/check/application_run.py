@@ -1,7 +1,7 @@
 """The history of an application's records in one run, as plain data.
 
-The application reads input records and writes results to output topics. Each input record has a
-name, such as `order-37`, which its results contain.
+The application reads input records and writes results. Each input record has a name, such as
+`order-37`.
 """
 
 from __future__ import annotations
@@ -10,9 +10,14 @@ from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple, TypeAlias
 
+from msgspec import Struct
+
 from minikafka.check.anomaly_cause import AnomalyCause
 
-__all__ = ["ApplicationRun", "Position", "RunStep", "StepKind"]
+__all__ = ["CLEAN_END", "ApplicationRun", "Habits", "Position", "RunStep", "StepKind"]
+
+CLEAN_END = "exit code 0"
+"""The text of a step in which a program ends without an error."""
 
 StepKind: TypeAlias = Literal[
     "stored",
@@ -24,6 +29,7 @@ StepKind: TypeAlias = Literal[
     "committed",
     "resumed",
     "sought",
+    "began",
     "signalled",
     "killed",
     "stopped",
@@ -31,17 +37,20 @@ StepKind: TypeAlias = Literal[
     "aborted",
     "rebalanced",
     "fault",
+    "event",
 ]
 
 
 class Position(NamedTuple):
-    """An offset in a partition."""
+    """An offset in a partition. With partition -1, the number of a line or of a request."""
 
     topic: str
     partition: int
     offset: int
 
     def __str__(self) -> str:
+        if self.partition < 0:
+            return f"number {self.offset} in {self.topic}"
         return f"{self.topic}-{self.partition}@{self.offset}"
 
 
@@ -52,12 +61,13 @@ class RunStep(NamedTuple):
         at_s: seconds since the start of the run.
         kind: `stored`: a broker acknowledged an input record. `received`: the application got
             it. `sent`, `acknowledged`, `refused` and, with acks=0, `unconfirmed`: a result, by its
-            `number`. `committed`: the
-            group's offset. `resumed`: the committed offset from which the application reads a
-            partition. `sought`: the offset that it reads from after a seek. `signalled`: it got
-            SIGTERM. `killed`, `stopped`, `started`: the application. `aborted`: the transaction
-            of input records. `rebalanced`: another consumer joined the group or left it.
-            `fault`: anything else. The last two are described in `text`.
+            `number`. `committed`: the group's offset. `resumed`: the committed offset from which
+            the application reads a partition. `sought`: the offset that it reads from after a
+            seek. `began`: the offset of a process's first fetch, if it is another one.
+            `signalled`: it got SIGTERM. `killed`, `stopped`, `started`: the application.
+            `aborted`: the transaction of input records. `rebalanced`: another consumer joined the
+            group or left it. `fault`: a request failed. `event`: a fault that concerns all
+            records. The last three are described in `text`.
         records: names of the input records that the step is about.
         position: of the record or its result, or the committed offset.
         text: the broker, the error or the fault. For `received`, the broker that sent the record,
@@ -78,9 +88,56 @@ class RunStep(NamedTuple):
     ending: bool = False
 
 
+class Habits(Struct):
+    """How an application uses Kafka.
+
+    Args:
+        sees_calls: True if the steps are the application's calls of its clients. Otherwise they
+            are requests, which do not show the record that the application works on.
+        client: the names that its clients gave to the brokers.
+        groups: the consumer groups that it joined.
+        commits: the number of its commits.
+        commit_s: the time from its first request to its first commit, if a timer commits.
+        transactional: True if it ended a transaction.
+        idempotent: True if an idempotent producer wrote all results in topics.
+        awaits_acks: False if it sent a result with acks=0.
+        waits_for_replicas: True if all of its producers have acks=all.
+        ignores_copies: True if it writes no result for a record that it receives again in the
+            same process.
+        written: the topics that it wrote to.
+        read: the topics from which it received records, beside the input topics.
+        created: the topics that it created, with the settings that decide whether acknowledged
+            records are lost.
+        located: the input partitions that it reads.
+        step_s: the longest time between two steps of its work.
+        fetch_wait_s: the time for which a fetch waits for more data, although there is some.
+        in_memory: True if its results ended with its process.
+        load: the processor time of its processes, as a fraction of the run's time.
+    """
+
+    sees_calls: bool = True
+    client: str = ""
+    groups: list[str] = []
+    commits: int = 0
+    commit_s: float | None = None
+    transactional: bool = False
+    idempotent: bool = False
+    awaits_acks: bool = True
+    waits_for_replicas: bool = True
+    ignores_copies: bool = False
+    written: list[str] = []
+    read: list[str] = []
+    created: dict[str, dict[str, str]] = {}
+    located: list[tuple[str, int]] = []
+    step_s: float = 0.0
+    fetch_wait_s: float = 0.0
+    in_memory: bool = False
+    load: float = 0.0
+
+
 @dataclass(frozen=True)
 class ApplicationRun:
-    """A finished run.
+    """A finished run, in which each result is assigned to its input records.
 
     Args:
         steps: oldest first.
@@ -89,8 +146,7 @@ class ApplicationRun:
         expected: the number of results of a record without faults, if it is not 1.
         unseen: numbers of the results whose error the application never looked at.
         aborted: the input records of aborted transactions.
-        ignores_copies: True if the application writes no result for a record that it receives
-            again in the same process.
+        habits: of the application, in the runs without faults.
         vanished: why brokers lost the acknowledged result of a record, if it is known.
     """
 
@@ -100,7 +156,7 @@ class ApplicationRun:
     expected: Mapping[str, int] = field(default_factory=dict)
     unseen: Set[int] = frozenset()
     aborted: Set[str] = frozenset()
-    ignores_copies: bool = False
+    habits: Habits = field(default_factory=Habits)
     vanished: Mapping[str, AnomalyCause] = field(default_factory=dict)
 
     def results_expected(self, record: str) -> int:

@@ -1,16 +1,28 @@
-"""The findings of many runs of a program, as text and as JSON."""
+"""The findings of many runs of an application, and their text."""
 
 from __future__ import annotations
 
-import shlex
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict, dataclass
+from collections.abc import Iterable, Sequence
 from typing import Any
 
-__all__ = ["Finding", "TriedCure", "finding_text", "merged_findings", "summary"]
+from msgspec import Struct, to_builtins
+from msgspec.structs import replace
+
+from minikafka.check.anomaly_cause import AnomalyCause
+
+__all__ = [
+    "Finding",
+    "TriedCure",
+    "counted",
+    "finding_text",
+    "findings_summary",
+    "listed",
+    "merged_findings",
+]
 
 _WORDS = {
     "lost": "lost",
+    "different": "different",
     "duplicated": "repeated",
     "aborted-read": "read from aborted transactions",
     "reordered": "reordered",
@@ -19,8 +31,7 @@ _WORDS = {
 """The anomalies, worst first, with their names in the summary."""
 
 
-@dataclass(frozen=True)
-class TriedCure:
+class TriedCure(Struct, frozen=True):
     """Settings with which the same runs did not show the anomaly.
 
     Args:
@@ -32,13 +43,12 @@ class TriedCure:
     runs: int
 
 
-@dataclass(frozen=True)
-class Finding:
+class Finding(Struct, frozen=True):
     """The anomalies of all runs with the same name and cause, and the shortest story of them.
 
     Args:
         anomaly: for example `lost`.
-        record: the record that the story is about.
+        record: the record that the story is about, or a result that no record explains.
         seed: of the run with the story.
         story: lines, oldest event first.
         cause: a sentence.
@@ -46,6 +56,8 @@ class Finding:
         records: number of records with the anomaly, in all runs.
         seeds: of the runs with the anomaly, in order.
         tried: None if no setting of a client was found to prevent the anomaly.
+        marks: for the picture, the time and the kind of each step of the run, and True if the
+            step concerns the record.
     """
 
     anomaly: str
@@ -57,75 +69,77 @@ class Finding:
     records: int = 1
     seeds: Sequence[int] = ()
     tried: TriedCure | None = None
+    marks: Sequence[tuple[float, str, bool]] = ()
+
+    @property
+    def is_repeat(self) -> bool:
+        """True if a record that is processed twice explains it, which `--at-least-once` accepts."""
+        return self.anomaly == "duplicated" or self.cause == AnomalyCause.COUNTED_TWICE.sentence
+
+    @property
+    def title(self) -> str:
+        """For example `Lost: order-17 (seed 1)`."""
+        return f"{_WORDS[self.anomaly].capitalize()}: {self.record} (seed {self.seed})"
 
     def as_dict(self) -> dict[str, Any]:
         """Return the finding as it is printed with --json."""
-        return asdict(self)
+        return {name: each for name, each in to_builtins(self).items() if name != "marks"}
 
 
-def merged_findings(runs: Iterable[tuple[int, Iterable[Mapping[str, Any]]]]) -> list[Finding]:
-    """Return the findings of all runs, each cause once, the worst first.
-
-    Args:
-        runs: the seed of each run, and its findings as dicts without `seed` and `seeds`.
-    """
+def merged_findings(findings: Iterable[Finding]) -> list[Finding]:
+    """Return the findings of all runs, each cause once, the worst first."""
     found: dict[tuple[str, str], list[Finding]] = {}
-    for seed, findings in runs:
-        for each in findings:
-            same = found.setdefault((each["anomaly"], each["cause"]), [])
-            same.append(Finding(**each, seed=seed, seeds=[seed]))
-    merged = [_merged(same) for same in found.values()]
+    for each in findings:
+        found.setdefault((each.anomaly, each.cause), []).append(each)
+    merged = [
+        replace(
+            min(same, key=lambda each: (len(each.story), each.seed)),
+            records=sum(each.records for each in same),
+            seeds=sorted({each.seed for each in same}),
+        )
+        for same in found.values()
+    ]
     order = list(_WORDS)
     return sorted(merged, key=lambda each: (order.index(each.anomaly), -each.records))
 
 
-def _merged(same: Sequence[Finding]) -> Finding:
-    example = min(same, key=lambda each: (len(each.story), each.seed))
-    return Finding(
-        example.anomaly,
-        example.record,
-        example.seed,
-        example.story,
-        example.cause,
-        example.cures,
-        sum(each.records for each in same),
-        sorted(each.seed for each in same),
-    )
-
-
-def summary(findings: Sequence[Finding], runs: int, seconds: float) -> str:
-    """Return e.g. `300 runs in 48 s: 3 records lost in 2 runs, 11 repeated in 5 runs`."""
+def findings_summary(findings: Sequence[Finding]) -> str:
+    """Return e.g. `3 records lost in 2 runs, 11 records repeated in 5 runs`."""
     parts = []
     for anomaly, word in _WORDS.items():
         same = [each for each in findings if each.anomaly == anomaly]
         if same:
-            records = sum(each.records for each in same)
+            noun = "result" if anomaly == "different" else "record"
+            records = counted(sum(each.records for each in same), noun)
             seeds = len({seed for each in same for seed in each.seeds})
-            parts.append(f"{_counted(records, 'record')} {word} in {_counted(seeds, 'run')}")
-    found = ", ".join(parts) or "nothing lost, nothing repeated"
-    return f"{_counted(runs, 'run')} in {seconds:.0f} s: {found}"
+            parts.append(f"{records} {word} in {counted(seeds, 'run')}")
+    return ", ".join(parts)
 
 
-def _counted(count: int, noun: str) -> str:
+def counted(count: int, noun: str) -> str:
+    """Return e.g. `1 run` or `2 runs`."""
     return f"{count} {noun}{'' if count == 1 else 's'}"
 
 
-def finding_text(finding: Finding, command: Sequence[str], program: Sequence[str] = ()) -> str:
+def listed(words: Iterable[str]) -> str:
+    """Return e.g. `a, b and c`."""
+    *others, last = list(words) or [""]
+    return f"{', '.join(others)} and {last}" if others else last
+
+
+def finding_text(finding: Finding, again: str) -> str:
     """Return the story of a finding, its cause and its cures.
 
     Args:
-        command: repeats the run if `--seed` and the seed are added to it.
-        program: the part of the command line after the seed.
+        again: the command that repeats its run.
     """
-    title = _WORDS[finding.anomaly].capitalize()
-    again = shlex.join([*command, "--seed", str(finding.seed), *program])
     lines = [
-        f"{title}: {finding.record} (seed {finding.seed})",
+        finding.title,
         *finding.story,
         f"Why: {finding.cause}",
         "Cure: " + "\n  or: ".join(finding.cures),
     ]
     if finding.tried is not None:
-        runs = _counted(finding.tried.runs, "run")
+        runs = counted(finding.tried.runs, "run")
         lines.append(f"Tried: with {finding.tried.settings}, it did not happen in {runs}")
     return "\n".join([*lines, f"Again: {again}"])

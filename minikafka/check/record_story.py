@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from minikafka.check.application_anomalies import ApplicationAnomaly
 from minikafka.check.application_run import ApplicationRun, RunStep
 
-__all__ = ["STORY_LINES_MAX", "record_story"]
+__all__ = ["STORY_LINES_MAX", "record_story", "run_story"]
 
 STORY_LINES_MAX = 15
 _INDENT = " " * 11
@@ -23,6 +25,7 @@ _SENTENCES = {
     "resumed": "{name} reads from the committed offset {offset} {text}",
     "resumed without offset": "{name} found no committed offset",
     "sought": "{name} reads from offset {offset}, because it called seek {text}",
+    "began": "{name} reads from offset {offset}",
     "signalled": "{name} got SIGTERM",
     "killed": "{name} was killed",
     "stopped": "{name} ended: {text}",
@@ -31,6 +34,7 @@ _SENTENCES = {
     "aborted": "the transaction with {record} was aborted",
     "rebalanced": "{text}",
     "fault": "{text}",
+    "event": "{text}",
 }
 _ENDINGS = {
     "lost": "{record} has no result",
@@ -40,6 +44,7 @@ _ENDINGS = {
     "reordered": "{record} has its result behind that of a later record",
 }
 _ENDS = ("killed", "stopped")
+_OF_RUN = (*_ENDS, "signalled", "started", "rebalanced", "fault", "event")
 _ANSWERS = ("acknowledged", "refused", "committed")
 
 
@@ -51,26 +56,45 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
     """
     record = anomaly.record
     steps = _Selection(run, anomaly).steps()
-    lines = [f"{step.at_s:7.3f} s  {_sentence(step, anomaly, name)}" for step in steps]
-    if len(lines) >= STORY_LINES_MAX:
-        left_out = len(lines) - STORY_LINES_MAX + 2
-        half = (STORY_LINES_MAX - 2) // 2
-        lines[half : half + left_out] = [f"{_INDENT}({left_out} more events)"]
     results = run.outputs.get(record, ())
     places = ", ".join(map(str, results[:4])) + (", …" if len(results) > 4 else "")
     ending = _ENDINGS[anomaly.name]
     last_line = ending.format(record=record, name=name, count=len(results), places=places)
-    return [*lines, _INDENT + last_line]
+    return _lines(steps, [last_line], anomaly, name)
 
 
-def _sentence(step: RunStep, anomaly: ApplicationAnomaly, name: str) -> str:
+def run_story(steps: Sequence[RunStep], ending: Sequence[str], name: str) -> list[str]:
+    """Return the story of a run in which no single record explains the results.
+
+    Args:
+        ending: the lines that show the results.
+    """
+    chosen = [step for step in steps if step.kind in _OF_RUN]
+    return _lines(chosen, ending, None, name)
+
+
+def _lines(
+    steps: Sequence[RunStep],
+    ending: Sequence[str],
+    anomaly: ApplicationAnomaly | None,
+    name: str,
+) -> list[str]:
+    lines = [f"{step.at_s:7.3f} s  {_sentence(step, anomaly, name)}" for step in steps]
+    room = STORY_LINES_MAX - len(ending)
+    if len(lines) > room:
+        left_out, half = len(lines) - room + 1, (room - 1) // 2
+        lines[half : half + left_out] = [f"{_INDENT}({left_out} more events)"]
+    return [*lines, *(_INDENT + line for line in ending)]
+
+
+def _sentence(step: RunStep, anomaly: ApplicationAnomaly | None, name: str) -> str:
     kind: str = step.kind
     position = step.position
     offset = -1 if position is None else position.offset
     partition = "" if position is None else f"{position.topic}-{position.partition}"
     if kind == "committed" and step.automatic:
         kind = "committed automatically"
-    elif kind == "committed" and anomaly.other is not None:
+    elif kind == "committed" and anomaly is not None and anomaly.other is not None:
         kind = "committed elsewhere"
     elif kind == "received" and step.text:
         kind = "received from broker"
@@ -78,7 +102,7 @@ def _sentence(step: RunStep, anomaly: ApplicationAnomaly, name: str) -> str:
         kind = "stopped on request"
     elif kind == "resumed" and offset < 0:
         kind = "resumed without offset"
-    record = anomaly.record
+    record = "" if anomaly is None else anomaly.record
     text = _SENTENCES[kind]
     if step.records and record not in step.records:
         record = step.records[0]
@@ -146,6 +170,7 @@ class _Selection:
         if self._anomaly.name not in ("lost", "stuck"):
             return last
         steps, ended = self._run.steps, False
+        last = max([last, *(n for n, step in enumerate(steps) if step.kind == "event")])
         for index in range(self._first(), len(steps)):
             ended = ended or steps[index].kind in _ENDS
             if (
@@ -153,8 +178,17 @@ class _Selection:
                 and index >= min(last, self._committed())
                 and self._is_resumed(steps[index])
             ):
-                return max(index, last)
+                return max(self._began(index), last)
         return last
+
+    def _began(self, resumed: int) -> int:
+        """Return the index of the first fetch after a step that found no committed offset."""
+        steps = self._run.steps
+        position = steps[resumed].position
+        if position is None or position.offset >= 0:
+            return resumed
+        later = range(resumed + 1, len(steps))
+        return next((n for n in later if self._is_resumed(steps[n])), resumed)
 
     def _committed(self) -> int:
         """Return the index of the commit after which the record was not delivered again."""
@@ -165,7 +199,7 @@ class _Selection:
     def _is_resumed(self, step: RunStep) -> bool:
         position = step.position
         return (
-            step.kind in ("resumed", "sought")
+            step.kind in ("resumed", "sought", "began")
             and position is not None
             and position[:2] == self._place
         )
@@ -189,4 +223,4 @@ class _Selection:
             return self._has_ended
         if step.kind == "fault":
             return self._awaits_answer
-        return self._is_resumed(step)
+        return step.kind == "event" or self._is_resumed(step)

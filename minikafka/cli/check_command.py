@@ -1,60 +1,74 @@
-"""`minikafka check APP`: find out what an aiokafka application loses or repeats under faults."""
+"""`minikafka check`: find out what an application loses or repeats under faults."""
 
 from __future__ import annotations
 
-import os
+import json
 import sys
-from collections.abc import Iterator
+from collections.abc import Coroutine, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from functools import partial
+from typing import Any
 
-from minikafka.check.simulated.application_check import ApplicationCheck, CheckImpossible
-from minikafka.cli.check_options import COMMAND, CheckOptions
-from minikafka.cli.engines import run_on
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import read_options
+from minikafka.check.checking import Progress, verdict_for
+from minikafka.cli.engines import scheduler_of
 from minikafka.cli.failures import UsageFailed
-from minikafka.cli.output import show_note
-from minikafka.sim.runner.job import JobRefused
-from minikafka.sim.runner.seed_runner import WorkerFailed
+from minikafka.cli.output import progress_bar, show_note, show_text
+from minikafka.cli.running import run_until_signal
 
-__all__ = ["check"]
+__all__ = ["check_command"]
+
+COMMAND = "minikafka check"
 
 
-def check(application: str, options: CheckOptions, scheduler: str | None = None) -> int:
-    """Run the application with many seeds; return 1 if a record was lost, repeated or left.
+def check_command(
+    name: str | None, extra: Sequence[str], given: Mapping[str, Any], *, as_json: bool
+) -> int:
+    """Print the verdict; return 1 if it has a finding. Exit code 1 never means anything else.
 
-    With the address of a Dask `scheduler`, the runs take place on its machines.
+    Args:
+        extra: further arguments before `--`, which are a mistake.
+        given: the options, by their names in `CheckOptions`.
     """
-    module, colon, function = application.partition(":")
-    application = f"{module.removesuffix('.py')}{colon}{function}"
-    checked = ApplicationCheck(
-        application,
-        topics=options.topics,
-        records=options.records,
-        outputs=options.outputs,
-        accept_repeats=options.at_least_once,
-        config=options.configs,
-        engine=partial(run_on, scheduler),
-    )
-    with _failures(), options.progress() as advance:
-        if options.seed is None:
-            outcome = checked.run(options.runs, advance)
-        else:
-            outcome = checked.run_seed(options.seed)
-    for broken, why in outcome.broken.items():
-        show_note(f"seed {broken} has no verdict: {why}")
-    return options.report(outcome.findings, outcome.runs, application=[application])
+    if extra:
+        program = " ".join([name or "", *extra])
+        raise UsageFailed(COMMAND, f"put -- before a program: {COMMAND} -- {program}")
+    try:
+        options = read_options(name, given)
+        scheduler_of(COMMAND, options.engine, options.scheduler)
+        with _progress(len(options.seeds)) as progress:
+            verdict = verdict_for(options, progress, _drive)
+    except CheckImpossible as error:
+        for line in error.output:
+            show_note(line)
+        raise UsageFailed(COMMAND, str(error)) from error
+    except KeyboardInterrupt:
+        show_note(f"{COMMAND}: interrupted, so there is no verdict")
+        raise
+    show_text(json.dumps(verdict.as_dict()) if as_json else verdict.text())
+    return 1 if verdict.findings else 0
+
+
+def _drive(work: Coroutine[Any, Any, Any]) -> Any:
+    """Return the result of a coroutine. A signal cancels it, so that it ends its processes."""
+    results = []
+
+    async def keep() -> int:
+        results.append(await work)
+        return 0
+
+    run_until_signal(keep())
+    if not results:
+        raise KeyboardInterrupt
+    return results[0]
 
 
 @contextmanager
-def _failures() -> Iterator[None]:
-    """Let workers import from the current directory; turn failures into exit code 2.
-
-    Exit code 1 always means that something was found.
-    """
-    here = os.getcwd()
-    if here not in sys.path:
-        sys.path.insert(0, here)
-    try:
-        yield
-    except (CheckImpossible, JobRefused, WorkerFailed) as error:
-        raise UsageFailed(COMMAND, str(error)) from error
+def _progress(runs: int) -> Iterator[Progress]:
+    """Show the stage and a progress bar on a terminal."""
+    if not sys.stderr.isatty():
+        yield lambda *_: None
+        return
+    with progress_bar() as bar:
+        task = bar.add_task("starting", total=runs)
+        yield lambda stage, ended: bar.update(task, advance=ended, description=stage or None)

@@ -10,6 +10,7 @@ import typer.main
 
 from minikafka import __version__
 from minikafka.cli.bench_options import bench_app
+from minikafka.cli.check_flags import Engine, Scheduler, check
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.topics_options import (
     BootstrapServers,
@@ -23,7 +24,6 @@ from minikafka.cli.typer_commands import (
     CONTEXT_SETTINGS,
     CheckCommand,
     leave_out_types_of_flags,
-    missing_program,
     typed_command,
 )
 from minikafka.cli.up_options import UpOptions
@@ -73,40 +73,6 @@ Mutate = Annotated[
         metavar="NAME",
         help="Plant this bug, which the checks must find. docs/mutations.md lists them.",
     ),
-]
-Engine = Annotated[
-    str | None,
-    typer.Option(
-        metavar="NAME", help="Where the runs take place: local (the default) or dask."
-    ),
-]
-Scheduler = Annotated[
-    str | None,
-    typer.Option(metavar="HOST:PORT", help="Scheduler of the Dask cluster for --engine dask."),
-]
-CheckedTopics = Annotated[
-    list[str] | None,
-    typer.Option(
-        metavar="NAME[:PARTITIONS]",
-        help="Topic that the application reads; may be repeated. Default: those that its "
-        "group reads, with 3 partitions.",
-    ),
-]
-ResultTopic = Annotated[
-    str | None,
-    typer.Option(
-        metavar="TOPIC", help="Topic with its results. Default: every topic it writes to."
-    ),
-]
-CheckedConfig = Annotated[
-    list[str] | None,
-    typer.Option(
-        metavar="KEY=VALUE",
-        help="Broker config under Kafka's name, for example min.insync.replicas=1; repeatable.",
-    ),
-]
-AtLeastOnce = Annotated[
-    bool, typer.Option("--at-least-once", help="Accept records with more than one result.")
 ]
 BrokerId = Annotated[int, typer.Argument(metavar="BROKER", min=0, help="Id of the broker.")]
 HttpHost = Annotated[
@@ -785,66 +751,7 @@ def trials(
     )
 
 
-@app.command(cls=CheckCommand, context_settings={"allow_extra_args": True})
-def check(
-    context: typer.Context,
-    application: Annotated[
-        str | None,
-        typer.Argument(
-            metavar="APP | -- PROGRAM ARGUMENTS...",
-            help="APP: module:function, an async function that is given the bootstrap address. "
-            "PROGRAM: any program; the address is in KAFKA_BOOTSTRAP_SERVERS.",
-            show_default=False,
-        ),
-    ] = None,
-    topic: CheckedTopics = None,
-    records: Annotated[
-        int, typer.Option(min=1, max=10_000, help="Records to feed it in each run.")
-    ] = 50,
-    output: ResultTopic = None,
-    runs: Annotated[
-        int | None,
-        typer.Option(
-            min=1, help="Runs, each with other faults. Default: 100, or 24 of a PROGRAM."
-        ),
-    ] = None,
-    seed: Annotated[int | None, typer.Option(help="Run only this seed.")] = None,
-    at_least_once: AtLeastOnce = False,
-    as_json: Annotated[bool, typer.Option("--json", help="Print one JSON object.")] = False,
-    config: CheckedConfig = None,
-    engine: Engine = None,
-    scheduler: Scheduler = None,
-) -> int:
-    """Kill an application again and again; show which records it loses or repeats, and why.
-
-    An aiokafka application runs in a simulation. Any other program runs as a process.
-    """
-    from minikafka.cli.check_options import COMMAND, CheckOptions
-    from minikafka.cli.engines import scheduler_of
-
-    dask = scheduler_of(COMMAND, engine, scheduler)
-    count = runs or (24 if context.obj else 100)
-    options = CheckOptions(
-        topic or (), records, output, count, seed, as_json, at_least_once, config or ()
-    )
-    if context.obj:
-        if application is not None:
-            message = f"give either {application} or a program after --, not both"
-            raise UsageFailed(COMMAND, message)
-        if dask is not None or config:
-            wrong = "--config" if dask is None else "--engine"
-            message = (
-                f"leave out {wrong}: it works with simulated applications, not with programs"
-            )
-            raise UsageFailed(COMMAND, message)
-        from minikafka.cli.check_program_command import check_command
-
-        return check_command(context.obj, options)
-    if application is None or context.args:
-        raise UsageFailed(COMMAND, missing_program([application or "", *context.args]))
-    from minikafka.cli.check_command import check as check_application
-
-    return check_application(application, options, dask)
+app.command(cls=CheckCommand, context_settings={"allow_extra_args": True})(check)
 
 
 @app.command()

@@ -12,7 +12,6 @@ __all__ = [
     "CONTEXT_SETTINGS",
     "CheckCommand",
     "leave_out_types_of_flags",
-    "missing_program",
     "typed_command",
 ]
 
@@ -53,11 +52,3 @@ class CheckCommand(TyperCommand):
             end = args.index("--")
             ctx.obj, args = args[end + 1 :], args[:end]
         return super().parse_args(ctx, args)
-
-
-def missing_program(words: Sequence[str]) -> str:
-    """Return the error message for `minikafka check` if these words are not an application."""
-    program = " ".join(words).strip()
-    if program:
-        return f"put -- before a program: minikafka check -- {program}"
-    return "name an application, for example shop:main, or a program after --"

@@ -32,5 +32,9 @@ class ConnectedMembers:
         for member in [m for m, number in self._connections.items() if number == connection_id]:
             del self._connections[member]
 
+    def clear(self) -> None:
+        """Forget all members, so that the next advance ends the sessions of paused clients."""
+        self._connections.clear()
+
     def __contains__(self, member: object) -> bool:
         return member in self._connections

@@ -1,1 +1,1 @@
-"""Runs a program in any language under faults, and checks it by its requests to the brokers."""
+"""Runs a program in any language as a process, on a cluster with real sockets."""

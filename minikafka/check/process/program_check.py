@@ -1,86 +1,344 @@
-"""Checks a program: a run without faults, and then many with one fault each."""
+"""Checks a program: runs without faults, and then many runs with one fault each."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Sequence
-from operator import itemgetter
+import os
+from collections import deque
+from collections.abc import Callable, Coroutine, Iterable, Sequence
+from itertools import count
 from pathlib import PurePath
-from typing import Any
+from typing import Any, Literal, TypeVar
 
-from minikafka.check.application_anomalies import application_anomalies
-from minikafka.check.application_run import ApplicationRun
-from minikafka.check.process.program_baseline import Baseline, CheckedProgram, baseline_of
-from minikafka.check.process.program_causes import cures, program_cause
-from minikafka.check.process.program_run import ProgramRun
-from minikafka.check.record_story import record_story
+from msgspec.structs import replace
 
-__all__ = ["check_program", "program_findings", "program_name"]
+from minikafka.check.baseline import Baseline
+from minikafka.check.baseline_reading import SHARED_STATE, baseline_of, refuse_old_results
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.findings import Finding, findings_summary, merged_findings
+from minikafka.check.input_records import CheckInput, input_of, input_sources
+from minikafka.check.input_schemas import encoded_input
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.process.program_engines import ProgramEngine, program_engine
+from minikafka.check.process.program_faults import run_program
+from minikafka.check.process.program_input import fed_input, input_topics
+from minikafka.check.process.program_run import TopicsMissing
+from minikafka.check.process.run_plan import FaultChoice, RunPlan
+from minikafka.check.run_findings import run_findings
+from minikafka.check.verdict import Verdict, verdict_of
+from minikafka.cluster.timing.seed_and_clock import wall_ms
 
-RUNS_AT_ONCE = 4
+__all__ = ["check_program", "program_name"]
+
+T = TypeVar("T")
+
+JOBS_PER_CORE = 3
 """Programs wait most of the time: for their group, for a timer, or for a new connection."""
+JOBS_MAX = 8
+"""All brokers run in one process, which more runs would overload."""
+PATIENCE = 1.5
+"""The factor for the waits of a run that is repeated because the program may have been slow."""
 
-_INTERPRETERS = ("python", "node", "java", "ruby", "php", "sh", "bash", "dotnet", "npm", "uv")
+_RUNS = count(1)
+_WRAPPERS = (
+    "python", "node", "java", "ruby", "php", "sh", "bash", "dotnet", "npm", "npx", "uv", "go",
+    "env", "timeout", "exec", "run", "start", "poetry", "setsid",
+)  # fmt: skip
 
 
-async def check_program(
-    program: CheckedProgram, seeds: Iterable[int], on_run: Callable[[], None] = lambda: None
-) -> list[tuple[int, list[dict[str, Any]]]]:
-    """Run the program with each seed; return the seeds with their findings.
+async def check_program(options: CheckOptions, progress: Callable[[str, int], None]) -> Verdict:
+    """Run the program without faults and with each seed; return the verdict.
 
     Args:
-        on_run: called after each run.
+        progress: gets the present stage, and the number of runs that have ended.
 
     Raises:
-        ProgramFailed: the program cannot be checked.
+        CheckImpossible: the program cannot be checked.
     """
-    calm = ProgramRun(program)
-    baseline = baseline_of(program, await calm.run(), calm.steps)
-    name = program_name(program.command)
-    waiting = iter(seeds)
-    found: list[tuple[int, list[dict[str, Any]]]] = []
-
-    async def work() -> None:
-        for seed in waiting:
-            run = await ProgramRun(program, seed, baseline).run()
-            found.append((seed, program_findings(run, name, baseline)))
-            on_run()
-
-    workers = [asyncio.create_task(work()) for _ in range(RUNS_AT_ONCE)]
-    try:
-        await asyncio.gather(*workers)
-    finally:
-        for worker in workers:
-            worker.cancel()
-        await asyncio.gather(*workers, return_exceptions=True)
-    return sorted(found, key=itemgetter(0))
+    async with program_engine(options.scheduler) as engine:
+        return await _ProgramCheck(options, engine, progress).verdict()
 
 
-def program_findings(
-    run: ApplicationRun, name: str, baseline: Baseline
-) -> list[dict[str, Any]]:
-    """Return the anomalies of a run, each cause once.
+class _ProgramCheck:
+    def __init__(
+        self, options: CheckOptions, engine: ProgramEngine, progress: Callable[[str, int], None]
+    ) -> None:
+        self._options = options
+        self._engine = engine
+        self._progress = progress
+        self._name = program_name(options.program)
+        self._input = CheckInput()
+        self._topics: list[str] = []
+        self._jobs = 1
+        self._is_single = False
+        self._remarks: list[str] = []
+        self._runs: dict[int, tuple[ObservedRun, list[Finding]]] = {}
+        self._first: ObservedRun
+        self._baseline: Baseline
+        self._choice: FaultChoice
 
-    Args:
-        name: of the program.
-        baseline: what the program does without faults.
-    """
-    found: dict[tuple[str, str], dict[str, Any]] = {}
-    for each in application_anomalies(run):
-        cause = program_cause(run, each, baseline)
-        known = found.get((each.name, cause.name))
-        if known is not None:
-            known["records"] += 1
-            continue
-        found[each.name, cause.name] = {
-            "anomaly": each.name,
-            "record": each.record,
-            "story": record_story(run, each, name),
-            "cause": cause.sentence,
-            "cures": cures(cause, baseline),
-            "records": 1,
+    async def verdict(self) -> Verdict:
+        """Run the whole check."""
+        options = self._options
+        self._progress("finding the input", 0)
+        self._input = _stamped(await self._find_input())
+        self._progress("without faults", 0)
+        self._baseline = await self._find_baseline()
+        self._choice = FaultChoice(
+            options, self._input, self._baseline, is_single=self._is_single
+        )
+        if not self._choice.plans:
+            why = "; ".join(f"{name}: {why}" for name, why in self._choice.left_out.items())
+            raise CheckImpossible(
+                f"no chosen fault fits the program ({why}): choose other faults"
+            )
+        await self._run_seeds()
+        await self._confirm()
+        judged = []
+        for seed, (run, findings) in sorted(self._runs.items()):
+            must_survive = self._choice.must_survive(self._choice.fault_of(seed))
+            judged.append((seed, run.faults, findings if must_survive else []))
+            self._remarks += [] if must_survive else self._side_remarks(seed, findings)
+        covered = {name for _, faults, _ in judged for name in faults}
+        planned = {self._choice.fault_of(seed).words for seed in self._runs}
+        missed = {
+            plan.words: "its moment did not come" if plan.words in planned else "too few runs"
+            for plan in self._choice.plans
+            if plan.words not in covered and options.seed is None
         }
-    return list(found.values())
+        remarks = [
+            *self._baseline.remarks,
+            *dict.fromkeys(self._remarks),
+            *self._timer_remark(judged),
+        ]
+        verdict = verdict_of(
+            options, self._baseline.basis, judged, remarks, {**self._choice.left_out, **missed}
+        )
+        if not covered and not verdict.findings:
+            raise CheckImpossible("no fault took place: raise --runs, or choose other faults")
+        return verdict
+
+    # --- without faults ------------------------------------------------------------------------
+
+    async def _find_input(self) -> CheckInput:
+        options = self._options
+        if options.feed is not None:
+            return await self._engine.call(fed_input, options, _run_number())
+        sources, topics = input_sources(options), options.topics
+        # Mistakes of the template show before the program is started to find its topics.
+        known = topics or {each.topic: 1 for each in sources if each.topic}
+        if not topics and not (sources and all(each.topic for each in sources)):
+            if options.schema and not any("=" in each for each in options.schema):
+                await encoded_input(options, input_of(options, sources, known or {"input": 1}))
+            topics = await self._engine.call(input_topics, options, _run_number())
+            if not topics and (sources or options.schema):
+                raise CheckImpossible(
+                    "the program reads no topic: leave out --input, or add --topic"
+                )
+            if not topics:
+                return CheckInput()
+        return await encoded_input(options, input_of(options, sources, topics))
+
+    async def _run(self, plan: RunPlan) -> ObservedRun:
+        plan = replace(
+            plan, number=_run_number(), topics=self._topics, is_single=self._is_single
+        )
+        return await self._engine.call(run_program, self._options, self._input, plan)
+
+    async def _find_baseline(self) -> Baseline:
+        """Run the program without faults: once alone, and then in other orders at the same time."""
+        options, topics = self._options, list(self._input.topics)
+        while True:
+            try:
+                self._first = first = await self._run(RunPlan(""))
+                break
+            except TopicsMissing as error:
+                self._topics = [*self._topics, *error.args[0]]
+                if len(self._topics) > 100:
+                    raise CheckImpossible(
+                        "the program asks for more than 100 topics"
+                    ) from error
+        rough = baseline_of(options, topics, [first])
+        self._jobs = self._jobs_for(first.habits.load)
+        feeds: list[Literal["burst", "single"]] = ["burst"]
+        if self._jobs > 1 or (rough.compare != "ids" and topics):
+            feeds.append("burst" if rough.compare == "ids" else "single")
+        plans = [RunPlan("", feed=each, baseline=rough) for each in feeds]
+        if self._jobs > 1:
+            try:
+                runs = await _all(map(self._run, plans))
+                return baseline_of(options, topics, [first, *runs])
+            except CheckImpossible as error:
+                if "the runs share state" in str(error):
+                    raise
+                self._jobs, self._is_single = 1, True
+                self._remarks.append(
+                    "two runs disturb each other, so one run took place at a time; for more speed, "
+                    f"give the program {{free_port}}, and {SHARED_STATE}"
+                )
+        return baseline_of(options, topics, [first, *[await self._run(each) for each in plans]])
+
+    def _jobs_for(self, load: float) -> int:
+        """Return the number of runs that can take place at a time."""
+        options = self._options
+        if options.jobs is not None:
+            return options.jobs
+        commands = [
+            each for each in (options.before, options.after, options.results_command) if each
+        ]
+        is_shared = any(
+            not any(f"{{{name}}}" in each for name in ("dir", "run", "free_port", "address"))
+            for each in commands
+        )
+        if options.address or options.receiver_port or is_shared:
+            return 1
+        cores = os.cpu_count() or 1
+        return self._engine.slots or max(
+            2, min(JOBS_MAX, int(cores / max(load, 1 / JOBS_PER_CORE)))
+        )
+
+    # --- with faults ---------------------------------------------------------------------------
+
+    async def _run_seed(
+        self, seed: int, patience: float = 1.0
+    ) -> tuple[ObservedRun, list[Finding]]:
+        fault = self._choice.fault_of(seed)
+        self._progress(fault.words, 0)
+        run = await self._run(
+            RunPlan("", seed, fault, baseline=self._baseline, patience=patience)
+        )
+        refuse_old_results(self._baseline, run, self._first)
+        findings = run_findings(run, self._baseline, self._name, seed)
+        if fault.name in ("bad-record", "abort-input"):
+            # The additional record has results of its own, and changes offsets and totals.
+            findings = [each for each in findings if each.anomaly != "different"]
+        return run, findings
+
+    async def _run_seeds(self) -> None:
+        """Run all seeds. A run that fails is repeated alone, because other runs may be the cause."""
+        waiting, failed = deque(self._options.seeds), list[tuple[int, CheckImpossible]]()
+
+        async def work() -> None:
+            while waiting and not failed:
+                seed = waiting.popleft()
+                try:
+                    self._runs[seed] = await self._run_seed(seed)
+                    self._progress("", 1)
+                except CheckImpossible as error:
+                    failed.append((seed, error))
+
+        while waiting:
+            await _all(work() for _ in range(self._jobs))
+            for seed, error in sorted(failed, key=lambda each: each[0]):
+                if not await self._run_again(seed, error):
+                    return
+            self._jobs = max(1, self._jobs // 2) if failed else self._jobs
+            failed.clear()
+
+    async def _run_again(self, seed: int, error: CheckImpossible) -> bool:
+        """Repeat a run that failed; return False if the check ends here.
+
+        Raises:
+            CheckImpossible: it fails again, and nothing was found so far.
+        """
+        fault = self._choice.fault_of(seed)
+        must_survive = self._choice.must_survive(fault)
+        if must_survive and self._jobs > 1:
+            try:
+                self._runs[seed] = await self._run_seed(seed)
+            except CheckImpossible as again:
+                error = again
+            else:
+                self._progress("", 1)
+                return True
+        why = f"the run with {fault.words} (seed {seed}) has no verdict: {error}"
+        if must_survive and not any(map(self._accuses, self._runs)):
+            raise CheckImpossible(why, error.output) from error
+        self._remarks.append(why)
+        return not must_survive
+
+    def _accuses(self, seed: int) -> bool:
+        run, findings = self._runs[seed]
+        counts = self._choice.must_survive(self._choice.fault_of(seed)) and not run.is_unsure
+        return counts and any(
+            not (self._options.at_least_once and e.is_repeat) for e in findings
+        )
+
+    async def _confirm(self) -> None:
+        """Repeat, alone and with more patience, a run whose program may only have been slow.
+
+        Raises:
+            CheckImpossible: the repeated run fails.
+        """
+        confirmed: set[str] = set()
+        for seed, (run, findings) in sorted(self._runs.items()):
+            fault = self._choice.fault_of(seed)
+            causes = {each.cause for each in findings if not each.is_repeat}
+            if not run.is_unsure or causes <= confirmed or not self._choice.must_survive(fault):
+                continue
+            self._runs[seed] = _, again = await self._run_seed(seed, PATIENCE)
+            confirmed |= {each.cause for each in again}
+            if causes - confirmed:
+                self._remarks.append(
+                    f"after {fault.words} (seed {seed}), the program fell silent once with results "
+                    "missing; it did not when the run was repeated alone"
+                )
+
+    def _side_remarks(self, seed: int, findings: Sequence[Finding]) -> list[str]:
+        """Return the remark for a fault that the program need not survive."""
+        fault = self._choice.fault_of(seed)
+        found = merged_findings(each for each in findings if not each.is_repeat)
+        if not found:
+            return []
+        what = findings_summary(found).replace(" in 1 run", "")
+        cure = found[0].cures[0]
+        if fault.name == "bad-record":
+            cure = "catch the error, and write the record to a topic for dead letters"
+        return [
+            f"with {fault.words}: {what}; {cure}. To make this a finding, add --fault {fault.name}"
+        ]
+
+    def _timer_remark(
+        self, judged: Iterable[tuple[int, Sequence[str], Sequence[Finding]]]
+    ) -> list[str]:
+        """Return the limit of the verdict for a program whose results the check cannot hold back."""
+        baseline = self._baseline
+        can_hold = bool(baseline.outputs) or self._options.receiver_port is not None
+        has_loss = any(each.anomaly == "lost" for _, _, found in judged for each in found)
+        if baseline.habits.commit_s is None or can_hold or has_loss:
+            return []
+        return [
+            "a timer commits; if it commits offsets of records that are still being processed, as "
+            "the auto-commit of librdkafka and aiokafka does, a kill can lose one in a moment that "
+            "no run has met"
+        ]
+
+
+async def _all(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+    """Run coroutines at the same time; if one fails, end the others first."""
+    tasks = [asyncio.create_task(each) for each in works]
+    try:
+        return list(await asyncio.shield(asyncio.gather(*tasks)))
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+
+def _run_number() -> str:
+    """Return a value for `{run}`, which no other check on this machine has at the same time."""
+    return f"{os.getpid()}{next(_RUNS):04}"
+
+
+def _stamped(given: CheckInput) -> CheckInput:
+    """Return the input with the same timestamps for all runs, so that windows are the same."""
+    now_ms = wall_ms()
+    records = [
+        replace(each, timestamp_ms=now_ms) if each.timestamp_ms < 0 else each
+        for each in given.records
+    ]
+    return replace(given, records=records)
 
 
 def program_name(command: Sequence[str]) -> str:
@@ -88,9 +346,19 @@ def program_name(command: Sequence[str]) -> str:
 
     >>> program_name(["node", "src/worker.js", "--fast"])
     'worker'
+    >>> program_name(["sh", "-c", "timeout 60 python3 billing.py | tee log"])
+    'billing'
     """
-    name = PurePath(command[0]).stem
-    if name.rstrip("0123456789.") in _INTERPRETERS:
-        scripts = (part for part in command[1:] if not part.startswith("-"))
-        name = PurePath(next(scripts, name)).stem
-    return name
+    words = [word for part in command for word in part.split()]
+    for previous, word in zip(["", *words], words, strict=False):
+        name = PurePath(word).stem
+        if previous in ("-cp", "-classpath") or word.startswith("-") or "=" in word:
+            continue
+        if previous == "-m" or word.count(".") > 2 > word.count("/") + 1 and previous != "-jar":
+            return word.rpartition(".")[2]
+        if (
+            name.rstrip("0123456789.") not in (*_WRAPPERS, "")
+            and name.replace("-", "").replace("_", "").replace(".", "").isalnum()
+        ):
+            return name
+    return "the program"

@@ -1,144 +1,265 @@
-"""A process of the checked program, with a process group of its own."""
+"""A started command, with every process that it starts.
+
+Wrappers such as `timeout`, `setsid` and `npm` move their children into other process groups, and a
+child can outlive its parent. So each process of the tree is found by its parent, or by a variable
+that it has inherited.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import os
+import re
 import signal
-from asyncio.subprocess import DEVNULL, PIPE, Process
-from collections import deque
-from collections.abc import Callable, Mapping, Sequence
+import subprocess
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import count
 
-__all__ = ["ProgramFailed", "ProgramProcess"]
+import psutil
 
-ERROR_LINES_MAX = 10
+from minikafka.check.check_impossible import CheckImpossible
+
+__all__ = ["ProcessTree"]
+
 LINE_BYTES_MAX = 1 << 20
 """Bytes of an unfinished line after which it counts as a line."""
+LOOK_S = 0.01
+END_LOOKS = 500
+"""A killed process that has not ended after this many looks waits in the kernel, and is left."""
+DRAIN_S = 1.0
 
-_CHUNK_BYTES = 1 << 16
+_NUMBERS = count(1)
+_COLOURS = re.compile(r"\x1b\[[0-9;]*m")
+_NO_SINK = re.compile(r"^/(dev|proc|sys)/|hsperfdata|\.(log|lock|pid)$|/logs?/")
 
 
-class ProgramFailed(Exception):
-    """The program cannot be checked.
+class ProcessTree(asyncio.SubprocessProtocol):
+    """The processes of one start of a command.
 
     Args:
-        output: the last lines that the program wrote to stderr.
+        on_line: called with the descriptor, 1 or 2, and each line that the processes write to it.
     """
 
-    def __init__(self, message: str, output: Sequence[str] = ()) -> None:
-        super().__init__(message)
-        self.output = output
+    def __init__(self, on_line: Callable[[int, str], None]) -> None:
+        self._on_line = on_line
+        self._mark = f"MINIKAFKA_CHECK_{os.getpid()}_{next(_NUMBERS)}"
+        self._transport: asyncio.SubprocessTransport | None = None
+        self._known: dict[int, psutil.Process] = {}
+        self._foreign: set[int] = set()
+        self._mains: list[psutil.Process] = []
+        self._rests = {1: b"", 2: b""}
+        self._drained = asyncio.Event()
 
-
-class ProgramProcess:
-    """One process of the program, and the processes that it starts.
-
-    Attributes:
-        errors: the last lines of stderr.
-    """
-
-    def __init__(self, process: Process, on_line: Callable[[bytes], None]) -> None:
-        self._process = process
-        self.errors: deque[str] = deque(maxlen=ERROR_LINES_MAX)
-        self._ending = asyncio.create_task(self._end(on_line))
-
-    @classmethod
     async def start(
-        cls,
-        command: Sequence[str],
-        environment: Mapping[str, str],
-        on_line: Callable[[bytes], None],
-    ) -> ProgramProcess:
-        """Start the program.
+        self, command: Sequence[str] | str, environment: Mapping[str, str], folder: str
+    ) -> None:
+        """Start a program, or a command of the shell. Its standard input stays open.
 
         Args:
             environment: variables that are added to those of this process.
-            on_line: called with each line of the program's standard output.
 
         Raises:
-            ProgramFailed: the operating system cannot start it.
+            CheckImpossible: the operating system cannot start it.
         """
-        starting = asyncio.create_task(
-            asyncio.create_subprocess_exec(
-                *command,
-                stdin=DEVNULL,
-                stdout=PIPE,
-                stderr=PIPE,
-                env={**os.environ, **environment},
+        loop = asyncio.get_running_loop()
+        env = {**os.environ, **environment, self._mark: "1"}
+        self._foreign = set(psutil.pids())
+        if isinstance(command, str):
+            making = loop.subprocess_shell(
+                lambda: self,
+                command,
+                stdin=subprocess.DEVNULL,
+                env=env,
+                cwd=folder,
                 start_new_session=True,
             )
-        )
+        else:
+            making = loop.subprocess_exec(
+                lambda: self, *command, env=env, cwd=folder, start_new_session=True
+            )
+        starting = asyncio.create_task(making)
         try:
-            return cls(await asyncio.shield(starting), on_line)
+            await asyncio.shield(starting)
         except OSError as error:
-            message = f"cannot start {command[0]}: {error.strerror}"
-            raise ProgramFailed(message) from error
+            raise CheckImpossible(f"cannot start {command[0]}: {error.strerror}") from error
         except asyncio.CancelledError:
             # The process runs before asyncio returns it, and may have started others.
             with suppress(OSError):
-                process = cls(await starting, on_line)
-                process.kill()
-                await process.wait()
+                await starting
+            await self.close()
             raise
 
-    @property
-    def has_ended(self) -> bool:
-        """True if the process has ended and its output is read."""
-        return self._ending.done()
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        """Store the first process."""
+        self._transport = transport  # type: ignore[assignment]  # of a subprocess
+        assert self._transport is not None
+        with suppress(psutil.Error):
+            self._known[self._transport.get_pid()] = psutil.Process(self._transport.get_pid())
 
-    def kill(self) -> None:
-        """Kill the process and all that it has started."""
-        self._signal(signal.SIGKILL)
+    def pipe_data_received(self, fd: int, data: bytes | str) -> None:
+        """Pass each whole line on."""
+        assert isinstance(data, bytes)
+        *lines, self._rests[fd] = (self._rests[fd] + data).split(b"\n")
+        if len(self._rests[fd]) > LINE_BYTES_MAX:
+            lines.append(self._rests[fd])
+            self._rests[fd] = b""
+        for line in lines:
+            self._on_line(fd, _COLOURS.sub("", line.decode(errors="replace").rstrip("\r")))
+
+    def pipe_connection_lost(self, fd: int, exc: Exception | None) -> None:
+        """Pass the last line on, which may have no end."""
+        if self._rests.get(fd):
+            self.pipe_data_received(fd, b"\n")
+        self._rests.pop(fd, None)
+        if not self._rests:
+            self._drained.set()
+
+    @property
+    def exit_code(self) -> int | None:
+        """The exit code of the first process, or minus its signal; None while it runs."""
+        return None if self._transport is None else self._transport.get_returncode()
+
+    def processes(self) -> list[psutil.Process]:
+        """Return the processes of the tree that have not ended."""
+        numbers = psutil.pids()
+        self._foreign.intersection_update(numbers)
+        for number in numbers:
+            if number not in self._known and number not in self._foreign:
+                with suppress(psutil.Error):
+                    self._classify(psutil.Process(number))
+        self._known = {number: each for number, each in self._known.items() if _is_alive(each)}
+        return list(self._known.values())
+
+    def _classify(self, process: psutil.Process) -> None:
+        if process.ppid() in self._known:
+            self._known[process.pid] = process
+            return
+        variables = process.environ()
+        if self._mark in variables:
+            self._known[process.pid] = process
+        elif variables:  # a process has none for a moment while it executes a program
+            self._foreign.add(process.pid)
+
+    # --- the program inside its wrappers -------------------------------------------------------
+
+    def find_program(self, ports: Collection[int]) -> None:
+        """Find the processes that are the program, and not a shell or another wrapper.
+
+        They are connected to one of the ports, or are the parent of such a process and run the
+        same executable, as the master of several workers does.
+        """
+        processes = self.processes()
+        found: dict[int, psutil.Process] = {}
+        for process in processes:
+            with suppress(psutil.Error):
+                peers = (each.raddr for each in process.net_connections("tcp"))
+                if not any(peer and peer.port in ports for peer in peers):
+                    continue
+                while (
+                    parent := self._known.get(process.ppid())
+                ) and parent.exe() == process.exe():
+                    process = parent
+                found[process.pid] = process
+        self._mains = list(found.values()) or self._mains
+
+    @property
+    def is_program_found(self) -> bool:
+        """True if `find_program` has found it."""
+        return bool(self._mains)
+
+    @property
+    def has_program_ended(self) -> bool:
+        """True if the program has ended, although a wrapper may still run."""
+        return bool(self._mains) and not any(map(_is_alive, self._mains))
+
+    def _program(self) -> list[psutil.Process]:
+        """Return the processes of the program and their children; all if they are not known."""
+        processes = self.processes()
+        found = {each.pid for each in self._mains}
+        for process in processes:
+            with suppress(psutil.Error):
+                found |= {process.pid} if process.ppid() in found else set()
+        return [each for each in processes if each.pid in found or not self._mains]
+
+    def kill_program(self) -> None:
+        """Kill the program. A wrapper such as `tee` can still pass its last lines on."""
+        _each(self._mains, psutil.Process.suspend)
+        _each(self._program(), psutil.Process.kill)
 
     def terminate(self) -> None:
-        """Ask the process to end, with SIGTERM."""
-        self._signal(signal.SIGTERM)
+        """Send SIGTERM to the program. The program must end its own children."""
+        _each(self._mains or self.processes(), psutil.Process.terminate)
 
-    def _signal(self, number: signal.Signals) -> None:
-        with suppress(ProcessLookupError):
-            os.killpg(self._process.pid, number)
+    def pause(self) -> None:
+        """Freeze the program, as SIGSTOP does."""
+        _each([*self._mains, *self._program()], psutil.Process.suspend)
 
-    async def wait(self) -> int:
-        """Wait until the process has ended; return its exit code, or minus the signal's number."""
-        return await asyncio.shield(self._ending)
+    def resume(self) -> None:
+        """Let the program continue."""
+        _each(self.processes(), psutil.Process.resume)
 
-    async def fail_if_ended(self) -> None:
-        """Raise an error if the process has ended.
+    def processor_s(self) -> float:
+        """Return the processor time of the processes that have not ended."""
+        total = 0.0
+        for process in self.processes():
+            with suppress(psutil.Error):
+                total += sum(process.cpu_times()[:2])
+        return total
 
-        Raises:
-            ProgramFailed: with the last lines that the program wrote to stderr.
+    def sinks(self, ports: Collection[int]) -> Iterator[str]:
+        """Yield the files that the program writes to, and the servers that it uses.
+
+        Args:
+            ports: of the servers that belong to the check.
         """
-        if self.has_ended:
-            code = await self.wait()
-            message = f"the program ended with exit code {code} before it read a record"
-            raise ProgramFailed(message, list(self.errors))
+        for process in self._program():
+            with suppress(psutil.Error):
+                for file in process.open_files():
+                    if getattr(file, "mode", "r") != "r" and not _NO_SINK.search(file.path):
+                        yield os.path.basename(file.path)
+                connections = process.net_connections("tcp")
+                own = {*ports, *(each.laddr.port for each in connections if each.laddr)}
+                for each in connections:
+                    if each.status == psutil.CONN_ESTABLISHED and each.raddr.port not in own:
+                        yield f"{each.raddr.ip}:{each.raddr.port}"
 
-    async def _end(self, on_line: Callable[[bytes], None]) -> int:
-        assert self._process.stdout is not None
-        assert self._process.stderr is not None
-        reading = asyncio.gather(
-            _read_lines(self._process.stdout, on_line),
-            _read_lines(self._process.stderr, self._add_error),
+    # --- the end -------------------------------------------------------------------------------
+
+    def kill(self) -> None:
+        """Kill all processes of the tree."""
+        processes = self.processes()
+        if self._transport is not None and self.exit_code is None and hasattr(os, "killpg"):
+            with suppress(OSError):
+                os.killpg(self._transport.get_pid(), signal.SIGKILL)
+        _each(processes, psutil.Process.kill)
+
+    async def close(self) -> None:
+        """Kill all processes, and wait for their end and for their last lines."""
+        if self._transport is None:
+            return
+        for _ in range(END_LOOKS):
+            self.kill()
+            if not self._known and self.exit_code is not None:
+                break
+            await asyncio.sleep(LOOK_S)
+        with suppress(TimeoutError):
+            await asyncio.wait_for(self._drained.wait(), DRAIN_S)
+        self._transport.close()
+
+
+def _is_alive(process: psutil.Process) -> bool:
+    try:
+        # The first thread of a process can be a zombie while its other threads still run.
+        return bool(
+            process.is_running()
+            and (process.status() != psutil.STATUS_ZOMBIE or process.num_threads() > 1)
         )
-        code = await self._process.wait()
-        self.kill()  # its children may hold the pipes
-        await reading
-        return code
-
-    def _add_error(self, line: bytes) -> None:
-        self.errors.append(line.decode(errors="replace"))
+    except psutil.Error:
+        return False
 
 
-async def _read_lines(stream: asyncio.StreamReader, on_line: Callable[[bytes], None]) -> None:
-    """Pass each line on, until the end of the stream."""
-    rest = b""
-    while data := await stream.read(_CHUNK_BYTES):
-        *lines, rest = (rest + data).split(b"\n")
-        for line in lines:
-            on_line(line)
-        if len(rest) > LINE_BYTES_MAX:
-            on_line(rest)
-            rest = b""
-    if rest:
-        on_line(rest)
+def _each(processes: Sequence[psutil.Process], act: Callable[[psutil.Process], None]) -> None:
+    for process in processes:
+        with suppress(psutil.Error):
+            act(process)

@@ -3,304 +3,392 @@
 from __future__ import annotations
 
 import asyncio
-from collections import defaultdict
-from contextlib import suppress
+from collections.abc import Callable, Sequence
+from itertools import pairwise
 
-from minikafka.base.seeds import Seeds
-from minikafka.check.application_run import ApplicationRun, Position
-from minikafka.check.input_records import input_record, record_names, record_prefix
-from minikafka.check.process.aborted_input import write_aborted
-from minikafka.check.process.live_journal import watch_requests
-from minikafka.check.process.program_baseline import Baseline, CheckedProgram
-from minikafka.check.process.program_faults import FaultTrigger, ProgramFault, planned_fault
-from minikafka.check.process.program_process import ProgramFailed
-from minikafka.check.process.program_steps import OUTPUT, ProgramSteps, record_parts
-from minikafka.check.process.program_supervisor import (
-    ADDRESS,
-    SESSION_MINUTES,
-    ProgramSupervisor,
-    program_cluster,
+from minikafka.check.application_run import Habits, Position, RunStep
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.input_records import CheckInput, InputRecord, record_names
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.program_feed import ProgramFeed
+from minikafka.check.process.program_supervisor import ProgramSupervisor
+from minikafka.check.process.result_sources import CommandResults, HttpReceiver
+from minikafka.check.process.run_plan import RunPlan
+from minikafka.check.process.run_progress import RunProgress
+from minikafka.check.process.run_results import RunResults
+from minikafka.check.process.run_surroundings import Surroundings
+from minikafka.check.process.start_failures import crashed, not_started
+from minikafka.check.results import (
+    LOGS,
+    LogResults,
+    Result,
+    ResultDecoder,
+    ResultSource,
+    TopicResults,
 )
-from minikafka.check.process.run_progress import RecordProgress, RunProgress
-from minikafka.cluster.cluster import AsyncCluster
-from minikafka.records.record_parser import DecodedRecord
-from minikafka.requests.fault_rule import FaultRule
-from minikafka.requests.fault_rules import ActiveFault
+from minikafka.check.step_recorder import StepRecorder
 
-__all__ = ["ProgramRun"]
+__all__ = ["ProgramRun", "TopicsMissing"]
 
-READY_S = 30.0
-"""The longest time that the program may take to begin to read."""
-FEED_S = 0.5
-"""The time in which the input records are written."""
-QUIET_S = 8.0
-"""Seconds without a step after which a program counts as finished. Clients commit every 5 s."""
-SETTLE_S = 0.3
-"""Seconds that a program gets for a result whose record is committed already."""
-SETTLE_S_MAX = 3.0
-"""`SETTLE_S` for the run without faults, which determines the number of results."""
-HICCUP_S = 1.5
-"""How long results cannot be written while the program gets SIGTERM."""
 LOOK_S = 0.02
-TRANSACTION_MINUTES = 16.0
-"""Longer than the longest transaction."""
+LOCATE_S = 2.0
+"""The time in which a program that reads some input partitions must begin to read the others."""
+MISSING_S = 1.0
+"""The time in which a program must create a topic that it asked for."""
+HURRY_S = 0.2
+FRUITLESS_EXITS_MAX = 3
+"""A program is in a crash loop if it ends this many times without progress."""
+SILENCE_S = 0.5
+"""A commit that comes this long after the last result is attributed to a timer."""
+TOGETHER_S = 0.1
+"""Commits within this time count as one, because one request commits several partitions."""
+GAPS_MIN = 3
+GAP_GROWTH_MAX = 1.3
+"""Commits are regular if at least `GAPS_MIN` intervals all differ by less than this ratio."""
 
-_REFUSAL = "TOPIC_AUTHORIZATION_FAILED"  # producers do not retry it
-_HICCUP = "NOT_LEADER_OR_FOLLOWER"  # producers retry it
+
+class TopicsMissing(Exception):
+    """The program needs topics that it does not create. The argument has their names."""
 
 
 class ProgramRun:
-    """One run of a program.
-
-    Args:
-        seed: chooses the fault.
-        baseline: None for a run without faults.
+    """One run of a program. A script feeds it and causes its fault, and the run keeps it running.
 
     Attributes:
-        steps: the steps of the program that the brokers see.
+        has_given_up: True if the program has ended, and is not started again.
+        before: the results that existed before the first input record.
+        owners: the record after which each result appeared, if the script knows it.
+        faults: the faults that took place.
     """
 
     def __init__(
-        self, program: CheckedProgram, seed: int = 0, baseline: Baseline | None = None
+        self,
+        around: Surroundings,
+        given: CheckInput,
+        records: Sequence[InputRecord],
+        plan: RunPlan,
     ) -> None:
-        self._program = program
-        self._seed = seed
-        self._baseline = baseline
-        self._known = baseline or Baseline(program.outputs)
-        self._plan = (
-            None if baseline is None else planned_fault(seed, baseline.steps, baseline.outputs)
-        )
-        self._trigger: FaultTrigger | None = None
-        self._hiccup: ActiveFault | None = None
-        self._results: dict[str, list[Position]] = defaultdict(list)
-        self._advanced_at = -1
-        self._cluster: AsyncCluster
-        self.steps: ProgramSteps
-        self._progress: RunProgress
-        self._supervisor: ProgramSupervisor
-
-    async def run(self) -> ApplicationRun:
-        """Run the program until it has processed everything, or does nothing more.
-
-        Raises:
-            ProgramFailed: the program cannot be checked.
-        """
-        async with program_cluster(self._seed) as cluster:
-            self._cluster = cluster
-            topics = {**self._program.topics, **dict.fromkeys(self._known.outputs, 1)}
-            for name, partitions in topics.items():
-                await cluster.create_topic(name, partitions=partitions)
-            self.steps = self._observed()
-            places = self._known.outputs or (() if self._baseline is None else (OUTPUT,))
-            commits = self._baseline is None or (
-                self._known.commit_s is None and "committed" in self._known.steps
-            )
-            self._progress = RunProgress(
-                self.steps, places, self._known.expected, commits=commits
-            )
-            self._supervisor = ProgramSupervisor(self._program.command, cluster, self.steps)
-            await self._supervisor.start()
-            try:
-                await self._until_located()
-                if self._plan is not None and self._plan.fault is not ProgramFault.ABORT_INPUT:
-                    self._trigger = FaultTrigger(self.steps, self._plan, self._cause)
-                await self._work()
-            finally:
-                await self._supervisor.end()
-            await cluster.clock.advance(minutes=TRANSACTION_MINUTES)
-            self._read()
-        steps, inputs = self.steps.finished(), self.steps.inputs
-        return ApplicationRun(
-            steps,
-            inputs,
-            self._results,
-            self._known.expected,
-            aborted=frozenset(self.steps.aborted),
-        )
-
-    def _observed(self) -> ProgramSteps:
-        """Return the steps to which the cluster adds each request from now on."""
-        cluster, loop = self._cluster, asyncio.get_running_loop()
+        options, cluster = around.options, around.cluster
+        loop = asyncio.get_running_loop()
         began_s = loop.time()
-        topics = self._program.topics
-        steps = ProgramSteps(
+        self.around, self.cluster, self.plan = around, cluster, plan
+        self.recorder = recorder = StepRecorder(
             lambda: loop.time() - began_s,
-            record_names(map(record_prefix, topics)),
-            topics,
+            given.topics,
             lambda topic_id: cluster._view.image().topic_names.get(topic_id),  # noqa: PLW0108 - the image changes
-            prints=not self._known.outputs,
+            Habits(sees_calls=False),
         )
-        watch_requests(cluster, steps.answered)
-        return steps
+        recorder.on_step.append(self._on_step)
+        self.view = BrokerView(recorder)
+        self._topics = list(given.topics)
+        self._places = [(name, n) for name, count in given.topics.items() for n in range(count)]
+        self.supervisor = ProgramSupervisor(
+            around, recorder, self.view, self._places, self._on_line
+        )
+        self.feed = ProgramFeed(
+            cluster, recorder, records[: len(given.records)], records[len(given.records) :]
+        )
+        values = [each.value or b"" for each in given.records]
+        self._logs = {
+            1: LogResults(LOGS["stdout"], values),
+            2: LogResults(LOGS["stderr"], values),
+        }
+        self._decoder = ResultDecoder(around.registry)
+        self.receiver = None if options.receiver_port is None else HttpReceiver(recorder)
+        command = options.results_command
+        self._command = None if command is None else CommandResults(around, command)
+        self.results = RunResults(
+            self._sources(),
+            recorder,
+            self.view,
+            self._topics,
+            plan.baseline,
+            LOGS.get(options.stream or ""),
+        )
+        self.progress = RunProgress(
+            recorder, self.view, self.results, plan.baseline, around.timeout_s
+        )
+        self._deadline_s = around.start_timeout_s + around.timeout_s
+        self._exits: list[object] = []
+        self._hurried_s = 0.0
+        self._has_committed: set[Position] = set()
+        self.has_given_up = False
+        self.before: list[Result] = []
+        self.owners: list[tuple[str, Result]] = []
+        self.faults: list[str] = []
 
-    # --- input and faults ----------------------------------------------------------------------
+    def _sources(self) -> list[ResultSource]:
+        baseline, outputs = self.plan.baseline, self.around.options.output
 
-    async def _until_located(self) -> None:
-        """Wait until the program's consumers have their start offsets.
+        def topics() -> list[str]:
+            return list(dict.fromkeys([*outputs, *self.recorder.habits.written]))
+
+        logs = [
+            log
+            for fd, log in self._logs.items()
+            if baseline is None or self._stream(fd) in baseline.places
+        ]
+        others = [each for each in (self.receiver, self._command) if each is not None]
+        return [TopicResults(self.cluster, topics, self._decoder), *logs, *others]
+
+    @staticmethod
+    def _stream(fd: int) -> str:
+        return LOGS["stdout" if fd == 1 else "stderr"]
+
+    def _on_line(self, fd: int, line: str) -> None:
+        result, baseline = self._logs[fd].add(line), self.plan.baseline
+        if result is None:
+            return
+        if baseline is None:
+            is_result = bool(record_names(self._topics, line))
+        else:
+            is_result = result.place in baseline.places and bool(baseline.names(result))
+        if is_result:
+            self.recorder.send(result.place, result)
+
+    def _on_step(self, step: RunStep) -> None:
+        """Note the steps that concern the check's input; a program may also feed itself."""
+        if step.position is None or step.kind not in ("stored", "received", "committed"):
+            return
+        ours = [each for each in self.recorder.inputs.values() if each[:2] == step.position[:2]]
+        if step.kind == "committed":
+            passed = {each for each in ours if each.offset < step.position.offset}
+            if passed <= self._has_committed:
+                return
+            self._has_committed |= passed
+        elif step.position in ours:
+            self.results.delivered_s = step.at_s
+        else:
+            return
+        self.view.note_activity()
+
+    # --- for scripts ---------------------------------------------------------------------------
+
+    async def start(self) -> None:
+        """Start the program, and wait until it fetches its input partitions.
 
         A consumer with `auto.offset.reset=latest` would miss earlier records.
         """
-        loop, steps = asyncio.get_running_loop(), self.steps
-        end_s = loop.time() + READY_S
-        wanted = {
-            (topic, partition)
-            for topic, partitions in self._program.topics.items()
-            for partition in range(partitions)
-        }
-        while not wanted <= steps.located:
-            if self._baseline is None:
-                await self._supervisor.fail_if_ended()
-            else:
-                await self._supervisor.look()
-            if loop.time() > end_s:
-                if steps.located or self._baseline is not None:
-                    return
-                raise ProgramFailed(self._why_not_located(), self._supervisor.errors())
-            await asyncio.sleep(LOOK_S)
+        self.view.attach(self.cluster)
+        if self._places:
+            await self.supervisor.start()
+            await self.until_located()
+        await self.results.read()
+        self.before = list(self.results.results)
 
-    def _why_not_located(self) -> str:
-        if self.steps.connected_s is None:
-            return (
-                f"the program has not connected within {READY_S:.0f} s: "
-                f"it must use the address in the environment variable {ADDRESS}"
-            )
-        names = " and ".join(self._program.topics)
-        return f"the program connected, but has not read {names} within {READY_S:.0f} s"
+    async def until(
+        self, condition: Callable[[], object], seconds: float = float("inf")
+    ) -> bool:
+        """Keep the program running until a condition holds; return False if the time is over.
 
-    async def _feed(self) -> None:
-        """Write the input records.
-
-        If a timer commits, delay the input so that the program is busy when the timer is due.
+        Raises:
+            CheckImpossible: the program fails, or the run has reached its deadline.
         """
-        known, plan, steps = self._known, self._plan, self.steps
-        if known.commit_s is not None and plan is not None and plan.step == "committed":
-            due_s = (steps.connected_s or 0.0) + known.commit_s
-            await asyncio.sleep(max(0.0, due_s - known.work_s / 2 - steps.now()))
-        aborts = plan is not None and plan.fault is ProgramFault.ABORT_INPUT
-        aborted_after = plan.number if plan is not None and aborts else 0
-        draws = Seeds(self._seed).generator("feed")
-        client = self._cluster.client()
-        topics = list(self._program.topics.items())
-        count = self._program.records
-        for number in range(1, count + 1):
-            topic, partitions = topics[number % len(topics)]
-            partition = number // len(topics) % partitions
-            name, value = input_record(topic, number)
-            stored = await client.produce(topic, partition, [(name.encode(), value)])
-            self._add_input(name, Position(topic, partition, stored.base_offset))
-            if number == aborted_after:
-                await self._feed_aborted(topic, partition)
-            await asyncio.sleep(draws.uniform(0, 2 * FEED_S / count))
+        end_s = self.recorder.now() + seconds
+        while not condition():
+            if self.recorder.now() >= end_s or self.has_given_up:
+                return False
+            await asyncio.sleep(min(LOOK_S, seconds))
+            if not condition():
+                await self._look()
+        return True
 
-    async def _feed_aborted(self, topic: str, partition: int) -> None:
-        """Write one more input record, and abort its transaction."""
-        name, value = input_record(topic, self._program.records + 1)
-        timestamp_ms = self._cluster.records(topic, partition)[-1].timestamp_ms
-        record = DecodedRecord(0, timestamp_ms, name.encode(), value)
-        self.steps.aborted[name] = None
-        offset = await write_aborted(self._cluster, topic, partition, record)
-        self._add_input(name, Position(topic, partition, offset))
-        self.steps.add("aborted", (name,))
-
-    def _add_input(self, name: str, position: Position) -> None:
-        self.steps.inputs[name] = position
-        leader = self._cluster.leader(position.topic, position.partition)
-        self.steps.add("stored", (name,), position, f"broker {leader}")
-
-    def _cause(self) -> None:
-        """Cause the planned fault, or begin it."""
-        assert self._plan is not None
-        fault, topic = self._plan.fault, self._plan.topic
-        if fault is ProgramFault.KILL:
-            self._supervisor.kill()
-        elif fault is ProgramFault.LOSE_RESPONSE:
-            self._cluster.lose_response("Produce", topic=topic)
-        elif fault is ProgramFault.REFUSE:
-            self._cluster.fail_next("Produce", _REFUSAL, topic=topic)
-        elif topic:
-            self._hiccup = self._cluster.faults.add(
-                FaultRule("Produce", error=_HICCUP, topic=topic)
+    async def until_located(self) -> None:
+        """Wait until the running process fetches the input partitions."""
+        baseline, view = self.plan.baseline, self.view
+        wanted = set(self._places if baseline is None else baseline.habits.located)
+        if wanted:
+            await self.until(lambda: not self.supervisor.is_ending and view.located)
+            await self.until(
+                lambda: (
+                    wanted <= view.located or self.recorder.now() - view.active_s > LOCATE_S
+                ),
+                self.around.start_timeout_s,
             )
-        else:
-            self._supervisor.terminate()
 
-    async def _keep_stopping(self, hiccup: ActiveFault) -> None:
-        """Send SIGTERM while a result waits for its broker, which is back a little later."""
-        if hiccup.fired:
-            self._hiccup = None
-            self._supervisor.terminate()
-            await self._supervisor.ends_within(HICCUP_S)
-            hiccup.remove()
+    async def finish(self) -> ObservedRun:
+        """Wait until the program does nothing more, end it, and return what was observed."""
+        await self.until(self._is_over)
+        if self.plan.fault is not None and self.progress.is_unsure and not self.has_given_up:
+            # A member that has died may still have partitions, or a batch may be incomplete.
+            await self.supervisor.expire()
+            if self.plan.baseline is not None and self.plan.baseline.compare == "ids":
+                await self.feed.write_spare()
+            self.view.note_activity()
+            await self.until(self._is_over)
+        habits = self.recorder.habits
+        sinks = self._measure(habits) if self.plan.baseline is None else []
+        await self._last_reading()
+        await self.supervisor.end(in_order=not self.progress.is_whole)
+        if habits.transactional or self.view.timeout_s > 60:
+            await self.supervisor.expire()  # an open transaction hides later results
+        await self._reading_after_the_end(habits)
+        run = await self.recorder.observed(self.results.results, self._decoder)
+        habits.step_s = self.results.step_s
+        habits.commit_s = _timed_commit_s(run.steps, self.view.connected_s or 0.0)
+        run.before, run.owners, run.faults = self.before, self.owners, self.faults
+        run.overwrites, run.sinks, run.output = (
+            self.results.overwrites,
+            sinks,
+            self.supervisor.output(),
+        )
+        run.unreached, run.is_unsure = self.progress.unreached(), self.progress.is_unsure
+        run.errors = sum(log.errors for log in self._logs.values())
+        return run
+
+    async def close(self) -> None:
+        """End the program, whatever it does."""
+        await self.supervisor.end()
+        await self.results.close()
+        if self.receiver is not None:
+            await self.receiver.stop()
+
+    # --- keeping the program running -----------------------------------------------------------
+
+    async def _look(self) -> None:
+        supervisor, view, now_s = self.supervisor, self.view, self.recorder.now()
+        await supervisor.reap()
+        missing = [
+            name
+            for name, at_s in view.missing.items()
+            if now_s - at_s > MISSING_S or supervisor.exits
+        ]
+        if missing and self.plan.baseline is None and not set(missing) <= set(self.plan.topics):
+            raise TopicsMissing(missing)
+        if not supervisor.instances and self._may_start():
+            self._deadline_s += self.around.start_timeout_s * (not supervisor.exits)
+            await supervisor.start()
+        if (
+            self._places
+            and not view.located
+            and (failure := not_started(self.around, supervisor, view, now_s))
+        ):
+            raise failure
+        if now_s > self._deadline_s or self._is_late(now_s):
+            raise CheckImpossible(
+                f"the program is still at work after {self.around.timeout_s:g} s: "
+                "raise --timeout, or give it fewer records with --records",
+                supervisor.output(),
+            )
+        if view.located or not self._places:
+            self.results.look()
+        await self._hurry(now_s)
+
+    def _is_late(self, now_s: float) -> bool:
+        """Return True if the running process has worked for longer than `--timeout`."""
+        stored = next(
+            (step.at_s for step in self.recorder.steps if step.kind == "stored"), None
+        )
+        if self._places and (stored is None or not self.view.located):
+            return False
+        return now_s - max(stored or 0.0, self.supervisor.started_s) > self.around.timeout_s
+
+    def _may_start(self) -> bool:
+        """Return True if the program, which has ended, is to be started again.
+
+        Raises:
+            CheckImpossible: it is in a crash loop.
+        """
+        exits, recorder = self.supervisor.exits, self.recorder
+        if len(exits) == len(self._exits):
+            return True  # the check has ended it
+        self._exits.append(
+            (len(recorder.inputs), len(self._has_committed), len(self.progress.lacking()))
+        )
+        is_loop = self._exits[-FRUITLESS_EXITS_MAX:] == self._exits[-1:] * FRUITLESS_EXITS_MAX
+        is_calm = self.plan.fault is None
+        if is_calm and (sum(map(bool, exits)) > 1 or (self._places and not recorder.inputs)):
+            raise crashed(
+                self.around, self.supervisor, self.view, has_input=bool(recorder.inputs)
+            )
+        if (
+            is_loop
+            and exits[-1]
+            and self.plan.fault is not None
+            and self.plan.fault.name != "bad-record"
+        ):
+            raise CheckImpossible(
+                f"after {self.plan.fault.words}, the program ends with exit code {exits[-1]} at "
+                f"each start: correct that, or add --skip-fault {self.plan.fault.name}",
+                self.supervisor.output(),
+            )
+        self.has_given_up = is_loop or not (exits[-1] or self._places)
+        return not self.has_given_up
+
+    async def _hurry(self, now_s: float) -> None:
+        """End a fetch that waits for more data, which takes 10 s with the defaults of kafka-go."""
+        baseline = self.plan.baseline
+        wait_s = max(
+            self.recorder.habits.fetch_wait_s, baseline.habits.fetch_wait_s if baseline else 0
+        )
+        is_due = now_s - max(self.view.active_s, self._hurried_s) > HURRY_S
+        if wait_s and is_due and self.view.located and not self.progress.has_caught_up:
+            self._hurried_s = now_s
+            if not (
+                self.recorder.habits.transactional
+                or (baseline and baseline.habits.transactional)
+            ):
+                await self.cluster.clock.advance(wait_s)
 
     # --- the end -------------------------------------------------------------------------------
 
-    async def _work(self) -> None:
-        """Write the input, keep the program running, and return when its progress ends."""
-        feeding = asyncio.create_task(self._feed())
-        try:
-            while not (feeding.done() and await self._is_over()):
-                if self._hiccup is not None:
-                    await self._keep_stopping(self._hiccup)
-                await self._supervisor.look()
-                await asyncio.sleep(LOOK_S)
-            await feeding
-        finally:
-            feeding.cancel()
-            with suppress(asyncio.CancelledError):
-                await feeding
+    def _is_over(self) -> bool:
+        is_reading = not self.supervisor.is_ending and (self.view.located or not self._places)
+        if not self._places and self.view.connected_s is None:
+            return (
+                False
+                if self.plan.baseline is None
+                else self.progress.quiet_s > self.around.start_timeout_s
+            )
+        patience_s = self.progress.patience_s() * self.plan.patience
+        return bool(is_reading) and self.progress.quiet_s > patience_s
 
-    async def _is_over(self) -> bool:
-        """Return True if the program will do nothing more for its records."""
-        if self._supervisor.has_given_up:
-            return True
-        progress, steps = self._progress, self.steps
-        quiet_s = steps.now() - steps.last_s
-        states = progress.states()
-        if RecordProgress.OPEN not in states and quiet_s > SETTLE_S:
-            if RecordProgress.ABANDONED not in states:
-                return not self._awaits_commit()
-            if self._baseline is None:
-                return quiet_s > SETTLE_S_MAX
-            # Only this process could still write these results.
-            self._supervisor.kill()
-        elif quiet_s > self._quiet_s():
-            if self._advanced_at == len(steps.steps):
-                return True
-            # Another member of the group may have died with its partitions.
-            await self._cluster.clock.advance(minutes=SESSION_MINUTES)
-            self._advanced_at = len(steps.steps)
-            steps.last_s = steps.now()
-        return False
+    def _measure(self, habits: Habits) -> list[str]:
+        """Add what the processes show to the habits; return the files and servers that they use."""
+        habits.located = sorted(self.view.located)
+        if not self.supervisor.instances:
+            return []
+        tree = self.supervisor.first
+        habits.load = tree.processor_s() / max(self.recorder.now(), 1e-3)
+        urls = (self.around.values.get(name, ":0") for name in ("registry", "http"))
+        ports = [*self.around.ports, *(int(url.rpartition(":")[2]) for url in urls)]
+        return list(dict.fromkeys(tree.sinks(ports)))
 
-    def _awaits_commit(self) -> bool:
-        """Return True if the planned fault comes with a commit that is still due."""
-        return (
-            self._known.commit_s is not None
-            and self._trigger is not None
-            and self._trigger.awaits("committed")
-            and not self._progress.is_committed()
-        )
+    async def _last_reading(self) -> None:
+        """Read the results while the program runs, because it may serve them itself."""
+        await self.results.close()
+        if self._command is not None and (
+            self._command.failure or self.has_given_up or not self.progress.is_whole
+        ):
+            await self.results.read()
+            if self._command.failure is not None and not self.has_given_up:
+                raise self._command.failure
 
-    def _quiet_s(self) -> float:
-        """Return the seconds without a step after which the program counts as finished."""
-        if not self.steps.resumed and not self.steps.received:
-            return READY_S
-        if self._baseline is None:
-            return QUIET_S
-        return min(max(QUIET_S, 3 * self._baseline.step_s), READY_S)
+    async def _reading_after_the_end(self, habits: Habits) -> None:
+        baseline = self.plan.baseline
+        if self._command is not None and baseline is not None and self.progress.is_whole:
+            return
+        await self.results.read()
+        habits.in_memory = self._command is not None and self._command.failure is not None
 
-    def _read(self) -> None:
-        """Read the results."""
-        topics = self._known.outputs
-        if self._baseline is None and not topics:
-            topics = [name for name in self.steps.written if name not in self._program.topics]
-        if not topics:
-            self._results.update(self.steps.lines)
-        for topic in topics:
-            for record in self._cluster.records(topic):
-                position = Position(topic, record.partition, record.offset)
-                parts = record_parts(record)
-                for name in dict.fromkeys(
-                    name for part in parts for name in self.steps.names(part)
-                ):
-                    self._results[name].append(position)
+
+def _timed_commit_s(steps: Sequence[RunStep], connected_s: float) -> float | None:
+    """Return the time from the first request to the first commit, if a timer commits.
+
+    A timer commits rarely. Its commits come at equal intervals, or the last commit comes after
+    a pause.
+    """
+    stored_s = next((step.at_s for step in steps if step.kind == "stored"), 0.0)
+    commits = [s.at_s for s in steps if s.kind == "committed" and s.at_s > stored_s]
+    work = [step.at_s for step in steps if step.kind == "sent"] or [
+        step.at_s for step in steps if step.kind == "received" and step.records
+    ]
+    if not commits or 2 * len(commits) > len(work):
+        return None
+    gaps = [
+        later - earlier for earlier, later in pairwise(commits) if later - earlier > TOGETHER_S
+    ]
+    is_regular = len(gaps) >= GAPS_MIN and max(gaps) < GAP_GROWTH_MAX * min(gaps)
+    is_late = any(at_s - work[-1] > SILENCE_S for at_s in commits)
+    return commits[0] - connected_s if is_regular or is_late else None

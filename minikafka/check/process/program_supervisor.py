@@ -4,135 +4,192 @@ from __future__ import annotations
 
 import asyncio
 import signal
+from collections import deque
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 
-from minikafka.check.process.program_process import ProgramProcess
-from minikafka.check.process.program_steps import CLEAN_END, ProgramSteps
-from minikafka.cluster.cluster import AsyncCluster
+from minikafka.check.application_run import CLEAN_END
+from minikafka.check.process.broker_view import BrokerView, Place
+from minikafka.check.process.program_process import LOOK_S, ProcessTree
+from minikafka.check.process.run_surroundings import OUTPUT_LINES, Surroundings
+from minikafka.check.step_recorder import StepRecorder
 
-__all__ = ["ADDRESS", "SESSION_MINUTES", "ProgramSupervisor", "environment", "program_cluster"]
-
-ADDRESS = "KAFKA_BOOTSTRAP_SERVERS"
-"""The environment variable with the address of the cluster."""
+__all__ = ["ProgramSupervisor"]
 
 GRACE_S = 10.0
 """The time that the program has to end after SIGTERM."""
-SESSION_MINUTES = 31.0
-"""Longer than the longest session of a group's member."""
-IDLE_ENDS_MAX = 3
-"""The supervisor gives up after this many exits without a step between them."""
+WRAPPER_S = 1.0
+"""The time that wrappers have to end after the program."""
+FIND_S = 0.5
+"""The time between two searches for the program among its wrappers."""
 
 
-def program_cluster(seed: int = 0) -> AsyncCluster:
-    """Return a cluster on which programs run quickly.
+class _Instance:
+    """One start of the program."""
 
-    It has three brokers: a client that loses its connection to an only broker discards all its
-    metadata, and does not always recover.
-    """
-    config = {
-        "offsets.topic.num.partitions": 1,
-        "offsets.topic.replication.factor": 1,
-        "transaction.state.log.num.partitions": 1,
-        "transaction.state.log.replication.factor": 1,
-        "transaction.state.log.min.isr": 1,
-        "default.replication.factor": 1,
-    }
-    return AsyncCluster(3, config, seed=seed)
-
-
-def environment(cluster: AsyncCluster) -> dict[str, str]:
-    """Return the environment variables of a program that uses the cluster."""
-    return {
-        ADDRESS: cluster.bootstrap_servers,
-        "PYTHONUNBUFFERED": "1",  # a killed program has written its output, as in other languages
-    }
+    def __init__(self, tree: ProcessTree, number: int) -> None:
+        self.tree = tree
+        self.number = number
+        self.kill_at_s = float("inf")
+        self.find_at_s = 0.0
+        self.is_ended_by_check = False
 
 
 class ProgramSupervisor:
-    """Starts the program again whenever it has ended.
+    """Starts, signals and ends the instances of a program.
+
+    Args:
+        places: the input partitions.
+        on_line: called with the descriptor and each line of the program's output.
 
     Attributes:
-        has_given_up: True if the program ends again and again without doing anything.
+        started_s: when the latest instance was started.
+        exits: the exit codes with which the only instance has ended by itself.
     """
 
     def __init__(
-        self, command: Sequence[str], cluster: AsyncCluster, steps: ProgramSteps
+        self,
+        around: Surroundings,
+        recorder: StepRecorder,
+        view: BrokerView,
+        places: Sequence[Place],
+        on_line: Callable[[int, str], object] = lambda *_: None,
     ) -> None:
-        self._command = command
-        self._cluster = cluster
-        self._steps = steps
-        self._process: ProgramProcess | None = None
-        self._now: Callable[[], float] = asyncio.get_running_loop().time
-        self._kill_at_s = float("inf")
-        self._steps_at_end = 0
-        self._idle_ends = 0
-        self.has_given_up = False
+        self._around = around
+        self._recorder = recorder
+        self._view = view
+        self._places = places
+        self._on_line = on_line
+        self._instances: list[_Instance] = []
+        self._lines: dict[int, deque[str]] = {fd: deque(maxlen=OUTPUT_LINES) for fd in (1, 2)}
+        self._has_started = False
+        self.started_s = 0.0
+        self.exits: list[int] = []
+
+    @property
+    def instances(self) -> int:
+        """The number of instances that have not been seen to end."""
+        return len(self._instances)
+
+    @property
+    def first(self) -> ProcessTree:
+        """The processes of the oldest instance."""
+        return self._instances[0].tree
+
+    @property
+    def is_ending(self) -> bool:
+        """True if no instance runs, or if one has got a signal."""
+        return not self._instances or any(each.is_ended_by_check for each in self._instances)
+
+    def output(self) -> list[str]:
+        """Return the last lines that the program wrote to stderr, or else to stdout."""
+        return list(self._lines[2] or self._lines[1])
 
     async def start(self) -> None:
-        """Start the program.
+        """Start the program, or one more instance of it.
 
         Raises:
-            ProgramFailed: the operating system cannot start it.
+            CheckImpossible: the operating system cannot start it.
         """
-        self._kill_at_s = float("inf")
-        self._process = await ProgramProcess.start(
-            self._command, environment(self._cluster), self._steps.line
-        )
+        if not self._instances:
+            self._view.expect(self._around.cluster, self._places)
+            if self._has_started:
+                self._recorder.started()
+        self._has_started = True
+        self.started_s = self._recorder.now()
+        self._view.note_activity()
+        number = max((each.number + 1 for each in self._instances), default=0)
+        instance = _Instance(ProcessTree(self._add_line), number)
+        self._instances.append(instance)
+        await self._around.start_program(instance.tree, number)
+
+    def _add_line(self, fd: int, line: str) -> None:
+        if line.strip():
+            self._lines[fd].append(line[:500])
+        self._on_line(fd, line)
 
     def kill(self) -> None:
         """Kill the program now."""
-        if self._process is not None and not self._process.has_ended:
-            self._process.kill()
-            self._steps.ended("killed")
+        for each in self._instances:
+            self._find(each)
+            each.tree.kill_program()
+            each.is_ended_by_check = True
+            each.kill_at_s = min(each.kill_at_s, self._recorder.now() + WRAPPER_S)
+        self._recorder.ended("killed")
 
     def terminate(self) -> None:
         """Send SIGTERM, and SIGKILL if the program does not end in time."""
-        if self._process is not None and self._kill_at_s == float("inf"):
-            self._kill_at_s = self._now() + GRACE_S
-            self._process.terminate()
-            self._steps.add("signalled")
+        if not self.is_ending:
+            self._terminate()
+            self._recorder.signalled()
 
-    async def ends_within(self, seconds: float) -> None:
-        """Wait for the end of the program, or for so many seconds."""
-        assert self._process is not None
-        with suppress(TimeoutError):
-            await asyncio.wait_for(self._process.wait(), seconds)
+    def _terminate(self) -> None:
+        for each in self._instances:
+            self._find(each)
+            each.tree.terminate()
+            each.is_ended_by_check = True
+            each.kill_at_s = self._recorder.now() + GRACE_S
 
-    async def look(self) -> None:
-        """Start the program again if it has ended; to be called often."""
-        if self._now() > self._kill_at_s:
-            self.kill()
-        if self._process is None or not self._process.has_ended or self.has_given_up:
-            return
-        code = await self._process.wait()
-        if code == -signal.SIGTERM:
-            self._steps.ended("killed")
-        else:
-            self._steps.ended("stopped", f"exit code {code}" if code else CLEAN_END)
-        self._idle_ends += 1
-        if len(self._steps.steps) > self._steps_at_end + 2:  # more than a start and an end
-            self._idle_ends = 0
-        self._steps_at_end = len(self._steps.steps)
-        self.has_given_up = self._idle_ends >= IDLE_ENDS_MAX
-        if not self.has_given_up:
-            # Let the program's last requests arrive and its consumers' sessions expire.
-            await self._cluster.clock.advance(minutes=SESSION_MINUTES)
-            self._steps.started()
-            await self.start()
+    def _find(self, instance: _Instance) -> None:
+        instance.find_at_s = self._recorder.now() + FIND_S
+        if not instance.tree.is_program_found and self._view.connected_s is not None:
+            instance.tree.find_program(self._around.ports)
 
-    async def fail_if_ended(self) -> None:
-        """Raise `ProgramFailed` if the program has ended."""
-        assert self._process is not None
-        await self._process.fail_if_ended()
+    async def reap(self) -> None:
+        """Remove the instances that have ended; to be called often."""
+        for each in tuple(self._instances):
+            if not self._has_ended(each):
+                continue
+            code = each.tree.exit_code
+            await each.tree.close()
+            self._instances.remove(each)
+            how = "its process is gone" if code is None else f"exit code {code}"
+            if self._instances:
+                self._recorder.add("event", text=f"one of two instances ended: {how}")
+            elif each.is_ended_by_check and code in (None, -signal.SIGTERM):
+                self._recorder.ended("killed")
+            else:
+                self._recorder.ended("stopped", CLEAN_END if code == 0 else how)
+            if not self._instances and not each.is_ended_by_check:
+                self.exits.append(1 if code is None else code)
+            await self.expire()
 
-    def errors(self) -> list[str]:
-        """Return the last lines that the program wrote to stderr."""
-        return [] if self._process is None else list(self._process.errors)
+    def _has_ended(self, instance: _Instance) -> bool:
+        tree, now_s = instance.tree, self._recorder.now()
+        if now_s > instance.find_at_s and self._view.located:
+            self._find(instance)
+        if tree.is_program_found and not tree.has_program_ended:
+            return now_s > instance.kill_at_s
+        if tree.has_program_ended:
+            instance.kill_at_s = min(instance.kill_at_s, now_s + WRAPPER_S)
+        if tree.exit_code is None:
+            return now_s > instance.kill_at_s
+        # A wrapper can end at once, and leave the program in the background.
+        return bool(tree.exit_code) or now_s > instance.kill_at_s or not tree.processes()
 
-    async def end(self) -> None:
-        """Kill the program and wait for its end."""
-        if self._process is not None:
-            self.kill()
-            with suppress(asyncio.CancelledError):
-                await self._process.wait()
+    async def expire(self, *, connected: bool = False) -> None:
+        """End the sessions and the transactions of clients that are gone.
+
+        Args:
+            connected: also those of clients that are still connected, because they are paused.
+        """
+        await asyncio.sleep(LOOK_S)  # their last requests arrive
+        if connected:
+            for node in self._around.cluster._nodes.values():
+                node.broker.groups.connected.clear()
+        await self._around.cluster.clock.advance(self._view.timeout_s)
+
+    async def end(self, *, in_order: bool = False) -> None:
+        """End all instances, and wait for their end. This is no step of the run.
+
+        Args:
+            in_order: send SIGTERM first, so that the program can write what it still has.
+        """
+        if in_order:
+            self._terminate()
+            while not all(map(self._has_ended, self._instances)):
+                await asyncio.sleep(LOOK_S)
+        instances, self._instances = self._instances, []
+        for each in instances:
+            each.tree.kill()
+        for each in instances:
+            await each.tree.close()

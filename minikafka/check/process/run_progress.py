@@ -1,82 +1,175 @@
-"""Decides if a program will do anything more for its input records."""
+"""Decides for how long a program must be silent before its run ends.
+
+A run with all results ends at once. A run with missing results ends only when the program shows
+that it has gone on: it has the results of the records that came after the fault.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from enum import Enum
+from collections.abc import Sequence
 
 from minikafka.check.application_run import Position
-from minikafka.check.process.program_steps import ProgramSteps
+from minikafka.check.baseline import SOME_RESULT, Baseline
+from minikafka.check.input_records import record_names
+from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.run_results import RunResults
+from minikafka.check.results import LOGS
+from minikafka.check.step_recorder import StepRecorder
 
-__all__ = ["RecordProgress", "RunProgress"]
+__all__ = ["RunProgress"]
 
-
-class RecordProgress(Enum):
-    """The state of an input record.
-
-    `OPEN`: the program can process it. `ABANDONED`: its offset is committed, so only the running
-    process can still write its result. `LOST`: that process has ended. `DONE`: it has its result.
-    """
-
-    OPEN = "open"
-    ABANDONED = "abandoned"
-    LOST = "lost"
-    DONE = "done"
+DONE_S = 0.15
+"""For a run in which each record has its results and its commit."""
+SHORT_S = 0.5
+"""For a run in which each record has its results."""
+SETTLE_S = 1.5
+"""For missing results that no running process can write any more."""
+UNKNOWN_S = 3.0
+"""For records that the program has finished, if it is not known which results they lack."""
+LONG_S = 8.0
+"""For records that the program may still process. Clients commit every 5 s."""
+FIRST_RESULT_SHARE = 0.1
+"""The part of `--timeout` for which the first run waits for its first result."""
 
 
 class RunProgress:
-    """The states of the input records of a run.
+    """The progress of a run.
 
     Args:
-        places: the topics with results, or `OUTPUT`; empty for all.
-        expected: the number of results of each record, if it is not 1.
-        commits: False if a processed record needs no committed offset.
+        baseline: None for the first run.
+        timeout_s: for the work of the run.
+
+    Attributes:
+        canaries: the records that were written after the fault was over.
     """
 
     def __init__(
         self,
-        steps: ProgramSteps,
-        places: Sequence[str],
-        expected: Mapping[str, int],
-        *,
-        commits: bool,
+        recorder: StepRecorder,
+        view: BrokerView,
+        results: RunResults,
+        baseline: Baseline | None,
+        timeout_s: float,
     ) -> None:
-        self._steps = steps
-        self._places = places
-        self._expected = expected
-        self._commits = commits
+        self._recorder = recorder
+        self._view = view
+        self._results = results
+        self._baseline = baseline
+        self._timeout_s = timeout_s
+        self._lacking: tuple[object, list[str], bool] = (None, [], False)
+        self.canaries: Sequence[str] = ()
 
-    def states(self) -> set[RecordProgress]:
-        """Return the states that input records have now."""
+    @property
+    def quiet_s(self) -> float:
+        """The time for which the program is known to have done nothing."""
+        return self._results.read_s - self._view.active_s
+
+    def _inputs(self) -> dict[str, Position]:
+        """Return the records that need results, in the partitions that the program reads."""
+        recorder, baseline = self._recorder, self._baseline
+        read = self._view.located if baseline is None else set(baseline.habits.located)
         return {
-            self._state(record, position)
-            for record, position in self._steps.inputs.items()
-            if record not in self._steps.aborted
+            name: position
+            for name, position in recorder.inputs.items()
+            if name not in recorder.aborted and position[:2] in read
         }
 
+    def _is_passed(self, position: Position) -> bool:
+        fetched = self._view.positions.get(position[:2], 0)
+        return fetched > position.offset or self._recorder.is_committed(position)
+
+    @property
+    def has_caught_up(self) -> bool:
+        """True if the running process has fetched its input to the end."""
+        return all(map(self._is_passed, self._inputs().values()))
+
+    @property
     def is_committed(self) -> bool:
-        """Return True if the offset of each input record is committed."""
-        return all(map(self._is_committed, self._steps.inputs.values()))
+        """True if the offsets of all records are committed."""
+        return all(map(self._recorder.is_committed, self._inputs().values()))
 
-    def _has_results(self, record: str) -> bool:
-        stored = self._steps.stored
-        count = sum(stored[place][record] for place in self._places or tuple(stored))
-        return count >= self._expected.get(record, 1)
+    def unreached(self) -> str | None:
+        """Return the first record that the program has not finished, as far as its offsets show."""
+        habits = self._recorder.habits if self._baseline is None else self._baseline.habits
+        commits = habits.groups if self._baseline is None else habits.commits
+        is_finished = self._recorder.is_committed if commits else self._is_passed
+        return next(
+            (name for name, each in self._inputs().items() if not is_finished(each)), None
+        )
 
-    def _is_committed(self, position: Position) -> bool:
-        return self._steps.committed.get(position[:2], -1) > position.offset
+    def lacking(self) -> list[str]:
+        """Return the records that have too few results so far."""
+        return self._compared()[0]
 
-    def _state(self, record: str, position: Position) -> RecordProgress:
-        is_committed = self._is_committed(position)
-        if self._has_results(record):
-            return (
-                RecordProgress.OPEN
-                if self._commits and not is_committed
-                else RecordProgress.DONE
-            )
-        if not is_committed:
-            return RecordProgress.OPEN
-        has_passed = self._steps.resumed.get(position[:2], -1) > position.offset
-        if has_passed and position not in self._steps.received:
-            return RecordProgress.LOST
-        return RecordProgress.ABANDONED
+    def _compared(self) -> tuple[list[str], bool]:
+        """Return the records that have too few results, and True if no value differs."""
+        state = self._results.version, len(self._recorder.inputs)
+        if state != self._lacking[0]:
+            self._lacking = state, *self._compare()
+        return self._lacking[1:]
+
+    def _compare(self) -> tuple[list[str], bool]:
+        baseline, results = self._baseline, self._results
+        if baseline is None:
+            topics = list(dict.fromkeys(each.topic for each in self._recorder.inputs.values()))
+            found = {
+                name for each in results.counted for name in record_names(topics, each.text)
+            }
+            names = [name for name in self._inputs() if name not in found]
+            return names if self._recorder.inputs else [SOME_RESULT], True
+        lacking = baseline.lacking(results.results, self._inputs())
+        return lacking, baseline.is_log or not baseline.differences(results.results)[0]
+
+    @property
+    def is_whole(self) -> bool:
+        """True if the program has nothing left to write."""
+        lacking, is_same = self._compared()
+        return is_same and not lacking
+
+    @property
+    def is_unsure(self) -> bool:
+        """True if results are missing, and the program does not show that it has gone on."""
+        lacking = self.lacking()
+        if SOME_RESULT in lacking:
+            return self.unreached() is not None
+        return any(name in self.canaries for name in lacking)
+
+    def patience_s(self) -> float:
+        """Return the time of silence after which the run ends."""
+        baseline = self._baseline
+        if baseline is None:
+            return max(self._first_patience_s(), 2 * self._results.step_s)
+        habits, step_s = baseline.habits, baseline.habits.step_s
+        lacking, is_same = self._compared()
+        long_s = max(LONG_S, 3 * step_s, (habits.commit_s or 0) + 2, habits.fetch_wait_s + 2)
+        if not self.has_caught_up:
+            return long_s
+        if not lacking and is_same:
+            return DONE_S if self._recorder.inputs and self.is_committed else SHORT_S + step_s
+        # A program that reads topics of its own has steps that its input does not show.
+        if habits.read or not self._recorder.inputs:
+            return long_s
+        if not lacking or (SOME_RESULT in lacking and self.unreached() is None):
+            return max(UNKNOWN_S, 2 * step_s)
+        return max(SETTLE_S, 2 * step_s) if self._has_gone_on(lacking, baseline) else long_s
+
+    def _has_gone_on(self, lacking: Sequence[str], baseline: Baseline) -> bool:
+        """Return True if later records have results, and no running process has a lacking one."""
+        inputs = self._recorder.inputs
+        proven = [n for n in self.canaries if baseline.short_place(n, {}) is not None]
+        return bool(proven) and not any(
+            name == SOME_RESULT or name in proven or inputs[name] in self._view.received
+            for name in lacking
+        )
+
+    def _first_patience_s(self) -> float:
+        """Return the patience of the run that shows what the program does."""
+        counted = self._results.counted
+        is_finished = self.has_caught_up and self.unreached() is None
+        if not counted or not self.has_caught_up:
+            patience_s = max(LONG_S, FIRST_RESULT_SHARE * self._timeout_s)
+            return patience_s / 2 if self._recorder.inputs and self.is_committed else patience_s
+        if not is_finished:
+            return LONG_S
+        only_lines = all(each.place in LOGS.values() for each in counted)
+        return UNKNOWN_S if self.lacking() or only_lines else 2 * SHORT_S

@@ -6,8 +6,12 @@ the local machine.
 
 from __future__ import annotations
 
+import os
 import sys
-from collections.abc import Generator, Sequence
+import time
+from collections.abc import Generator, Iterator, Sequence
+from concurrent.futures import CancelledError
+from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from importlib import import_module
 from importlib.util import find_spec
@@ -16,9 +20,12 @@ from typing import Any
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
-__all__ = ["run_seeds_on_dask"]
+__all__ = ["DaskCluster", "dask_cluster", "run_seeds_on_dask"]
 
 CONNECT_S = 10.0
+LOOK_S = 0.5
+RETURN_S = 10.0
+"""The time in which a cluster without workers must get one back; a nanny restarts its worker."""
 SHARES = 4
 """Tasks per thread of the cluster. More tasks balance the load better, but each task takes
 seconds to start.
@@ -42,6 +49,29 @@ def run_seeds_on_dask(job: Job, seeds: Sequence[int], scheduler: str) -> Generat
         WorkerFailed: the package `distributed` is missing, the scheduler cannot be reached, or a
             worker cannot run the job.
     """
+    with dask_cluster(scheduler) as cluster:
+        size = min(max(1, len(seeds) // (cluster.threads * SHARES)), SHARE_SEEDS_MAX)
+        parts = [list(seeds[start : start + size]) for start in range(0, len(seeds), size)]
+        # With `pure=False`, Dask runs a repeated request again instead of reusing its result.
+        futures = cluster.client.map(
+            _run_part, parts, job=asdict(job), path=_own_path(), pure=False
+        )
+        try:
+            while futures:
+                for future in cluster.finished(futures):
+                    futures.remove(future)
+                    yield from map(Report.from_dict, cluster.result(future))
+        finally:
+            cluster.client.cancel(futures)
+
+
+@contextmanager
+def dask_cluster(scheduler: str) -> Iterator[DaskCluster]:
+    """Connect to a Dask cluster.
+
+    Raises:
+        WorkerFailed: `distributed` is missing, or the cluster does not answer or has no workers.
+    """
     if find_spec("distributed") is None:
         raise WorkerFailed("Dask is not installed; run: pip install 'minikafka[dask]'")
     distributed: Any = import_module("distributed")  # much of it has no type annotations
@@ -52,33 +82,84 @@ def run_seeds_on_dask(job: Job, seeds: Sequence[int], scheduler: str) -> Generat
     except (OSError, ValueError) as error:
         raise WorkerFailed(f"no Dask scheduler answers at {scheduler}: {error}") from error
     with client:
-        threads = sum(client.nthreads().values())
-        if not threads:
+        yield DaskCluster(client, scheduler)
+
+
+class DaskCluster:
+    """A connection to a Dask cluster.
+
+    Attributes:
+        client: of `distributed`.
+        threads: the number of tasks that the cluster ran at a time when the connection was made.
+    """
+
+    def __init__(self, client: Any, scheduler: str) -> None:
+        self.client = client
+        self._scheduler = scheduler
+        self.threads: int = sum(client.nthreads().values())
+        self._seen_s = time.monotonic()  # noqa: TID251 - the user's waiting time
+        if not self.threads:
             raise WorkerFailed(f"the Dask cluster at {scheduler} has no workers")
-        size = min(max(1, len(seeds) // (threads * SHARES)), SHARE_SEEDS_MAX)
-        parts = [list(seeds[start : start + size]) for start in range(0, len(seeds), size)]
-        # With `pure=False`, Dask runs a repeated request again instead of reusing its result.
-        futures = client.map(_run_part, parts, job=asdict(job), path=sys.path, pure=False)
+
+    def check_workers(self) -> None:
+        """Raise `WorkerFailed` if no worker is left. Dask would wait for one without a limit."""
+        now_s = time.monotonic()  # noqa: TID251
+        if now_s - self._seen_s < LOOK_S:
+            return
         try:
-            for future in distributed.as_completed(futures, loop=client.loop):
-                yield from _reports(future)
-        finally:
-            client.cancel(futures)
+            has_workers = bool(self.client.nthreads())
+        except (OSError, RuntimeError, AttributeError) as error:
+            raise WorkerFailed(f"the Dask scheduler at {self._scheduler} is gone") from error
+        if has_workers:
+            self._seen_s = now_s
+        elif now_s - self._seen_s > RETURN_S:
+            raise WorkerFailed(
+                f"the Dask cluster at {self._scheduler} has lost its last worker: "
+                "start a worker, and run the command again"
+            )
+
+    def finished(self, futures: Sequence[Any]) -> list[Any]:
+        """Wait a short time for tasks; return those that have ended."""
+        distributed: Any = import_module("distributed")
+        with suppress(TimeoutError, CancelledError), self.client.as_current():
+            distributed.wait(futures, LOOK_S, "FIRST_COMPLETED")
+        self.check_workers()
+        return [each for each in futures if each.done()]
+
+    def result(self, future: Any) -> Any:
+        """Return the result of a task that has ended.
+
+        Raises:
+            WorkerFailed: the task failed.
+        """
+        try:
+            while True:
+                # The worker that has the result may be gone.
+                with suppress(TimeoutError):
+                    return future.result(RETURN_S)
+                self.check_workers()
+        except (JobRefused, WorkerFailed):
+            raise
+        except Exception as error:
+            where = f"a Dask worker cannot run the job: {type(error).__name__}: {error}"
+            hint = (
+                "install the same versions of minikafka and of the application on all machines"
+            )
+            raise WorkerFailed(f"{where}; {hint}") from error
+
+
+def _own_path() -> list[str]:
+    """Return the folders of the caller's modules, without those of its Python."""
+    entries = (os.path.abspath(entry) for entry in sys.path)
+    homes = tuple(os.path.join(each, "") for each in (sys.prefix, sys.base_prefix))
+    return [entry for entry in entries if not entry.startswith(homes)]
 
 
 def _run_part(seeds: list[int], job: dict[str, Any], path: list[str]) -> list[dict[str, Any]]:
-    """Run seeds on a Dask worker; return their reports."""
-    # On machines that share files, the worker finds the modules of the caller's directory.
-    sys.path += [entry for entry in path if entry and entry not in sys.path]
-    return [report.as_dict() for report in run_seeds(Job(**job), seeds, jobs=1)]
+    """Run seeds on a Dask worker; return their reports.
 
-
-def _reports(future: Any) -> list[Report]:
-    try:
-        return [Report.from_dict(each) for each in future.result()]
-    except (JobRefused, WorkerFailed):
-        raise
-    except Exception as error:
-        where = f"a Dask worker cannot run the job: {type(error).__name__}: {error}"
-        hint = "install the same versions of minikafka and of the application on all machines"
-        raise WorkerFailed(f"{where}; {hint}") from error
+    On machines that share files, the job finds the modules of the caller first. The worker's own
+    path stays unchanged, because it also runs the jobs of other checkouts.
+    """
+    reports = run_seeds(Job(**job), seeds, jobs=1, path=[*path, *sys.path])
+    return [report.as_dict() for report in reports]

@@ -40,6 +40,7 @@ def run_seeds(
     jobs: int | None = None,
     wall_limit_s: float = WALL_LIMIT_S,
     trace_file: str | None = None,
+    path: Iterable[str] | None = None,
 ) -> Generator[Report]:
     """Run seeds and yield their reports when they are ready.
 
@@ -50,6 +51,7 @@ def run_seeds(
         wall_limit_s: limit of a seed's processor time in seconds. The limit of real time is
             three times as long.
         trace_file: file for the trace, if there is only one seed.
+        path: the folders in which the worker finds modules; the default is `sys.path`.
 
     Raises:
         JobRefused: the job's options are invalid.
@@ -60,7 +62,7 @@ def run_seeds(
     waiting = iter(seeds)
     pool = _Pool(job)
     try:
-        pool.start()
+        pool.start(sys.path if path is None else path)
         while True:
             while pool.size < at_once and (seed := next(waiting, None)) is not None:
                 pool.run({"seed": seed, **asked})
@@ -90,11 +92,11 @@ class _Pool:
         """The number of running seeds."""
         return len(self._running)
 
-    def start(self) -> None:
+    def start(self, path: Iterable[str]) -> None:
         """Wait until the worker has imported the target."""
         asked = {
             "environment": environment(),
-            "path": [str(entry) for entry in sys.path],
+            "path": [str(entry) for entry in path],
             "job": asdict(self._job),
         }
         self._write(json.dumps(asked).encode() + b"\n")

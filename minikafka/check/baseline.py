@@ -1,0 +1,156 @@
+"""What an application does without faults, and so what it must do under them."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable
+from typing import Literal
+
+from msgspec import Struct, field
+
+from minikafka.check.application_run import Habits
+from minikafka.check.input_records import record_names
+from minikafka.check.result_fields import all_higher, fingerprint, last_results
+from minikafka.check.results import COMMAND, LOGS, Result
+
+__all__ = ["SOME_RESULT", "Baseline"]
+
+SOME_RESULT = "*"
+"""Stands for the record of a missing result that has no id."""
+
+
+class Baseline(Struct):
+    """The results of the runs without faults, and how other results are compared with them.
+
+    Args:
+        topics: the input topics.
+        places: the topics or the other source with the results.
+        compare: `ids` finds results by the ids of input records. `all` compares all results, and
+            `last` the last one of each key.
+        counts: for `ids`, the least and the greatest number of results of each record, by place.
+        results: those of the first run.
+        ignored: the fields that are not compared.
+        totals: ignored fields that depend on the order of the input, but whose last value for
+            each key does not.
+        startup: fingerprints of the results that do not come from the input.
+        owners: the input record of a result without an id, by its fingerprint.
+        overwrites: True if results replace earlier ones.
+        basis: the first line of the verdict.
+        remarks: what a reader of the verdict should know about these runs.
+    """
+
+    topics: list[str]
+    places: list[str]
+    compare: Literal["ids", "all", "last"] = "ids"
+    habits: Habits = field(default_factory=Habits)
+    counts: dict[str, dict[str, tuple[int, int]]] = {}
+    results: list[Result] = []
+    ignored: set[str] = set()
+    totals: set[str] = set()
+    startup: set[str] = set()
+    owners: dict[str, str] = {}
+    overwrites: bool = False
+    basis: str = ""
+    remarks: list[str] = []
+
+    @property
+    def outputs(self) -> list[str]:
+        """The topics with results."""
+        return [place for place in self.places if " " not in place]
+
+    @property
+    def is_log(self) -> bool:
+        """True if the results are lines among others that the application prints."""
+        return all(place in LOGS.values() for place in self.places)
+
+    def names(self, result: Result) -> tuple[str, ...]:
+        """Return the input records that a result belongs to, as far as they are known."""
+        if self.compare == "ids":
+            return record_names(self.topics, result.text)
+        owner = self.owners.get(fingerprint(result, self.ignored))
+        return () if owner is None else (owner,)
+
+    def relevant(self, results: Iterable[Result]) -> list[Result]:
+        """Return the results that count."""
+        found = [each for each in results if each.place in self.places]
+        if self.compare == "ids":
+            return [each for each in found if self.names(each)]
+        return [
+            each
+            for each in found
+            if each.place == COMMAND or fingerprint(each, self.ignored) not in self.startup
+        ]
+
+    def by_record(self, results: Iterable[Result]) -> dict[str, dict[str, list[Result]]]:
+        """Return the results that count, by input record and place."""
+        found: dict[str, dict[str, list[Result]]] = defaultdict(lambda: defaultdict(list))
+        for each in self.relevant(results):
+            for name in self.names(each):
+                found[name][each.place].append(each)
+        return found
+
+    def dead_letters(self, results: Iterable[Result]) -> list[Result]:
+        """Return the records that the application put aside instead of processing them."""
+        return [
+            each for each in results if each.place not in self.places and each.is_dead_letter
+        ]
+
+    def lacking(self, results: Iterable[Result], records: Iterable[str]) -> list[str]:
+        """Return those of the records that have too few results and no dead letter.
+
+        Results without ids are compared as a whole; `SOME_RESULT` then stands for what is missing.
+        """
+        results = list(results)
+        if self.compare != "ids":
+            missing, extra = self.differences(results)
+            is_whole = not missing or (
+                self.is_state and all_higher(missing, extra, self.ignored)
+            )
+            return [] if is_whole else [SOME_RESULT]
+        found = self.by_record(results)
+        aside = {name for each in self.dead_letters(results) for name in self.names(each)}
+        return [
+            name
+            for name in records
+            if name not in aside and self.short_place(name, found[name]) is not None
+        ]
+
+    def short_place(self, record: str, found: dict[str, list[Result]]) -> str | None:
+        """Return a place in which a record has too few results.
+
+        One line of a log is enough, because another line may report the commit.
+        """
+        for place, (least, _) in self.counts.get(record, {}).items():
+            if len(found.get(place, ())) < (min(least, 1) if place in LOGS.values() else least):
+                return place
+        return None
+
+    @property
+    def is_state(self) -> bool:
+        """True if the compared results are a state, in which a repeat changes values."""
+        return self.compare == "last" or self.overwrites
+
+    def differences(
+        self, results: Iterable[Result], *, totals: bool = False
+    ) -> tuple[list[Result], list[Result]]:
+        """Return the results of the baseline that are missing, and those that are too many.
+
+        Args:
+            totals: compare the last result of each key with the fields in `totals`.
+        """
+        expected, found = self.results, self.relevant(results)
+        ignored = self.ignored - self.totals if totals else self.ignored
+        if totals or self.compare == "last":
+            expected, found = last_results(expected), last_results(found)
+        return _without(expected, found, ignored), _without(found, expected, ignored)
+
+
+def _without(ones: list[Result], others: list[Result], ignored: set[str]) -> list[Result]:
+    left = Counter(fingerprint(each, ignored) for each in others)
+    found = []
+    for each in ones:
+        mark = fingerprint(each, ignored)
+        left[mark] -= 1
+        if left[mark] < 0:
+            found.append(each)
+    return found

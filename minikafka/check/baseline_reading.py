@@ -1,0 +1,428 @@
+"""Derives the baseline from the runs without faults, or the reason why there is none."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from functools import reduce
+from operator import and_
+
+from msgspec.structs import replace
+
+from minikafka.check.application_run import Habits
+from minikafka.check.baseline import Baseline
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.findings import counted, listed
+from minikafka.check.input_records import record_names
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.result_fields import (
+    KEY,
+    differing_fields,
+    fields_of,
+    fingerprint,
+    has_name,
+    last_results,
+)
+from minikafka.check.results import COMMAND, LOGS, RECEIVER, Result, is_own_topic
+
+__all__ = ["SHARED_STATE", "baseline_of", "refuse_old_results"]
+
+AGREEMENT = 0.8
+"""The runs without faults must agree on this fraction of the records that have results."""
+EPOCH_MIN = 1e9
+"""A greater number may be a time, which is higher in each run."""
+
+SHARED_STATE = "give each run a file or a database of its own with {dir} or {run}, or empty it with --before"
+_OWN_INPUT = (
+    "give it records in its own format with --input, --schema or --feed, "
+    """for example --input '{"order_id": "{id}", "cents": {n}}'"""
+)
+
+
+def baseline_of(
+    options: CheckOptions, topics: Sequence[str], runs: Sequence[ObservedRun]
+) -> Baseline:
+    """Return the baseline of an application.
+
+    Args:
+        topics: the input topics.
+        runs: without faults. Those after the first get the partitions in another order, so that
+            they show which fields depend on that order, or on the time.
+
+    Raises:
+        CheckImpossible: the runs have no results, or do not agree.
+    """
+    first = runs[0]
+    baseline = Baseline(list(topics), _places(options, first), habits=_habits(runs))
+    _refuse_errors(baseline, first)
+    named = dict.fromkeys(each.place for each in baseline.relevant(first.results))
+    baseline.compare = options.compare or ("ids" if named else "all")
+    if baseline.compare == "ids" and named:
+        baseline.remarks += [
+            f"the results in {place} have no ids and are not compared; to check them, "
+            f"name only that topic with --output"
+            for place in baseline.places
+            if place not in named
+        ]
+        baseline.places = list(named)
+    given = _given_fields(options, [e for e in first.results if e.place in baseline.places])
+    baseline.ignored = set(given)
+    baseline.startup = {fingerprint(each, given) for each in first.before}
+    if not baseline.relevant(first.results) or _is_guess(options, baseline, first):
+        raise CheckImpossible(_why_nothing(options, baseline, first), first.output)
+    for run in runs:
+        refuse_old_results(baseline, run, first)
+    if baseline.compare == "ids":
+        _count_results(baseline, runs)
+    else:
+        _choose_comparison(baseline, runs, is_free=options.compare is None)
+    baseline.basis = _basis(baseline, runs, baseline.ignored - baseline.totals)
+    baseline.remarks += _remarks(options, baseline, first)
+    return baseline
+
+
+def refuse_old_results(baseline: Baseline, run: ObservedRun, first: ObservedRun) -> None:
+    """Refuse a run that begins with results of another run.
+
+    Raises:
+        CheckImpossible: the runs share state.
+    """
+    old = [each for each in run.before if each.place == COMMAND]
+    made = {each.value for each in first.results} - {each.value for each in first.before}
+    if any(record_names(baseline.topics, each.text) or each.value in made for each in old):
+        raise CheckImpossible(
+            f"the runs share state: --results printed results before the run began; {SHARED_STATE}"
+        )
+
+
+def _habits(runs: Sequence[ObservedRun]) -> Habits:
+    first = runs[0].habits
+    return replace(
+        first,
+        step_s=max(run.habits.step_s for run in runs),
+        # Instances with a random group id share no partitions.
+        groups=[name for name in first.groups if all(name in r.habits.groups for r in runs)],
+    )
+
+
+def _places(options: CheckOptions, run: ObservedRun) -> list[str]:
+    """Return the places that the options name, or else those that have results."""
+    places = list(options.output)
+    if options.results is not None:
+        other = COMMAND if options.results_command else RECEIVER
+        places.append(LOGS.get(options.stream or "", other))
+    written = (
+        each.place
+        for each in run.results
+        if each.position.partition >= 0
+        and not is_own_topic(each.place)
+        and not each.is_dead_letter
+    )
+    return places or list(dict.fromkeys(written)) or [LOGS["stdout"]]
+
+
+def _refuse_errors(baseline: Baseline, run: ObservedRun) -> None:
+    """Refuse a run in which the application rejected its input."""
+    dead = baseline.dead_letters(run.results)
+    has_results = not baseline.is_log and any(e.place in baseline.places for e in run.results)
+    if dead and not has_results and 2 * len(dead) >= len(run.inputs):
+        topics = listed(dict.fromkeys(each.place for each in dead))
+        raise CheckImpossible(
+            f"without faults, the application wrote only dead letters, to {topics}: {_OWN_INPUT}",
+            run.output,
+        )
+    if not has_results and run.inputs and 2 * run.errors >= len(run.inputs):
+        raise CheckImpossible(
+            f"without faults, the application printed {counted(run.errors, 'error')} for "
+            f"{counted(len(run.inputs), 'record')}: {_OWN_INPUT}",
+            run.output,
+        )
+
+
+def _is_guess(options: CheckOptions, baseline: Baseline, run: ObservedRun) -> bool:
+    """Return True if standard output was not named, and may be only a log."""
+    is_default = baseline.is_log and options.results is None
+    return is_default and (baseline.compare != "ids" or bool(run.sinks))
+
+
+def _why_nothing(options: CheckOptions, baseline: Baseline, run: ObservedRun) -> str:
+    what = "program" if options.program else "application"
+    ends = [step.text for step in run.steps if step.kind == "stopped" and step.text]
+    is_named = bool(options.results or options.output)
+    if run.sinks and not is_named:
+        return (
+            f"the program writes to no topic, but it uses {listed(run.sinks)}: add --results with "
+            "a command that prints the stored results, or --results stdout if its lines are the results"
+        )
+    if ends and not options.program:
+        why = f"it ended: {ends[0]}; {_OWN_INPUT}"
+    elif run.inputs and not any(step.kind == "received" for step in run.steps):
+        why = f"it received no record of {listed(baseline.topics)}; name the topic that it reads with --topic"
+    elif baseline.compare == "ids" and options.compare:
+        why = (
+            "no result contains the id of an input record; use --compare all or --compare last"
+        )
+    elif is_named:
+        why = f"it left no result in {_where(baseline.places)}; {_OWN_INPUT}"
+    elif any(record_names(baseline.topics, each.text) for each in run.results):
+        why = (
+            "it wrote to no topic; if its lines on stderr are the results, add --results stderr"
+        )
+    else:
+        why = f"it wrote to no topic; name the place of its results with --results, or {_OWN_INPUT}"
+    return f"the {what} processed nothing without faults: {why}"
+
+
+def _given_fields(options: CheckOptions, results: Sequence[Result]) -> set[str]:
+    """Return the fields that `--ignore` names."""
+    fields = dict.fromkeys(name for each in results for name in fields_of(each))
+    found = set()
+    for name in options.ignore:
+        named = {each for each in fields if has_name(each, name)}
+        if fields and not named:
+            known = ", ".join(list(fields)[:20])
+            raise CheckImpossible(
+                f"--ignore: no result has the field {name}; they have: {known}"
+            )
+        found |= named
+    return found
+
+
+# --- results with ids --------------------------------------------------------------------------
+
+
+def _count_results(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
+    """Set the number of results of each record, and the fields in which the runs differ."""
+    found = [baseline.by_record(run.results) for run in runs]
+    disputed = 0
+    for name in runs[0].inputs:
+        counts = {
+            place: [len(each[name][place]) for each in found] for place in baseline.places
+        }
+        baseline.counts[name] = {place: (min(n), max(n)) for place, n in counts.items()}
+        has_result = [any(each[name].values()) for each in found]
+        # An application may wait for more records before it processes the last ones.
+        disputed += any(has_result) and any(
+            not has and _is_committed(run, name)
+            for has, run in zip(has_result, runs, strict=True)
+        )
+        if all(has_result):
+            baseline.ignored |= differing_fields(
+                [[e for results in each[name].values() for e in results] for each in found]
+            )
+    agreed = sum(map(_has_result, baseline.counts.values()))
+    if agreed < AGREEMENT * (agreed + disputed) or not agreed:
+        raise CheckImpossible(_disagreement(baseline, runs), runs[-1].output)
+    baseline.results = baseline.relevant(runs[0].results)
+    baseline.ignored |= set(_serial_fields(baseline.results))
+    lasts = [last_results(baseline.relevant(run.results)) for run in runs]
+    if len(runs) > 1 and 2 * len(lasts[0]) <= len(baseline.results) and not baseline.is_log:
+        # Only numbers are totals. Other fields of the last result belong to its record.
+        steady = baseline.ignored - differing_fields(lasts)
+        values = [fields_of(each) for each in baseline.results]
+        baseline.totals = {
+            n for n in steady if all(_is_number(each.get(n, "")) for each in values)
+        }
+
+
+def _has_result(counts: dict[str, tuple[int, int]]) -> bool:
+    return any(least for least, _ in counts.values())
+
+
+def _is_committed(run: ObservedRun, record: str) -> bool:
+    position = run.inputs[record]
+    return any(
+        step.kind == "committed"
+        and step.position is not None
+        and step.position[:2] == position[:2]
+        and step.position.offset > position.offset
+        for step in run.steps
+    )
+
+
+def _is_number(text: str) -> bool:
+    return re.fullmatch(r"-?\d+(\.\d+)?", text) is not None
+
+
+def _serial_fields(results: Sequence[Result]) -> Iterator[str]:
+    """Yield the fields that number the results, as a sequence of a database does.
+
+    A kill leaves a gap in such numbers.
+    """
+    values: dict[str, list[str]] = defaultdict(list)
+    for each in results:
+        for name, value in fields_of(each).items():
+            values[name].append(value)
+    for name, texts in values.items():
+        numbers = {int(each) for each in texts if each.isdecimal() and len(each) < 20}
+        if 1 < len(results) == len(numbers) == max(numbers) - min(numbers) + 1:
+            yield name
+
+
+# --- results without ids -----------------------------------------------------------------------
+
+
+def _choose_comparison(
+    baseline: Baseline, runs: Sequence[ObservedRun], *, is_free: bool
+) -> None:
+    """Set the results that are compared, and the fields in which the runs differ.
+
+    Args:
+        is_free: True if the last result of each key may be compared instead of all.
+    """
+    everything = [baseline.relevant(run.results) for run in runs]
+    lasts = [last_results(results) for results in everything]
+    baseline.overwrites = any(run.overwrites for run in runs)
+    if baseline.is_log and baseline.compare == "all":
+        _choose_lines(baseline, runs, everything)
+        return
+    is_steadier = _has_same_size(lasts) and (
+        not _has_same_size(everything) or differing_fields(lasts) < differing_fields(everything)
+    )
+    if is_free and is_steadier and 2 * len(lasts[0]) <= len(everything[0]):
+        baseline.compare = "last"
+    compared = lasts if baseline.compare == "last" else everything
+    differing = differing_fields(compared) - baseline.ignored
+    baseline.ignored |= differing
+    if baseline.compare == "all" and baseline.places == [COMMAND] and len(runs) > 1:
+        baseline.ignored |= {"1", "id"} & _shuffled_serials(compared, baseline.ignored)
+    baseline.startup = {fingerprint(each, baseline.ignored) for each in runs[0].before}
+    baseline.results = everything[0]
+    has_values = any(fields_of(each).keys() - baseline.ignored - {KEY} for each in compared[0])
+    if (
+        (baseline.is_state and differing and not has_values)
+        or any(any(baseline.differences(run.results)) for run in runs[1:])
+        or (baseline.outputs and any(_grows(name, lasts) for name in differing))
+    ):
+        raise CheckImpossible(_disagreement(baseline, runs), runs[-1].output)
+    if not baseline.is_state:
+        _assign_owners(baseline, runs)
+
+
+def _has_same_size(runs: Sequence[Sequence[Result]]) -> bool:
+    return len({len(results) for results in runs}) == 1
+
+
+def _shuffled_serials(runs: Sequence[Sequence[Result]], ignored: set[str]) -> set[str]:
+    """Return the fields that number the results, if the runs give a result different numbers."""
+    marks = [Counter(fingerprint(each, ignored) for each in results) for results in runs]
+    return set() if all(each == marks[0] for each in marks) else set(_serial_fields(runs[0]))
+
+
+def _grows(field: str, lasts: Sequence[Sequence[Result]]) -> bool:
+    """Return True if a total goes on from the value at which the first run ended."""
+    first, *later = (
+        {each.key: fields_of(each).get(field, "") for each in results} for results in lasts
+    )
+    return len(first) > 1 and all(
+        _is_number(value)
+        and _is_number(other.get(key, ""))
+        and 0 < 2 * float(value) <= float(other[key]) < EPOCH_MIN
+        for other in later
+        for key, value in first.items()
+    )
+
+
+def _choose_lines(
+    baseline: Baseline, runs: Sequence[ObservedRun], lines: Sequence[Sequence[Result]]
+) -> None:
+    """Keep the lines of a log that all runs have, and that appeared after an input record."""
+    for name in differing_fields(lines):
+        values = [{fields_of(each).get(name) for each in found} - {None} for found in lines]
+        if len(reduce(and_, values)) < (1 - AGREEMENT) * len(values[0]):
+            baseline.ignored.add(name)
+    marks = [Counter(fingerprint(each, baseline.ignored) for each in found) for found in lines]
+    common = reduce(and_, marks)
+    for each in lines[0]:
+        mark = fingerprint(each, baseline.ignored)
+        if common[mark] > 0:
+            common[mark] -= 1
+            baseline.results.append(each)
+    if len(baseline.results) < (1 - AGREEMENT) * len(lines[0]) or not baseline.results:
+        raise CheckImpossible(_disagreement(baseline, runs), runs[-1].output)
+    _assign_owners(baseline, runs)
+
+
+def _assign_owners(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
+    """Assign each result to the input record after which it appeared, if that is only one."""
+    owners: dict[str, set[str]] = defaultdict(set)
+    for run in runs:
+        for name, result in run.owners:
+            owners[fingerprint(result, baseline.ignored)].add(name)
+    baseline.owners = {mark: min(names) for mark, names in owners.items() if len(names) == 1}
+    for name, places in baseline.by_record(baseline.results).items():
+        baseline.counts[name] = {
+            place: (len(each), len(each)) for place, each in places.items()
+        }
+
+
+# --- words -------------------------------------------------------------------------------------
+
+
+def _disagreement(baseline: Baseline, runs: Sequence[ObservedRun]) -> str:
+    first, *later = (len(baseline.relevant(run.results)) for run in runs)
+    if later and not min(later):
+        return (
+            f"the runs share state: the first run without faults has {counted(first, 'result')}, "
+            f"and the next one has none; {SHARED_STATE}"
+        )
+    other = next((count for count in later if count != first), None)
+    how = "values" if other is None else f"numbers of results, {first} and {other}"
+    return (
+        f"two runs without faults have different {how}. If the results depend on batches or on the "
+        "order of partitions, use --compare last, --ignore FIELD, --key or one partition. "
+        f"If the runs share state, {SHARED_STATE}"
+    )
+
+
+def _where(places: Sequence[str]) -> str:
+    topics = [place for place in places if " " not in place]
+    words = [f"the topic{'s' * (len(topics) > 1)} {listed(topics)}"] if topics else []
+    return listed([*words, *(place for place in places if " " in place)])
+
+
+def _basis(baseline: Baseline, runs: Sequence[ObservedRun], ignored: set[str]) -> str:
+    records, where = len(runs[0].inputs), _where(baseline.places)
+    results = counted(len(baseline.results), "result")
+    assigned = sum(map(_has_result, baseline.counts.values()))
+    is_assigned = all(baseline.names(each) for each in baseline.results)
+    if baseline.compare == "ids" or (assigned and is_assigned):
+        verb = "has" if assigned == 1 else "have"
+        text = f"{assigned} of {counted(records, 'record')} {verb} a result in {where}"
+    elif records:
+        text = f"{counted(records, 'record')} gave {results} in {where}"
+    else:
+        text = f"the program wrote {results} to {where}"
+    if baseline.compare == "all":
+        text += "; all results are compared"
+    elif baseline.compare == "last":
+        keys = counted(len(last_results(baseline.results)), "key")
+        text += f"; the last result of each of {keys} is compared"
+    if ignored and baseline.compare != "ids":
+        names = [f"column {name}" if name.isdecimal() else name for name in sorted(ignored)]
+        text += f", without {listed(names[:8])}"
+    return f"Without faults, {text}"
+
+
+def _remarks(options: CheckOptions, baseline: Baseline, run: ObservedRun) -> Iterator[str]:
+    dead = baseline.dead_letters(run.results)
+    if dead:
+        topics = listed(dict.fromkeys(each.place for each in dead))
+        yield f"without faults, the application wrote {counted(len(dead), 'dead letter')} to {topics}"
+    without = sum(not _has_result(each) for each in baseline.counts.values()) - len(dead)
+    if without > 0:
+        yield (
+            f"{without} of {counted(len(run.inputs), 'record')} had no result even without faults, "
+            "and are not judged; if that is no filter, the application loses them"
+        )
+    if baseline.is_log and options.results is None:
+        yield (
+            "the results are lines that the application prints; if they are only a log, "
+            "name the real results with --results"
+        )
+    ignored = sorted(baseline.ignored - baseline.totals - set(_serial_fields(baseline.results)))
+    if ignored and baseline.compare == "ids" and not baseline.is_log:
+        names = [f"column {name}" if name.isdecimal() else name for name in ignored[:8]]
+        yield f"the values of {listed(names)} are not compared"

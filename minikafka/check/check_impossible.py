@@ -1,0 +1,19 @@
+"""The error that ends a check without a verdict."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+__all__ = ["CheckImpossible"]
+
+
+class CheckImpossible(ValueError):
+    """The application cannot be checked. The message has the reason and the option that helps.
+
+    Attributes:
+        output: the last lines that the application or a command wrote.
+    """
+
+    def __init__(self, message: str, output: Sequence[str] = ()) -> None:
+        super().__init__(message)
+        self.output = list(output)

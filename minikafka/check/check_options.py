@@ -1,0 +1,364 @@
+"""The options of a check, from the command line, from `pyproject.toml` or from a test."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import tomllib
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Annotated, Any, Literal
+
+import msgspec
+from msgspec import Meta, Struct
+
+from minikafka.base.config import config_text
+from minikafka.base.config_names import unknown_configs
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.fault_names import FAULTS, OF_SIMULATION
+from minikafka.check.placeholders import check_placeholders
+from minikafka.check.user_files import read_text
+from minikafka.requests.protocol_names import did_you_mean
+
+__all__ = ["PARTITIONS", "RECORDS_MAX", "TOPIC", "CheckOptions", "read_options"]
+
+PARTITIONS = 3
+"""Partitions of an input topic for which the user gives no number."""
+RECORDS_MAX = 10_000
+TOPIC = r"[A-Za-z0-9._-]{1,249}"
+PROJECT_FILE = "pyproject.toml"
+
+_Count = Annotated[int, Meta(ge=1)]
+_Seconds = Annotated[float, Meta(gt=0, le=86_400)]
+_RECEIVER = re.compile(r"http(?::(\d{1,5}))?", re.IGNORECASE)
+_PAIRS = ("env", "header", "config")
+_LOWER = ("fault", "skip_fault", "compare", "engine")
+_NOT_REPEATED = ("name", "folder", "application", "program", "runs", "seed", "junit", "report")
+_OF_PROCESSES = ("feed", "file", "before", "after", "jobs", "start_timeout", "timeout")
+
+
+class CheckOptions(Struct, frozen=True, kw_only=True):
+    """The options of `minikafka check`, under the names of its flags; docs/check.md describes them.
+
+    Args:
+        name: of the table in `pyproject.toml` that has some of the options.
+        folder: in which programs and commands run, and in which relative paths begin.
+        application: `module:name`, to run in a simulation.
+        program: a program and its arguments, to run as a process.
+    """
+
+    name: str | None = None
+    folder: str = "."
+    application: str | None = None
+    program: tuple[str, ...] = ()
+    topic: tuple[str, ...] = ()
+    records: Annotated[int, Meta(ge=1, le=RECORDS_MAX)] | None = None
+    input: tuple[str, ...] = ()
+    key: str | None = None
+    header: tuple[str, ...] = ()
+    feed: str | None = None
+    schema: tuple[str, ...] = ()
+    output: tuple[str, ...] = ()
+    results: str | None = None
+    compare: Literal["ids", "all", "last"] | None = None
+    ignore: tuple[str, ...] = ()
+    at_least_once: bool = False
+    env: tuple[str, ...] = ()
+    file: tuple[str, ...] = ()
+    address: str | None = None
+    before: str | None = None
+    after: str | None = None
+    config: tuple[str, ...] = ()
+    fault: tuple[str, ...] = ()
+    skip_fault: tuple[str, ...] = ()
+    runs: _Count | None = None
+    seed: int | None = None
+    jobs: Annotated[int, Meta(ge=1, le=64)] | None = None
+    start_timeout: _Seconds | None = None
+    timeout: _Seconds | None = None
+    junit: str | None = None
+    report: str | None = None
+    engine: str | None = None
+    scheduler: str | None = None
+
+    @property
+    def topics(self) -> dict[str, int]:
+        """The topics of `--topic`, as {name: number of partitions}."""
+        return dict(map(_topic, self.topic))
+
+    @property
+    def configs(self) -> dict[str, str]:
+        """The configs of the brokers."""
+        return {name: value.strip() for name, value in self.pairs("config")}
+
+    @property
+    def faults(self) -> list[str]:
+        """The faults that the check may cause."""
+        known = FAULTS if self.program else OF_SIMULATION
+        chosen = known if not self.fault or "all" in self.fault else self.fault
+        return [name for name in known if name in chosen and name not in self.skip_fault]
+
+    def asks_for(self, fault: str) -> bool:
+        """Return True if the user has named the fault, so that the application must survive it."""
+        return fault in self.fault or "all" in self.fault
+
+    @property
+    def seeds(self) -> range:
+        """The seeds of the runs with faults."""
+        if self.seed is not None:
+            return range(self.seed, self.seed + 1)
+        return range(self.runs or (24 if self.program else 100))
+
+    @property
+    def stream(self) -> str | None:
+        """`stdout` or `stderr`, if the lines of the program are its results."""
+        name = (self.results or "").strip().lower()
+        return name if name in ("stdout", "stderr") else None
+
+    @property
+    def receiver_port(self) -> int | None:
+        """The port of the HTTP receiver, or 0 for any; None if requests are not the results."""
+        found = _RECEIVER.fullmatch((self.results or "").strip())
+        return None if found is None else int(found[1] or 0)
+
+    @property
+    def results_command(self) -> str | None:
+        """The command that prints the results, if there is one."""
+        return self.results if self.stream is None and self.receiver_port is None else None
+
+    @property
+    def fixed_address(self) -> tuple[str, int] | None:
+        """The host and the port of `--address`."""
+        if self.address is None:
+            return None
+        host, _, port = self.address.strip().rpartition("://")[2].rpartition(":")
+        if not host or "," in host or not port.isdecimal() or not 0 < int(port) < 65_534:
+            raise CheckImpossible(
+                "--address must look like HOST:PORT, for example localhost:9092, "
+                f"not {self.address!r}"
+            )
+        return host.strip("[]"), int(port)
+
+    def pairs(self, option: str) -> list[tuple[str, str]]:
+        """Return the names and values of `env`, `header` or `config`."""
+        found = []
+        for text in getattr(self, option):
+            name, equals, value = text.partition("=")
+            if not equals or not name.strip():
+                raise CheckImpossible(f"--{option} must look like NAME=VALUE, not {text!r}")
+            found.append((name.strip(), value))
+        return found
+
+    def path(self, name: str) -> Path:
+        """Return the path of a file that an option names."""
+        return Path(self.folder, os.path.expanduser(name.strip()))
+
+    def uses(self, placeholder: str) -> bool:
+        """Return True if an argument, a variable, a file or a command has the placeholder."""
+        files = (read_text(self.path(name), "--file") for name in self.file)
+        commands = (self.before, self.after, self.results, self.feed)
+        texts = (*self.program, *self.env, *commands, *files)
+        return any(f"{{{placeholder}}}" in (text or "") for text in texts)
+
+    def again(self, seed: int) -> str:
+        """Return the command that repeats the run of one seed."""
+        stored = read_options(self.name, {}, whole=False) if self.name else CheckOptions()
+        words = ["minikafka", "check", *filter(None, [self.name or self.application])]
+        for name in self.__struct_fields__:
+            value = getattr(self, name)
+            if name in _NOT_REPEATED or value == getattr(stored, name):
+                continue
+            flag = "--" + name.replace("_", "-")
+            for each in value if isinstance(value, tuple) else [value]:
+                text = f"{each:g}" if isinstance(each, float) else str(each)
+                words += [flag] if each is True else [flag, text]
+        words += ["--seed", str(seed)]
+        if self.program != stored.program:
+            words += ["--", *self.program]
+        return shlex.join(words)
+
+
+def read_options(
+    name: str | None, given: Mapping[str, Any], *, whole: bool = True
+) -> CheckOptions:
+    """Return the options of a check.
+
+    Args:
+        name: `module:name` of an application, or the name of a table in `pyproject.toml`.
+        given: options that replace those of the table; None is no value.
+        whole: False accepts options that are not complete.
+
+    Raises:
+        CheckImpossible: an option is wrong.
+    """
+    values: dict[str, Any] = {"folder": os.getcwd()}
+    if name is not None and ":" in name:
+        values["application"] = name
+    elif name is not None:
+        values |= _named(name)
+    for option, value in given.items():
+        if value is not None:
+            values[option] = _plain(option, value, "the check")
+    if "application" in values:
+        module, colon, function = str(values["application"]).partition(":")
+        values["application"] = (
+            f"{module.removesuffix('.py').replace('/', '.')}{colon}{function}"
+        )
+    try:
+        options = msgspec.convert(values, CheckOptions)
+    except msgspec.ValidationError as error:
+        why, _, place = str(error).partition(" - at `$.")
+        flag = re.split(r"\W", place)[0].replace("_", "-")
+        why = "must be ids, all or last" if flag == "compare" else f"is wrong: {why}"
+        raise CheckImpossible(f"--{flag} {why}") from error
+    if whole:
+        _check_application(options)
+        _check_input(options)
+        _check_program(options)
+        _check_faults(options)
+    return options
+
+
+def _named(name: str) -> dict[str, Any]:
+    """Return the options of a table in the nearest `pyproject.toml` that has checks."""
+    here = Path.cwd()
+    for path in (folder / PROJECT_FILE for folder in (here, *here.parents)):
+        try:
+            project = tomllib.loads(read_text(path, name)) if path.is_file() else {}
+        except tomllib.TOMLDecodeError as error:
+            raise CheckImpossible(f"{path} is not valid TOML: {error}") from error
+        tables = project.get("tool", {}).get("minikafka", {}).get("check", {})
+        if not tables:
+            continue
+        if not isinstance(tables.get(name), dict):
+            names = [each for each, table in tables.items() if isinstance(table, dict)]
+            fix = f"its checks are: {', '.join(names)}" if names else "give the table a name"
+            raise CheckImpossible(f"{path} has no [tool.minikafka.check.{name}]; {fix}")
+        where = f"[tool.minikafka.check.{name}]"
+        table = {key.replace("-", "_"): value for key, value in tables[name].items()}
+        values = {key: _plain(key, value, where) for key, value in table.items()}
+        folder = path.parent / str(values.get("folder", "."))
+        return {**values, "name": name, "folder": str(folder)}
+    raise CheckImpossible(
+        f"no {PROJECT_FILE} has [tool.minikafka.check.{name}]: name an application as "
+        f"module:function, or put -- before a program: minikafka check -- {name}"
+    )
+
+
+def _plain(option: str, value: Any, where: str) -> Any:
+    """Return a value in the form of the command line: tables and single values become lists."""
+    if option not in CheckOptions.__struct_fields__ or option == "name":
+        hint = did_you_mean(option, CheckOptions.__struct_fields__[1:])
+        raise CheckImpossible(f"{where} has the unknown option {option}{hint}")
+    if isinstance(value, os.PathLike):
+        value = os.fspath(value)
+    if option == "program" and isinstance(value, str):
+        try:
+            return shlex.split(value)
+        except ValueError as error:
+            raise CheckImpossible(f"program of {where} is no command line: {error}") from error
+    if isinstance(value, Mapping) and option in (*_PAIRS, "topic"):
+        between = ":" if option == "topic" else "="
+        return [f"{name}{between}{config_text(each)}" for name, each in value.items()]
+    if getattr(CheckOptions(), option) != ():
+        return value.strip().lower() if option in _LOWER and isinstance(value, str) else value
+    values = value if isinstance(value, list | tuple) else [value]
+    values = [str(each) if isinstance(each, os.PathLike | int) else each for each in values]
+    if option in _LOWER:
+        names = (name for each in values for name in str(each).split(","))
+        return [name.strip().lower().replace("_", "-") for name in names]
+    return values
+
+
+def _topic(text: str) -> tuple[str, int]:
+    name, colon, partitions = (part.strip() for part in text.partition(":"))
+    is_count = partitions.isdecimal() and 0 < int(partitions) <= 100
+    if not re.fullmatch(TOPIC, name) or (colon and not is_count):
+        raise CheckImpossible(
+            f"--topic must look like NAME or NAME:PARTITIONS, with 1 to 100 partitions, not {text!r}"
+        )
+    return name, int(partitions) if colon else PARTITIONS
+
+
+def _check_application(options: CheckOptions) -> None:
+    if options.application and options.program:
+        raise CheckImpossible(
+            f"give either {options.application} or a program after --, not both"
+        )
+    if not options.application and not options.program:
+        raise CheckImpossible(
+            "name an application, for example shop:main, or a program after --"
+        )
+    if not os.path.isdir(options.folder):
+        raise CheckImpossible(f"the folder {options.folder} does not exist")
+    if unknown := unknown_configs(options.configs):
+        raise CheckImpossible(f"--config: Kafka has no {', '.join(unknown)}")
+    for name in filter(None, (options.junit, options.report)):
+        if not options.path(name).parent.is_dir() or options.path(name).is_dir():
+            raise CheckImpossible(f"cannot write {name}: name a file in a folder that exists")
+    if options.program:
+        return
+    given = [name for name in _OF_PROCESSES if getattr(options, name)]
+    given += ["results"] if options.results and not options.stream else []
+    given += [f"{{{name}}}" for name in ("http", "dir") if options.uses(name)]
+    if given:
+        flag = given[0] if "{" in given[0] else "--" + given[0].replace("_", "-")
+        raise CheckImpossible(
+            f"{flag} needs a real process: leave it out, or run the application as a program, "
+            "for example minikafka check -- python app.py"
+        )
+
+
+def _check_input(options: CheckOptions) -> None:
+    topics = options.topics
+    for name in options.output:
+        if not re.fullmatch(TOPIC, name):
+            raise CheckImpossible(f"--output must be the name of a topic, not {name!r}")
+        if name in topics:
+            raise CheckImpossible(f"--output {name} is also an input topic")
+    options.pairs("header")
+    made = [name for name in ("input", "key", "header", "schema") if getattr(options, name)]
+    if options.feed and made:
+        raise CheckImpossible(f"leave out --{made[0]}: --feed writes the input records")
+
+
+def _check_program(options: CheckOptions) -> None:
+    for text in options.program:
+        check_placeholders(text, "an argument of the program", foreign=True)
+    for name, value in options.pairs("env"):
+        check_placeholders(value, f"--env {name}")
+    for name in ("before", "after", "results", "feed"):
+        command = getattr(options, name)
+        if command is not None and not command.strip():
+            raise CheckImpossible(f"--{name} is empty: give it a command")
+        check_placeholders(command or "", f"--{name}")
+    for name in options.file:
+        check_placeholders(read_text(options.path(name), "--file"), name, foreign=True)
+    if options.receiver_port == 0 and not options.uses("http"):
+        raise CheckImpossible(
+            "--results http needs the placeholder {http}, for example --env URL={http}/orders; "
+            "for a port that the program has in its code, write --results http:PORT"
+        )
+    if options.receiver_port is None and options.uses("http"):
+        raise CheckImpossible("the placeholder {http} needs --results http")
+    if (options.fixed_address or options.receiver_port) and (options.jobs or 1) > 1:
+        raise CheckImpossible(
+            "leave out --jobs: with a fixed port, one run takes place at a time"
+        )
+
+
+def _check_faults(options: CheckOptions) -> None:
+    for name in (*options.fault, *options.skip_fault):
+        if name not in (*FAULTS, "all"):
+            raise CheckImpossible(
+                f"there is no fault {name!r}; the faults are: {', '.join(FAULTS)}"
+            )
+    for name in options.fault:
+        if not options.program and name not in (*OF_SIMULATION, "all"):
+            raise CheckImpossible(
+                f"--fault {name} needs a real process: run the application as a program, "
+                "for example minikafka check -- python app.py"
+            )
+    if not options.faults or "all" in options.skip_fault:
+        raise CheckImpossible("--skip-fault leaves no fault: skip fewer of them")

@@ -1,0 +1,50 @@
+"""What a runner observed in one run, before results are assigned to input records."""
+
+from __future__ import annotations
+
+from msgspec import Struct, field
+
+from minikafka.check.application_run import Habits, Position, RunStep
+from minikafka.check.results import Result
+
+__all__ = ["ObservedRun"]
+
+
+class ObservedRun(Struct):
+    """One finished run.
+
+    Args:
+        steps: oldest first, without the names of records whose results they concern.
+        inputs: where each judged input record is.
+        results: of all sources at the end.
+        sent: each result that the application sent, by its number in the steps.
+        before: the results that existed before the first input record.
+        owners: the input record after which each result appeared, if the records were written one
+            at a time.
+        overwrites: True if a result disappeared again, as a row that is updated does.
+        aborted: the input records of aborted transactions.
+        unseen: numbers of the results whose error the application never looked at.
+        faults: the faults that took place, in the words of the verdict.
+        unreached: an input record that the application had not finished at the end.
+        is_unsure: True if the application may only have been slow.
+        errors: the number of lines of its output that report an error.
+        sinks: the files and the servers that it writes to, beside Kafka.
+        output: the last lines that it wrote.
+    """
+
+    steps: list[RunStep]
+    inputs: dict[str, Position]
+    results: list[Result]
+    habits: Habits = field(default_factory=Habits)
+    sent: dict[int, Result] = {}
+    before: list[Result] = []
+    owners: list[tuple[str, Result]] = []
+    overwrites: bool = False
+    aborted: list[str] = []
+    unseen: list[int] = []
+    faults: list[str] = []
+    unreached: str | None = None
+    is_unsure: bool = False
+    errors: int = 0
+    sinks: list[str] = []
+    output: list[str] = []

@@ -1,0 +1,315 @@
+"""What the brokers see of a program: its requests and their responses.
+
+The brokers do not see when the program works on a record. A consumer fetches records in advance,
+so `received` means that a broker sent the record to the program. `sent` is the time at which the
+brokers got the result.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any
+
+from minikafka.base.errors import ErrorCode, KafkaError
+from minikafka.check.application_run import Position
+from minikafka.check.results import is_own_topic
+from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder, error_code
+from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.fetched_records import whole_batches
+from minikafka.records.batch import split_batches
+from minikafka.records.record_parser import DecodedRecord, decode_records
+from minikafka.requests.fault_rule import FaultRule
+from minikafka.requests.fault_rules import ActiveFault
+from minikafka.requests.request_journal import RequestJournal
+from minikafka.wire.codec import RequestHeader
+from minikafka.wire.fetch import FetchRequest, FetchResponse
+from minikafka.wire.primitives import Buffer
+from minikafka.wire.produce import ProducePartitionResult, ProduceRequest, ProduceResponse
+from minikafka.wire.shapes import optional
+from minikafka.wire.versions import ApiKey
+
+__all__ = ["BrokerView", "Place"]
+
+Place = tuple[str, int]
+
+SESSION_S = 46.0
+"""Longer than the session of a member with the consumer protocol, which the broker chooses."""
+DELIVERIES_MAX = 12
+"""A program that fetches a record more often than this makes no progress."""
+SLOW_FETCH_MS = 1_000
+
+
+class BrokerView(RequestJournal):
+    """Adds the requests of a program to the steps of its run. `cluster.requests` stays empty.
+
+    Attributes:
+        connected_s: when the program sent its first request.
+        active_s: when it last did something that may lead to a result.
+        timeout_s: the longest session or transaction that its clients asked for.
+        missing: the topics that it asked for and that do not exist, with the time of that request.
+        subscribed: the topics whose committed offsets it asked for.
+        fetched: the topics whose records or offsets it asked for.
+        members: the ids that its consumers had in their groups.
+        produced: the number of its produce requests, by topic.
+        located: the input partitions that the running process has begun to fetch.
+        positions: the offset up to which the running process has got each input partition.
+        received: how often the running process got each record of an input topic.
+    """
+
+    def __init__(self, recorder: StepRecorder) -> None:
+        super().__init__()
+        self._recorder = recorder
+        self._broker = ""
+        self._unanswered: dict[tuple[object, ...], list[int]] = {}
+        self._resumed: dict[Place, int] = {}
+        self._watching: list[ActiveFault] = []
+        self._has_plain_producer = False
+        self._readers: Mapping[int, Callable[[Any, Any], None]] = {
+            ApiKey.FETCH: self._records_fetched,
+            ApiKey.LIST_OFFSETS: self._offsets_listed,
+            ApiKey.METADATA: self._topics_described,
+            ApiKey.CREATE_TOPICS: self._topics_created,
+            ApiKey.JOIN_GROUP: self._joined,
+            ApiKey.CONSUMER_GROUP_HEARTBEAT: self._joined,
+            ApiKey.STREAMS_GROUP_HEARTBEAT: self._joined,
+            ApiKey.INIT_PRODUCER_ID: self._timeouts_set,
+        }
+        self.connected_s: float | None = None
+        self.active_s = 0.0
+        self.timeout_s = SESSION_S
+        self.missing: dict[str, float] = {}
+        self.subscribed: dict[str, None] = {}
+        self.fetched: dict[str, None] = {}
+        self.members: set[str] = set()
+        self.produced: Counter[str] = Counter()
+        self.located: set[Place] = set()
+        self.positions: dict[Place, int] = {}
+        self.received: Counter[Position] = Counter()
+
+    def attach(self, cluster: AsyncCluster) -> None:
+        """Get each request that comes over a socket of the cluster."""
+        cluster._traffic.journal = self
+
+    def expect(self, cluster: AsyncCluster, places: Iterable[Place]) -> None:
+        """Prepare for a new process of the program, which is to fetch these partitions."""
+        self._unanswered.clear()
+        self._resumed.clear()
+        self.located, self.positions, self.received = set(), {}, Counter()
+        for fault in self._watching:
+            fault.remove()
+        self._watching = [self._watch(cluster, place) for place in places]
+
+    def _watch(self, cluster: AsyncCluster, place: Place) -> ActiveFault:
+        """Note the first fetch of a partition when it arrives; its response may take seconds."""
+
+        def arrived() -> bool:
+            self.located.add(place)
+            self.note_activity()
+            fault.remove()
+            return False
+
+        rule = FaultRule("Fetch", topic=place[0], partition=place[1], hold=True, when=arrived)
+        fault = cluster.faults.add(rule)
+        return fault
+
+    def note_activity(self) -> None:
+        """Note that the program is still at work."""
+        self.active_s = self._recorder.now()
+
+    def add_call(self, *_: object, **__: object) -> None:
+        """Ignore the requests of this process, which writes the input records."""
+
+    def add_frame(
+        self,
+        broker: int,
+        header: RequestHeader,
+        frame: memoryview,
+        request: Any,
+        buffers: Sequence[Buffer] | None,
+        response: Any,
+        faults: Sequence[ActiveFault] = (),
+    ) -> None:
+        """Add the steps that a request and its response show."""
+        self._broker = f"broker {broker}"
+        habits, api = self._recorder.habits, header.api_key
+        if self.connected_s is None:
+            self.connected_s = self._recorder.now()
+        name = optional(request, "client_software_name", None) or header.client_id or ""
+        if name not in habits.client and len(habits.client) < 1_000:
+            habits.client += f"{name} "
+        if api == ApiKey.PRODUCE:
+            self._records_produced(request, response, faults)
+        elif response is None:
+            return
+        elif api in OFFSET_APIS:
+            self._offsets_answered(api, request, response)
+        elif api in self._readers:
+            self._readers[api](request, response)
+
+    # --- groups and topics ---------------------------------------------------------------------
+
+    def _offsets_answered(self, api: int, request: Any, response: Any) -> None:
+        recorder = self._recorder
+        if api != ApiKey.OFFSET_FETCH:
+            recorder.offsets_answered(api, request, response)
+            return
+        found = {
+            (recorder.topic_of(topic), each.partition_index): each.committed_offset
+            for group in getattr(response, "groups", None) or [response]
+            for topic in group.topics
+            for each in topic.partitions
+            if error_code(each) == ErrorCode.NONE
+        }
+        self.subscribed |= dict.fromkeys(topic for topic, _ in found)
+        # A program may ask again and again, to measure its lag.
+        if found.keys() - self._resumed.keys():
+            self._resumed |= found
+            recorder.offsets_answered(api, request, response)
+
+    def _joined(self, request: Any, response: Any) -> None:
+        self._timeouts_set(request, response)
+        groups = self._recorder.habits.groups
+        if request.group_id not in groups:
+            groups.append(request.group_id)
+        is_classic = hasattr(response, "generation_id")
+        is_assigned = optional(response, "assignment", None) or optional(
+            response, "active_tasks", None
+        )
+        if error_code(response) == ErrorCode.NONE and (is_classic or is_assigned):
+            self.members.add(response.member_id)
+            self._resumed.clear()
+            self.note_activity()
+
+    def _timeouts_set(self, request: Any, _: Any) -> None:
+        name = "session_timeout" if hasattr(request, "group_id") else "transaction_timeout"
+        timeout = optional(request, name, None)
+        if timeout is not None and (name == "session_timeout" or request.transactional_id):
+            self.timeout_s = max(self.timeout_s, timeout.total_seconds() + 1)
+
+    def _offsets_listed(self, _: Any, response: Any) -> None:
+        self.fetched |= dict.fromkeys(topic.name for topic in response.topics)
+
+    def _topics_described(self, _: Any, response: Any) -> None:
+        for topic in response.topics:
+            if error_code(topic) == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION and topic.name:
+                if not is_own_topic(topic.name):
+                    self.missing.setdefault(topic.name, self._recorder.now())
+            else:
+                self.missing.pop(topic.name, None)
+
+    def _topics_created(self, request: Any, response: Any) -> None:
+        for topic, answer in zip(request.topics, response.topics, strict=False):
+            if error_code(answer) == ErrorCode.NONE:
+                self.missing.pop(topic.name, None)
+                replicas = next((len(each.broker_ids) for each in topic.assignments), None)
+                count = str(replicas or topic.replication_factor)
+                self._recorder.habits.created[topic.name] = {"replication.factor": count}
+
+    # --- records -------------------------------------------------------------------------------
+
+    def _records_fetched(self, request: FetchRequest, response: FetchResponse) -> None:
+        recorder = self._recorder
+        habits = recorder.habits
+        if request.min_bytes > 1 and request.max_wait_ms > SLOW_FETCH_MS:
+            habits.fetch_wait_s = max(habits.fetch_wait_s, request.max_wait_ms / 1000)
+        offsets = {
+            (recorder.topic_of(topic), each.index): each.fetch_offset
+            for topic in request.topics
+            for each in topic.partitions
+        }
+        for place, offset in offsets.items():
+            self.fetched[place[0]] = None
+            if recorder.is_input(place[0]):
+                if place not in self.positions and offset not in (0, self._resumed.get(place)):
+                    recorder.add("began", position=Position(*place, offset))
+                self.positions[place] = offset
+        for topic in response.topics:
+            name = recorder.topic_of(topic)
+            for partition in topic.partitions:
+                views = [each.view for each in partition.batches]
+                for batch in (each for view in views for each in split_batches(view)):
+                    self._delivered(
+                        (name, partition.index), batch.base_offset, batch.last_offset
+                    )
+
+    def _delivered(self, place: Place, first: int, last: int) -> None:
+        recorder = self._recorder
+        if not recorder.is_input(place[0]):
+            if place[0] not in recorder.habits.read:
+                recorder.habits.read.append(place[0])
+            self.note_activity()
+            return
+        self.positions[place] = last + 1
+        for offset in range(first, last + 1):
+            position = Position(*place, offset)
+            self.received[position] += 1
+            if self.received[position] <= DELIVERIES_MAX:
+                recorder.add("received", position=position, text=self._broker)
+
+    def _records_produced(
+        self,
+        request: ProduceRequest,
+        response: ProduceResponse | None,
+        faults: Sequence[ActiveFault],
+    ) -> None:
+        recorder = self._recorder
+        habits = recorder.habits
+        answers = {
+            (recorder.topic_of(topic), each.index): each
+            for topic in (response.topics if response is not None else ())
+            for each in topic.partitions
+        }
+        for topic in request.topics:
+            name = recorder.topic_of(topic)
+            self.produced[name] += 1
+            if recorder.is_input(name):
+                continue
+            recorder.wrote_to(name)
+            habits.awaits_acks &= request.acks != 0
+            habits.waits_for_replicas &= request.acks == -1
+            if is_own_topic(name):
+                self.note_activity()
+            for partition in topic.partitions:
+                batches = whole_batches(partition.records)
+                self._has_plain_producer |= any(batch.producer_id < 0 for batch in batches)
+                habits.idempotent = not self._has_plain_producer
+                records = [record for batch in batches for record in decode_records(batch)]
+                self._results_sent(name, records, answers.get((name, partition.index)))
+            if any(fault.rule.drop and fault.rule.after for fault in faults):
+                recorder.add(
+                    "fault", text=f"the response of a produce request to {name} was lost"
+                )
+
+    def _results_sent(
+        self,
+        topic: str,
+        records: Sequence[DecodedRecord],
+        answer: ProducePartitionResult | None,
+    ) -> None:
+        """Add the results for one partition, and the response to them.
+
+        A result that is equal to an unanswered one is its retry.
+        """
+        recorder = self._recorder
+        numbers, is_new = [], False
+        for record in records:
+            waiting = self._unanswered.get((topic, record.key, record.value))
+            is_new |= not waiting
+            numbers.append(waiting.pop(0) if waiting else recorder.send(topic, record))
+        code = None if answer is None else ErrorCode(answer.error_code)
+        is_open = code is None or (code != ErrorCode.NONE and KafkaError(code).retriable)
+        for index, (number, record) in enumerate(zip(numbers, records, strict=True)):
+            if is_open:
+                self._unanswered.setdefault((topic, record.key, record.value), []).append(
+                    number
+                )
+            elif answer is not None and code == ErrorCode.NONE:
+                position = Position(topic, answer.index, answer.base_offset + index)
+                recorder.add("acknowledged", (), position, self._broker, number)
+            elif code is not None:
+                recorder.add("refused", text=code.name, number=number)
+        if is_open and is_new and code is not None:
+            recorder.add(
+                "fault", text=f"{self._broker} answered {code.name}, which producers retry"
+            )

@@ -1,0 +1,95 @@
+"""Runs the runs of a program on this machine, or on the machines of a Dask cluster."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable, Coroutine
+from contextlib import asynccontextmanager
+from typing import Any, TypeVar
+
+from minikafka.check.check_impossible import CheckImpossible
+
+__all__ = ["ProgramEngine", "program_engine"]
+
+T = TypeVar("T")
+
+LOOK_S = 0.05
+
+
+class ProgramEngine:
+    """Calls the functions of a check in this process.
+
+    Attributes:
+        slots: the number of runs that the engine can have at a time; None if this machine's
+            processors are the limit.
+    """
+
+    slots: int | None = None
+
+    async def call(
+        self, function: Callable[..., Coroutine[Any, Any, T]], *arguments: object
+    ) -> T:
+        """Return the result of an async function of a module."""
+        return await function(*arguments)
+
+
+class _DaskEngine(ProgramEngine):
+    def __init__(self, cluster: Any) -> None:
+        self._cluster = cluster
+        self.slots = cluster.threads
+
+    async def call(
+        self, function: Callable[..., Coroutine[Any, Any, T]], *arguments: object
+    ) -> T:
+        future = self._cluster.client.submit(
+            _call_there, _Call(function, arguments), pure=False
+        )
+        try:
+            while not future.done():
+                self._cluster.check_workers()
+                await asyncio.sleep(LOOK_S)
+            is_error, value = self._cluster.result(future)
+        finally:
+            future.cancel()
+        if is_error:
+            raise value
+        result: T = value
+        return result
+
+
+class _Call:
+    """A function with its arguments. Dask would search tuples and lists for tasks."""
+
+    def __init__(self, function: Callable[..., Any], arguments: tuple[object, ...]) -> None:
+        self.function = function
+        self.arguments = arguments
+
+
+def _call_there(call: _Call) -> tuple[bool, Any]:
+    """Return the result, or an error that the check expects, which Dask would log as a failure."""
+    from minikafka.check.process.program_run import TopicsMissing
+
+    try:
+        return False, asyncio.run(call.function(*call.arguments))
+    except (CheckImpossible, TopicsMissing) as error:
+        return True, error
+
+
+@asynccontextmanager
+async def program_engine(scheduler: str | None) -> AsyncIterator[ProgramEngine]:
+    """Yield the engine for the address of a Dask scheduler, or for None.
+
+    Raises:
+        CheckImpossible: the Dask cluster cannot run the program.
+    """
+    if scheduler is None:
+        yield ProgramEngine()
+        return
+    from minikafka.sim.runner.dask_seeds import dask_cluster
+    from minikafka.sim.runner.seed_runner import WorkerFailed
+
+    try:
+        with dask_cluster(scheduler) as cluster:
+            yield _DaskEngine(cluster)
+    except WorkerFailed as error:
+        raise CheckImpossible(str(error)) from error

@@ -1,0 +1,113 @@
+"""Writes the input records of a run, in the portions that its fault needs."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Iterable
+
+from minikafka.base.errors import KafkaError
+from minikafka.check.application_run import Position
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.input_records import InputRecord
+from minikafka.check.process.aborted_input import write_aborted
+from minikafka.check.step_recorder import StepRecorder
+from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.partition_state import Record
+from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.records.record_parser import DecodedRecord
+
+__all__ = ["ProgramFeed"]
+
+BAD_VALUE = b"\xff\xfe{this cannot be parsed"
+ATTEMPTS_MAX = 500
+RETRY_S = 0.02
+
+
+class ProgramFeed:
+    """The producer of the input records. Each record is a batch of its own.
+
+    Attributes:
+        left: the records that are not written yet.
+        latest: the names of the records of the last call of `write`.
+    """
+
+    def __init__(
+        self,
+        cluster: AsyncCluster,
+        recorder: StepRecorder,
+        records: Iterable[InputRecord],
+        spare: Iterable[InputRecord],
+    ) -> None:
+        self._cluster = cluster
+        self._recorder = recorder
+        self._spare = deque(spare)
+        self.left = deque(records)
+        self.latest: list[str] = []
+
+    async def write(self, count: int, *, at_once: bool = True) -> None:
+        """Write the next records.
+
+        Args:
+            at_once: False waits for each response, which keeps the order if leaders change.
+        """
+        records = [self.left.popleft() for _ in range(min(count, len(self.left)))]
+        self.latest = [each.name for each in records]
+        if at_once:
+            await asyncio.gather(*map(self._write_judged, records))
+        else:
+            for each in records:
+                await self._write_judged(each)
+
+    async def write_spare(self) -> None:
+        """Write more records, for a program that waits until it has a whole batch."""
+        while self._spare:
+            await self._write(self._spare.popleft())
+
+    async def write_aborted(self) -> None:
+        """Write one more record in a transaction, and abort the transaction."""
+        record = self._spare.popleft()
+        self._recorder.aborted[record.name] = None
+        stamp = record.timestamp_ms if record.timestamp_ms >= 0 else wall_ms()
+        decoded = DecodedRecord(0, stamp, record.key, record.value, record.headers)
+        offset = await write_aborted(self._cluster, record.topic, record.partition, decoded)
+        self._stored(record, offset)
+        self._recorder.add("aborted", (record.name,))
+
+    async def write_bad(self, like: InputRecord) -> None:
+        """Write a record that is neither text nor JSON, Avro or Protobuf, into another's partition."""
+        offset = await self._write(InputRecord("", like.topic, like.partition, None, BAD_VALUE))
+        position = Position(like.topic, like.partition, offset)
+        self._recorder.add("event", text=f"{position} is a record that cannot be parsed")
+
+    async def _write_judged(self, record: InputRecord) -> None:
+        self._stored(record, await self._write(record))
+
+    def _stored(self, record: InputRecord, offset: int) -> None:
+        leader = self._cluster.leader(record.topic, record.partition)
+        position = Position(record.topic, record.partition, offset)
+        self._recorder.stored(record.name, position, f"broker {leader}")
+
+    async def _write(self, record: InputRecord) -> int:
+        """Write a record; return its offset.
+
+        Raises:
+            CheckImpossible: the brokers refuse it.
+        """
+        topic, partition = record.topic, record.partition
+        whole = Record(
+            topic, partition, -1, record.timestamp_ms, record.key, record.value, record.headers
+        )
+        for attempt in range(ATTEMPTS_MAX, 0, -1):
+            try:
+                return (
+                    await self._cluster.client().produce(topic, partition, [whole])
+                ).base_offset
+            except KafkaError as error:
+                if not error.retriable or attempt == 1:
+                    raise CheckImpossible(
+                        f"the brokers refuse the input record {record.name} ({error}): "
+                        "change the input, or the limit with --config"
+                    ) from error
+            await asyncio.sleep(RETRY_S)
+        raise AssertionError("the last attempt returns or raises")

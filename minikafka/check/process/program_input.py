@@ -1,0 +1,171 @@
+"""Finds the input of a program: the topics that it reads, and the records of its own producer."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from contextlib import suppress
+
+from minikafka.base.errors import KafkaError
+from minikafka.check.application_run import Habits
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, CheckOptions
+from minikafka.check.input_records import RECORDS, CheckInput, InputRecord, record_name
+from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.program_process import ProcessTree
+from minikafka.check.process.program_supervisor import ProgramSupervisor
+from minikafka.check.process.result_sources import HttpReceiver
+from minikafka.check.process.run_surroundings import OUTPUT_LINES, Surroundings, surroundings
+from minikafka.check.process.start_failures import crashed, not_started
+from minikafka.check.results import is_dead_letter_topic, is_own_topic
+from minikafka.check.step_recorder import StepRecorder
+from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.partition_state import Record
+
+__all__ = ["fed_input", "input_topics"]
+
+LOOK_S = 0.02
+MORE_S = 1.0
+"""The time that further consumers of the program get."""
+PRODUCER_S = 4.0
+"""A program that has written for this long without reading has no input topic."""
+
+
+async def input_topics(options: CheckOptions, number: str) -> dict[str, int]:
+    """Return the topics that the program reads, as {name: partitions}; none for a pure producer.
+
+    Raises:
+        CheckImpossible: the program cannot be started, ends, or neither reads nor writes.
+    """
+    async with surroundings(options, number) as around:
+        recorder, view = _watched(around.cluster)
+        supervisor = ProgramSupervisor(around, recorder, view, ())
+        receiver = HttpReceiver(recorder)
+        try:
+            if options.receiver_port is not None:
+                around.values["http"] = await receiver.start(options.receiver_port)
+            await around.begin()
+            await supervisor.start()
+            await _until_it_reads(around, supervisor, view, recorder)
+        finally:
+            await supervisor.end()
+            await receiver.stop()
+    names = [name for name in view.subscribed or view.fetched if not is_own_topic(name)]
+    names = [name for name in names if name not in options.output]
+    return dict.fromkeys([n for n in names if not is_dead_letter_topic(n)] or names, PARTITIONS)
+
+
+def _watched(cluster: AsyncCluster) -> tuple[StepRecorder, BrokerView]:
+    loop = asyncio.get_running_loop()
+    began_s = loop.time()
+    recorder = StepRecorder(
+        lambda: loop.time() - began_s,
+        (),
+        lambda topic_id: cluster._view.image().topic_names.get(topic_id),  # noqa: PLW0108 - the image changes
+        Habits(sees_calls=False),
+    )
+    view = BrokerView(recorder)
+    view.attach(cluster)
+    return recorder, view
+
+
+async def _until_it_reads(
+    around: Surroundings,
+    supervisor: ProgramSupervisor,
+    view: BrokerView,
+    recorder: StepRecorder,
+) -> None:
+    end_s = produced_s = float("inf")
+    while recorder.now() < min(end_s, produced_s + PRODUCER_S):
+        has_created = await _create_missing(around.cluster, view)
+        await supervisor.reap()
+        if any(not is_own_topic(name) for name in (*view.subscribed, *view.fetched)):
+            end_s = min(end_s, recorder.now() + (MORE_S if view.subscribed else 2 * MORE_S))
+        elif view.produced and not recorder.habits.groups:
+            produced_s = min(produced_s, recorder.now())
+        elif view.connected_s is not None and recorder.now() > around.start_timeout_s:
+            message = "the program reads no topic: add --topic, or raise --start-timeout"
+            raise CheckImpossible(message, supervisor.output())
+        elif failure := not_started(around, supervisor, view, recorder.now()):
+            raise failure
+        if not supervisor.instances:
+            if view.produced and not supervisor.exits[-1]:
+                return
+            if len(supervisor.exits) > 2 or not (
+                has_created or view.missing or view.connected_s
+            ):
+                raise crashed(around, supervisor, view, has_input=False)
+            await supervisor.start()  # it may have needed a topic that exists now
+        await asyncio.sleep(LOOK_S)
+
+
+async def _create_missing(cluster: AsyncCluster, view: BrokerView) -> bool:
+    """Create the topics that a client has asked for; return True if there were any."""
+    names = list(view.missing)
+    view.missing.clear()
+    for name in names:
+        with suppress(KafkaError):  # the program has created it
+            await cluster.create_topic(name, partitions=PARTITIONS)
+    return bool(names)
+
+
+async def fed_input(options: CheckOptions, number: str) -> CheckInput:
+    """Run the command of `--feed` on a cluster of its own; return the records that it wrote.
+
+    A producer that does not end is ended when it has written enough records.
+
+    Raises:
+        CheckImpossible: the command fails, or writes no record.
+    """
+    assert options.feed is not None
+    async with surroundings(options, number) as around:
+        cluster = around.cluster
+        for name, partitions in options.topics.items():
+            await cluster.create_topic(name, partitions=partitions)
+        recorder, view = _watched(cluster)
+        lines: deque[str] = deque(maxlen=OUTPUT_LINES)
+        tree = ProcessTree(lambda _, line: lines.append(line))
+        await around.begin()
+        await around.start_command(tree, options.feed)
+        enough_s = around.timeout_s
+        while tree.exit_code is None and recorder.now() < enough_s:
+            await _create_missing(cluster, view)
+            if len(recorder.sent) >= (options.records or RECORDS):
+                enough_s = min(enough_s, recorder.now() + MORE_S)
+            await asyncio.sleep(LOOK_S)
+        code = tree.exit_code
+        await tree.close()
+        names = [n for n in options.topics or view.produced if not is_own_topic(n)]
+        records = [each for name in names for each in cluster.records(name)]
+        if code or not records:
+            why = (
+                f"ended with exit code {code}" if code else "wrote no record to an input topic"
+            )
+            raise CheckImpossible(
+                f"--feed {why}: pass {{address}} to the producer; fill a database with --before",
+                lines,
+            )
+        limit = options.records or (RECORDS_MAX if code == 0 else RECORDS)
+        image = cluster._view.image()
+        return CheckInput(
+            {name: len(image.topics[name].partitions) for name in names},
+            _in_order(records)[:limit],
+            schemas=await around.registry.schemas() if around.registry else [],
+        )
+
+
+def _in_order(records: list[Record]) -> list[InputRecord]:
+    """Return the records with the partitions taking turns, each in its own order."""
+    records = sorted(records, key=lambda each: each.offset)
+    return [
+        InputRecord(
+            record_name(each.topic, number),
+            each.topic,
+            each.partition,
+            each.key,
+            each.value,
+            each.headers,
+            each.timestamp_ms,
+        )
+        for number, each in enumerate(records, 1)
+    ]

@@ -1,0 +1,132 @@
+"""The sources of results that only a process has: a command, and an HTTP receiver."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Sequence
+from typing import TYPE_CHECKING, TypeAlias
+
+from minikafka.check.application_run import Position
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.process.run_surroundings import Surroundings
+from minikafka.check.results import COMMAND, RECEIVER, Result, elements
+from minikafka.check.step_recorder import StepRecorder
+
+if TYPE_CHECKING:
+    from aiohttp import web
+
+__all__ = ["CommandResults", "HttpReceiver"]
+
+BODY_BYTES_MAX = 64 << 20
+_NOT_RUNNABLE = (126, 127)
+"""Exit codes of the shell for a command that does not exist or cannot be executed."""
+
+Interceptor: TypeAlias = Callable[[], Awaitable[bool]]
+"""Runs before a request is stored. If it returns False, the request gets 503 instead."""
+
+
+class CommandResults:
+    """The lines that the command of `--results` prints.
+
+    The command may fail for a while, for example until the program has created its table.
+
+    Attributes:
+        failure: the error of the last call, or None.
+    """
+
+    def __init__(self, around: Surroundings, command: str) -> None:
+        self._around = around
+        self._command = command
+        self._results: list[Result] = []
+        self.failure: CheckImpossible | None = None
+
+    async def read(self) -> Sequence[Result]:
+        """Run the command; if it fails, return the results of its last success.
+
+        Raises:
+            CheckImpossible: the command does not exist, or does not end.
+        """
+        done = await self._around.run_command("results", self._command)
+        self.failure = None
+        # `grep` has exit code 1 if no line matches.
+        if done.exit_code and (done.exit_code != 1 or done.errors or done.lines):
+            self.failure = CheckImpossible(
+                f"--results ended with exit code {done.exit_code}: give a command that prints "
+                "one result a line, or stdout, stderr or http",
+                done.errors,
+            )
+            if done.exit_code in _NOT_RUNNABLE:
+                raise self.failure
+            return self._results
+        lines = elements("\n".join(done.lines))
+        self._results = [
+            Result(Position(COMMAND, -1, number), None, line)
+            for number, line in enumerate(lines, 1)
+        ]
+        return self._results
+
+
+class HttpReceiver:
+    """An HTTP server that answers each request with 200, and keeps the request as a result.
+
+    Attributes:
+        intercept: lets a fault delay or refuse requests.
+    """
+
+    def __init__(self, recorder: StepRecorder) -> None:
+        self._recorder = recorder
+        self._results: list[Result] = []
+        self._runner: web.BaseRunner | None = None
+        self.intercept: Interceptor | None = None
+
+    async def start(self, port: int) -> str:
+        """Listen at a port, or at any for 0; return the URL.
+
+        Raises:
+            CheckImpossible: the port is in use.
+        """
+        from aiohttp import web
+
+        app = web.Application(client_max_size=BODY_BYTES_MAX)
+        app.router.add_route("*", "/{path:.*}", self._handle)
+        self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=0.1)
+        await self._runner.setup()
+        try:
+            await web.TCPSite(self._runner, "127.0.0.1", port).start()
+        except OSError as error:
+            message = (
+                f"--results http cannot listen at port {port}: stop the program that uses it"
+            )
+            raise CheckImpossible(message) from error
+        return f"http://127.0.0.1:{self._runner.addresses[0][1]}"
+
+    async def stop(self) -> None:
+        """Close the server."""
+        if self._runner is not None:
+            await self._runner.cleanup()
+
+    async def read(self) -> Sequence[Result]:
+        """Return the requests that got 200. Each line or array element of a body is a result."""
+        return self._results
+
+    async def _handle(self, request: web.Request) -> web.Response:
+        from aiohttp import web
+
+        recorder = self._recorder
+        try:
+            body = (await request.read()).decode(errors="replace")
+        except (ConnectionError, asyncio.IncompleteReadError):
+            return web.Response(status=400)  # the program was killed
+        key = f"{request.method} {request.path_qs}"
+        sent = {}
+        for value in elements(body) or [""]:
+            result = Result(Position(RECEIVER, -1, len(recorder.sent) + 1), key, value)
+            sent[recorder.send(RECEIVER, result)] = result
+        if self.intercept is not None and not await self.intercept():
+            for number in sent:
+                recorder.add("refused", text="503", number=number)
+            return web.json_response({"error": "unavailable"}, status=503)
+        for number, result in sent.items():
+            self._results.append(result)
+            recorder.add("acknowledged", (), result.position, "the receiver", number)
+        return web.json_response({})

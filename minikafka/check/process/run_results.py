@@ -1,0 +1,122 @@
+"""Reads the results of a run again and again, to see whether the program still works."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
+
+from minikafka.check.baseline import Baseline
+from minikafka.check.input_records import record_names
+from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.result_fields import fingerprint
+from minikafka.check.results import COMMAND, LOGS, Result, ResultSource, is_own_topic
+from minikafka.check.step_recorder import StepRecorder
+
+__all__ = ["RunResults"]
+
+PAUSE_S = 0.08
+"""The least time between two readings."""
+PAUSE_FACTOR = 3
+"""The pause is at least this many times as long as the reading, which may start a process."""
+
+
+class RunResults:
+    """The results of a run so far.
+
+    Args:
+        topics: the input topics.
+        baseline: None for the first run.
+        log: the stream whose lines are results even without ids, or None.
+
+    Attributes:
+        results: of the last reading.
+        counted: those of them that show progress.
+        read_s: when the last reading began.
+        version: counts the readings that found a change.
+        delivered_s: when the program last got an input record.
+        step_s: the longest time that the program has taken for its next result.
+        overwrites: True if a line of the command disappeared.
+    """
+
+    def __init__(
+        self,
+        sources: Sequence[ResultSource],
+        recorder: StepRecorder,
+        view: BrokerView,
+        topics: Sequence[str],
+        baseline: Baseline | None,
+        log: str | None,
+    ) -> None:
+        self._sources = sources
+        self._recorder = recorder
+        self._view = view
+        self._topics = topics
+        self._baseline = baseline
+        self._log = log
+        self._lock = asyncio.Lock()
+        self._reading: asyncio.Task[None] | None = None
+        self._due_s = self._changed_s = 0.0
+        self._state: object = (0, frozenset())
+        self.results: list[Result] = []
+        self.counted: list[Result] = []
+        self.read_s = self.delivered_s = self.step_s = 0.0
+        self.version = 0
+        self.overwrites = False
+
+    def look(self) -> None:
+        """Begin the next reading in the background if it is due; raise the error of the last one."""
+        if self._reading is not None and self._reading.done():
+            reading, self._reading = self._reading, None
+            reading.result()
+        if self._reading is None and self._recorder.now() >= self._due_s:
+            self._reading = asyncio.create_task(self.read())
+
+    async def close(self) -> None:
+        """End a reading in the background."""
+        reading, self._reading = self._reading, None
+        if reading is not None:
+            reading.cancel()
+            with suppress(asyncio.CancelledError, ValueError):
+                await reading
+
+    async def read(self) -> None:
+        """Read all sources now."""
+        async with self._lock:
+            began_s = self._recorder.now()
+            results = [each for source in self._sources for each in await source.read()]
+            rows = {each.value for each in results if each.place == COMMAND}
+            self.overwrites |= any(
+                e.place == COMMAND and e.value not in rows for e in self.results
+            )
+            if results != self.results:
+                self.results = results
+                self._note_change()
+            now_s = self._recorder.now()
+            self.read_s = began_s
+            self._due_s = now_s + max(PAUSE_S, PAUSE_FACTOR * min(now_s - began_s, 1.0))
+
+    def _note_change(self) -> None:
+        self.counted = self._counted()
+        # A log can repeat a line, such as a status, with another time.
+        is_exact = self._baseline is not None and self._baseline.compare == "ids"
+        rest = [each for each in self.counted if is_exact or each.place not in LOGS.values()]
+        state = len(rest), frozenset(fingerprint(each, ()) for each in self.counted)
+        if state != self._state:
+            now_s = self._recorder.now()
+            if self.delivered_s:
+                self.step_s = max(self.step_s, now_s - max(self._changed_s, self.delivered_s))
+            self._state, self._changed_s = state, now_s
+            self.version += 1
+            self._view.note_activity()
+
+    def _counted(self) -> list[Result]:
+        baseline = self._baseline
+        if baseline is not None:
+            return baseline.relevant(self.results) + baseline.dead_letters(self.results)
+        results = [each for each in self.results if not is_own_topic(each.place)]
+        named = [each for each in results if record_names(self._topics, each.text)]
+        stored = [each for each in results if each.place not in LOGS.values()]
+        if any(each.place not in LOGS.values() for each in named) or (named and not stored):
+            return named
+        return stored or [each for each in results if each.place == self._log]

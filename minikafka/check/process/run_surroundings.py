@@ -1,0 +1,247 @@
+"""All that one run of a program gets: a cluster, a folder, ports, and the user's commands."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shlex
+import socket
+import subprocess
+import sys
+import tempfile
+from collections import deque
+from collections.abc import AsyncIterator, Mapping, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager
+from pathlib import Path
+from typing import NamedTuple
+
+from minikafka.base.config import ConfigError
+from minikafka.base.config_keys import ConfigInput
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.placeholders import filled
+from minikafka.check.process.program_process import LOOK_S, ProcessTree
+from minikafka.check.registry_client import RegistryClient
+from minikafka.check.user_files import read_text
+from minikafka.cluster.cluster import AsyncCluster
+
+__all__ = ["ADDRESS", "OUTPUT_LINES", "Finished", "Surroundings", "surroundings"]
+
+ADDRESS = "KAFKA_BOOTSTRAP_SERVERS"
+"""The environment variable with the address of the cluster."""
+OUTPUT_LINES = 15
+"""The last lines of a process that an error shows."""
+REGISTRY_PORT = 8081
+"""Programs with a fixed address of Kafka expect their registry at this port."""
+BROKERS = 3
+"""A client that loses its connection to an only broker discards all its metadata, and does not
+always recover.
+"""
+TIMEOUT_S = 120.0
+START_TIMEOUT_S = 60.0
+
+_LENT_PORTS: deque[int] = deque(maxlen=256)
+"""The system may offer a port again before the program has bound it."""
+
+
+class Finished(NamedTuple):
+    """A command that has ended."""
+
+    exit_code: int
+    lines: Sequence[str]
+    errors: Sequence[str]
+
+
+@asynccontextmanager
+async def surroundings(
+    options: CheckOptions, number: str, *, replicas: int = 1, voters: int = 1
+) -> AsyncIterator[Surroundings]:
+    """Start the cluster of a run; at the end, remove its processes and its folder.
+
+    Args:
+        number: the value of `{run}`.
+        replicas: of the topics. One is enough, and faster, if no broker fails.
+
+    Raises:
+        CheckImpossible: the cluster cannot start.
+    """
+    config: dict[str, ConfigInput] = {
+        "offsets.topic.num.partitions": 1,
+        "offsets.topic.replication.factor": replicas,
+        "transaction.state.log.num.partitions": 1,
+        "transaction.state.log.replication.factor": replicas,
+        "transaction.state.log.min.isr": min(2, replicas),
+        "default.replication.factor": replicas,
+        "min.insync.replicas": min(2, replicas),
+        "log.retention.ms": -1,  # records of a real topic can be old
+        **options.configs,
+    }
+    host, port = options.fixed_address or ("127.0.0.1", 0)
+    registry: bool | int = options.uses("registry")
+    if not registry and (options.schema or options.feed) and port:
+        registry = REGISTRY_PORT
+    async with AsyncExitStack() as stack:
+        try:
+            cluster = AsyncCluster(
+                BROKERS,
+                config,
+                host="127.0.0.1" if host == "localhost" else host,
+                port=port,
+                voters=voters,
+                schema_registry=registry or bool(options.schema),
+            )
+            await stack.enter_async_context(cluster)
+        except ConfigError as error:
+            raise CheckImpossible(f"--config: {error}") from error
+        except OSError as error:
+            raise CheckImpossible(
+                f"the brokers cannot listen at {host}:{port} and the next two ports ({error}): "
+                "stop the program that uses them, and use a name of this machine"
+            ) from error
+        folder = stack.enter_context(
+            tempfile.TemporaryDirectory(prefix="minikafka-", ignore_cleanup_errors=True)
+        )
+        has_registry = bool(registry or options.schema)
+        found = Surroundings(options, cluster, folder, number, has_registry=has_registry)
+        stack.push_async_callback(found.close)
+        yield found
+
+
+class Surroundings:
+    """The cluster, the folder and the commands of one run.
+
+    Attributes:
+        registry: None if the run has no schema registry.
+        values: of the placeholders that all instances of the program share.
+        ports: of the brokers.
+        timeout_s: for the work of a run, and for each command.
+        start_timeout_s: for each start of the program.
+    """
+
+    def __init__(
+        self,
+        options: CheckOptions,
+        cluster: AsyncCluster,
+        folder: str,
+        number: str,
+        *,
+        has_registry: bool,
+    ) -> None:
+        self.options = options
+        self.cluster = cluster
+        addresses = cluster.bootstrap_servers.split(",")
+        host, _, port = addresses[0].rpartition(":")
+        self.ports = [int(each.rpartition(":")[2]) for each in addresses]
+        self.values = {"address": addresses[0], "host": host, "port": port}
+        self.values |= {"dir": folder, "run": number}
+        self.registry: RegistryClient | None = None
+        if has_registry:
+            self.values["registry"] = cluster.schema_registry_url
+            self.registry = RegistryClient(cluster.schema_registry_url)
+        self.timeout_s = options.timeout or TIMEOUT_S
+        self.start_timeout_s = options.start_timeout or START_TIMEOUT_S
+        self._free_ports: dict[int, int] = {}
+        self._trees: list[ProcessTree] = []
+        self._has_begun = False
+
+    def _values(self, instance: int) -> dict[str, str]:
+        while instance not in self._free_ports:
+            with socket.create_server(("127.0.0.1", 0)) as server:
+                port = server.getsockname()[1]
+            if port not in _LENT_PORTS:
+                _LENT_PORTS.append(port)
+                self._free_ports[instance] = port
+        return {**self.values, "free_port": str(self._free_ports[instance])}
+
+    def _environment(self, values: Mapping[str, str]) -> dict[str, str]:
+        return {
+            ADDRESS: values["address"],
+            "PYTHONUNBUFFERED": "1",  # a killed program has written its output, as in other languages
+            **{name: filled(value, values) for name, value in self.options.pairs("env")},
+        }
+
+    def _write_files(self, values: Mapping[str, str]) -> None:
+        for name in self.options.file:
+            path = self.options.path(name)
+            text = filled(read_text(path, "--file"), values, foreign=True)
+            Path(values["dir"], path.name).write_text(text, "utf-8")
+
+    async def begin(self) -> None:
+        """Write the files of `--file`, and run `--before`.
+
+        Raises:
+            CheckImpossible: the command fails.
+        """
+        self._has_begun = True
+        self._write_files(self._values(0))
+        await self._run_option("before")
+
+    async def start_program(self, tree: ProcessTree, instance: int) -> None:
+        """Start an instance of the program, counted from 0."""
+        values = self._values(instance)
+        if len(self._free_ports) > 1:
+            self._write_files(values)
+        command = [filled(each, values, foreign=True) for each in self.options.program]
+        self._trees.append(tree)
+        await tree.start(command, self._environment(values), self.options.folder)
+
+    async def start_command(self, tree: ProcessTree, command: str) -> None:
+        """Start a command of the user in the shell. Processes that it leaves end with the run."""
+        values = self._values(0)
+        quote = shlex.quote if os.name == "posix" else lambda t: subprocess.list2cmdline([t])
+        text = filled(command, {name: quote(value) for name, value in values.items()})
+        self._trees.append(tree)
+        await tree.start(text, self._environment(values), self.options.folder)
+
+    async def run_command(self, option: str, command: str, *, keep: bool = False) -> Finished:
+        """Run a command until it ends.
+
+        Args:
+            keep: let the processes that it has started run on, for example a database.
+
+        Raises:
+            CheckImpossible: it does not end in time.
+        """
+        lines: dict[int, list[str]] = {1: [], 2: []}
+        tree = ProcessTree(lambda fd, line: lines[fd].append(line))
+        await self.start_command(tree, command)
+        loop = asyncio.get_running_loop()
+        end_s = loop.time() + self.timeout_s
+        while tree.exit_code is None:
+            if loop.time() > end_s:
+                raise CheckImpossible(
+                    f"--{option} has not ended within {self.timeout_s:g} s: let the command end, "
+                    "or raise --timeout",
+                    [*lines[1], *lines[2]][-OUTPUT_LINES:],
+                )
+            await asyncio.sleep(LOOK_S)
+        code = tree.exit_code
+        if code or not keep:
+            await tree.close()
+            self._trees.remove(tree)
+        return Finished(code, lines[1], lines[2][-OUTPUT_LINES:])
+
+    async def _run_option(self, option: str) -> None:
+        command = getattr(self.options, option)
+        if command is not None:
+            done = await self.run_command(option, command, keep=True)
+            if done.exit_code:
+                message = (
+                    f"--{option} ended with exit code {done.exit_code}: correct the command"
+                )
+                raise CheckImpossible(message, done.errors or done.lines[-OUTPUT_LINES:])
+
+    async def close(self) -> None:
+        """Run `--after`, also if the check was interrupted, and end all processes of the run."""
+        has_failed = sys.exception() is not None
+        try:
+            if self._has_begun:
+                await self._run_option("after")
+        except CheckImpossible:
+            if not has_failed:  # otherwise the first error is the one to show
+                raise
+        finally:
+            for tree in self._trees:
+                tree.kill()
+            for tree in self._trees:
+                await tree.close()

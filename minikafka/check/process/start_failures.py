@@ -1,0 +1,95 @@
+"""Explains why a program does not begin to read, and names the option that helps."""
+
+from __future__ import annotations
+
+import re
+
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.findings import listed
+from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.program_supervisor import ProgramSupervisor
+from minikafka.check.process.run_surroundings import ADDRESS, Surroundings
+
+__all__ = ["crashed", "not_started"]
+
+WRONG_ADDRESS_S = 5.0
+"""The time after which a program that fails to reach another address is not given more."""
+
+_OTHER_ADDRESS = re.compile(r"([\w.-]+)(?:/[\d.]*)?(?::|', )(\d?909\d)\b")
+_CONNECT_ERROR = re.compile(
+    r"refused|resolve|unable to|could not be|failed|error", re.IGNORECASE
+)
+_PORT_IN_USE = re.compile(r"already in use|EADDRINUSE", re.IGNORECASE)
+
+
+def crashed(
+    around: Surroundings, supervisor: ProgramSupervisor, view: BrokerView, *, has_input: bool
+) -> CheckImpossible:
+    """Return the error for a program that ends in a run without faults."""
+    output = supervisor.output()
+    ended = f"the program ended with exit code {supervisor.exits[-1]}"
+    if has_input:
+        why = (
+            f"{ended} on its input, also after a restart: give it records in its own format with "
+            "--input, --schema or --feed, and its settings with --env"
+        )
+    elif any(map(_PORT_IN_USE.search, output)):
+        why = f"{ended}, because its port is in use: give it {{free_port}}, or add --jobs 1"
+    elif view.connected_s is None:
+        why = f"{ended} before it read a record: {_address_fix(around, output)}"
+    else:
+        why = f"{ended} before it read a record: give it its settings with --env, --file or --before"
+    return CheckImpossible(why, output)
+
+
+def not_started(
+    around: Surroundings, supervisor: ProgramSupervisor, view: BrokerView, now_s: float
+) -> CheckImpossible | None:
+    """Return the error for a program that fetches no input yet, if its time is over."""
+    output, limit_s = supervisor.output(), around.start_timeout_s
+    waited_s = now_s - max(supervisor.started_s, view.active_s)
+    if view.connected_s is None:
+        if waited_s > WRONG_ADDRESS_S and _other_address(around, output):
+            return CheckImpossible(
+                f"the program has not connected: {_address_fix(around, output)}", output
+            )
+        why = f"has not connected within {limit_s:g} s: {_address_fix(around, output)}"
+    else:
+        others = [
+            name
+            for name in (*view.subscribed, *view.fetched)
+            if name not in around.options.topics
+        ]
+        if others and around.options.topic and waited_s > limit_s / 4:
+            names = listed(dict.fromkeys(others))
+            return CheckImpossible(
+                f"the program reads {names}, but not its input: correct --topic", output
+            )
+        why = f"connected, but has not read its input within {limit_s:g} s: correct --topic"
+    if waited_s <= limit_s:
+        return None
+    return CheckImpossible(
+        f"the program {why}; if it starts slowly, raise --start-timeout", output
+    )
+
+
+def _other_address(around: Surroundings, output: list[str]) -> str | None:
+    """Return an address of Kafka that the program reports it cannot reach."""
+    for line in filter(_CONNECT_ERROR.search, output):
+        found = _OTHER_ADDRESS.search(line)
+        if found is not None and int(found[2]) not in around.ports:
+            return f"{found[1]}:{found[2]}"
+    return None
+
+
+def _address_fix(around: Surroundings, output: list[str]) -> str:
+    other = _other_address(around, output)
+    fixed = (
+        f"it tries {other}, so add --address {other}"
+        if other
+        else "use --address for a fixed one"
+    )
+    return (
+        f"if it does not take the address from {ADDRESS}, pass {{address}} with --env, --file or "
+        f"an argument; {fixed}"
+    )

@@ -1,0 +1,143 @@
+"""Splits results into fields, so that results can be compared without some of them."""
+
+from __future__ import annotations
+
+import json
+import math
+import re
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import lru_cache
+from typing import Any
+
+from minikafka.check.results import RECEIVER, Result
+
+__all__ = [
+    "KEY",
+    "all_higher",
+    "differing_fields",
+    "fields_of",
+    "fingerprint",
+    "has_name",
+    "last_results",
+    "shown",
+]
+
+KEY = "key"
+"""The field with the key of a record, or with the method and the path of a request."""
+
+_SHOWN_MAX = 100
+# Two runs can take place within one minute or day, so their times need not differ.
+_TIME = re.compile(
+    r"\d{4}[-/]\d\d[-/]\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)?)?"
+    r"|(?<![\d:])\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?(?![\d:])"
+)
+
+
+@lru_cache(maxsize=1 << 16)
+def fields_of(result: Result) -> Mapping[str, str]:
+    """Return the fields of a result: the paths in JSON, or else the columns, counted from 1."""
+    found = {} if result.key is None else {KEY: _TIME.sub("TIME", result.key)}
+    text = _TIME.sub("TIME", result.value)
+    try:
+        document = json.loads(text) if text.lstrip().startswith(("{", "[")) else None
+        if document is not None:
+            named = dict(_flattened(document, ""))
+            return found | {
+                f"value.{name}" if name in found else name: each for name, each in named.items()
+            }
+    except (ValueError, RecursionError):
+        pass
+    columns = re.split(r"[|\t]" if re.search(r"[|\t]", text) else r"[\s,;&]+", text.strip())
+    return found | {str(number): each.strip() for number, each in enumerate(columns, 1)}
+
+
+def _flattened(value: Any, path: str) -> Iterator[tuple[str, str]]:
+    if isinstance(value, dict | list) and value:
+        for name, each in value.items() if isinstance(value, dict) else enumerate(value, 1):
+            yield from _flattened(each, f"{path}.{name}" if path else str(name))
+    else:
+        yield path, value if isinstance(value, str) else json.dumps(value)
+
+
+def has_name(field: str, name: str) -> bool:
+    """Return True if `--ignore NAME` means the field: its path, or a part of its path."""
+    return f".{name.strip().lower()}." in f".{field.lower()}."
+
+
+def fingerprint(result: Result, ignored: Collection[str]) -> str:
+    """Return a text that is the same for two results if they differ only in ignored fields."""
+    kept = sorted(each for each in fields_of(result).items() if each[0] not in ignored)
+    return json.dumps([result.place, kept], ensure_ascii=False)
+
+
+def last_results(results: Iterable[Result]) -> list[Result]:
+    """Return the last result of each key. The key of a line or a request is its first field."""
+    last = {}
+    for each in results:
+        fields = fields_of(each)
+        first = next((value for name, value in fields.items() if name != KEY), "")
+        is_record = each.key is not None and each.place != RECEIVER
+        last[each.place, fields.get(KEY), "" if is_record else first] = each
+    return list(last.values())
+
+
+def differing_fields(runs: Sequence[Sequence[Result]]) -> set[str]:
+    """Return the fields whose values are not the same in all runs, in any order."""
+    values: dict[str, list[Counter[str]]] = defaultdict(lambda: [Counter() for _ in runs])
+    for number, results in enumerate(runs):
+        for each in results:
+            for name, value in fields_of(each).items():
+                values[name][number][value] += 1
+    return {
+        name for name, (first, *others) in values.items() if any(first != o for o in others)
+    }
+
+
+def all_higher(
+    expected: Sequence[Result], found: Sequence[Result], ignored: Collection[str]
+) -> bool:
+    """Return True if each expected result has a found one that differs only in higher numbers.
+
+    A record that is processed twice has this effect on counts and totals.
+    """
+    higher: dict[object, list[list[float]]] = defaultdict(list)
+    for each in found:
+        shape, numbers = _numbers(each, ignored)
+        higher[shape].append(numbers)
+    for candidates in higher.values():
+        candidates.sort()
+    for shape, numbers in sorted(
+        (_numbers(each, ignored) for each in expected), key=lambda p: p[1]
+    ):
+        candidates = higher[shape]
+        match = next(
+            (each for each in candidates if all(map(float.__ge__, each, numbers))), None
+        )
+        if match is None:
+            return False
+        candidates.remove(match)
+    return True
+
+
+def _numbers(result: Result, ignored: Collection[str]) -> tuple[object, list[float]]:
+    """Return the fields that are not numbers, and the sizes of the numbers."""
+    shape: list[tuple[str, str | None]] = [("", result.place)]
+    numbers = []
+    for name, value in sorted(fields_of(result).items()):
+        if name in ignored:
+            continue
+        try:
+            number = math.nan if name == KEY else abs(float(value))
+        except ValueError:
+            number = math.nan
+        shape.append((name, value if math.isnan(number) else None))
+        numbers += [] if math.isnan(number) else [number]
+    return tuple(shape), numbers
+
+
+def shown(result: Result) -> str:
+    """Return a result in one short line."""
+    text = result.value if result.key is None else f"{result.key}: {result.value}"
+    text = " ".join(text.split())
+    return text if len(text) <= _SHOWN_MAX else text[: _SHOWN_MAX - 1] + "…"

@@ -1,0 +1,268 @@
+"""The results of an application, and the sources that have them.
+
+Every source gives the same `Result`: a record of a topic, a line, or an HTTP request, as text.
+"""
+
+from __future__ import annotations
+
+import io
+import json
+import re
+from collections.abc import Callable, Collection, Iterable, Sequence
+from contextlib import suppress
+from importlib import import_module
+from typing import Any, Protocol
+
+from msgspec import Struct
+
+from minikafka.base.errors import KafkaError
+from minikafka.check.application_run import Position
+from minikafka.check.registry_client import RegistryClient, schema_id
+from minikafka.cluster.cluster import AsyncCluster
+
+__all__ = [
+    "COMMAND",
+    "LOGS",
+    "RECEIVER",
+    "LogResults",
+    "Result",
+    "ResultDecoder",
+    "ResultSource",
+    "TopicResults",
+    "elements",
+    "is_dead_letter_topic",
+    "is_own_topic",
+]
+
+STDOUT, STDERR = "standard output", "standard error"
+LOGS = {"stdout": STDOUT, "stderr": STDERR}
+COMMAND = "the output of --results"
+RECEIVER = "the HTTP receiver"
+"""The places that are not topics. No topic has a space in its name."""
+
+LINES_MAX = 200_000
+
+_DEAD_LETTERS = re.compile(
+    r"dlq|dlt|dead.?letter|(^|[._-])(dead|errors?|failed|failures?|invalid|poison|rejected|retry)"
+    r"($|[._\d-])",
+    re.IGNORECASE,
+)
+_DEAD_LETTER_HEADER = re.compile(r"^[^=\n]*(exception|dlt|dlq|error)[^=\n]*=", re.I | re.M)
+_OWN_TOPICS = re.compile(r"^_|^(changelog|repartition)__|-(changelog|repartition|__leader)$")
+_ERROR = re.compile(r"Traceback|\b\w+(?:Error|Exception)\b|\b(?:ERROR|FATAL|CRITICAL)\b")
+_ERROR_LINES = 6
+"""Indented lines belong to an error for this many lines after it."""
+
+
+class Result(Struct, frozen=True):
+    """One result.
+
+    Args:
+        position: its place, and its offset or its number there.
+        key: of a record; the method and the path of a request.
+        headers: a line `NAME=VALUE` for each header of a record.
+    """
+
+    position: Position
+    key: str | None
+    value: str
+    headers: str = ""
+
+    @property
+    def place(self) -> str:
+        """The topic, or the name of another source."""
+        return self.position.topic
+
+    @property
+    def text(self) -> str:
+        """All parts that can have the id of an input record."""
+        return f"{self.key or ''}\n{self.value}\n{self.headers}"
+
+    @property
+    def is_dead_letter(self) -> bool:
+        """True if its topic or a header marks it as a record that was not processed."""
+        return self.position.partition >= 0 and (
+            is_dead_letter_topic(self.place) or bool(_DEAD_LETTER_HEADER.search(self.headers))
+        )
+
+
+class ResultSource(Protocol):
+    """A place in which an application leaves its results."""
+
+    async def read(self) -> Sequence[Result]:
+        """Return all results that the source has now."""
+        ...
+
+
+def is_dead_letter_topic(topic: str) -> bool:
+    """Return True if the name is a usual one for records that were not processed."""
+    return _DEAD_LETTERS.search(topic) is not None
+
+
+def is_own_topic(topic: str) -> bool:
+    """Return True for a topic that Kafka, Kafka Streams, Quix Streams or Faust keeps for itself."""
+    return _OWN_TOPICS.search(topic) is not None
+
+
+def elements(text: str) -> list[str]:
+    """Return the elements of a JSON array of objects, or else the lines of a text."""
+    if text.lstrip().startswith(("[", "{")):
+        with suppress(ValueError, RecursionError):
+            document = json.loads(text)
+            if isinstance(document, dict):
+                return [json.dumps(document, ensure_ascii=False)]
+            if all(isinstance(each, dict | list | str) for each in document):
+                return [json.dumps(each, ensure_ascii=False) for each in document]
+    return [line.rstrip("\r") for line in text.split("\n") if line.strip()]
+
+
+class LogResults:
+    """The lines that the application prints to one stream, without those of errors.
+
+    Args:
+        inputs: the text of the input records. An error word that they contain marks no error.
+
+    Attributes:
+        errors: the number of lines that report an error.
+    """
+
+    def __init__(self, place: str, inputs: Iterable[bytes] = ()) -> None:
+        self._place = place
+        self._own = {word for each in inputs for word in _ERROR.findall(each.decode("latin-1"))}
+        self._results: list[Result] = []
+        self._count = 0
+        self._error_at = -_ERROR_LINES - 1
+        self.errors = 0
+
+    def add(self, line: str) -> Result | None:
+        """Add a line; return its result, or None if it is empty or belongs to an error."""
+        self._count += 1
+        if set(_ERROR.findall(line)) - self._own:
+            self._error_at = self._count
+            self.errors += 1
+            return None
+        is_detail = line[:1].isspace() and self._count - self._error_at <= _ERROR_LINES
+        if is_detail or not line.strip() or len(self._results) >= LINES_MAX:
+            return None
+        self._results.append(Result(Position(self._place, -1, self._count), None, line))
+        return self._results[-1]
+
+    async def read(self) -> Sequence[Result]:
+        """Return the lines so far."""
+        return self._results
+
+
+class ResultDecoder:
+    """Turns records into results, with the schemas of the run's registry if it has one."""
+
+    def __init__(self, registry: RegistryClient | None = None) -> None:
+        self._registry = registry
+        self._schemas: dict[int, Callable[[bytes], Any] | None] = {}
+
+    async def result(self, position: Position, record: Any) -> Result:
+        """Return the result for an object with `key`, `value` and `headers`."""
+        key = None if record.key is None else await self._text(record.key)
+        headers = [f"{name}={await self._text(value)}" for name, value in record.headers]
+        return Result(position, key, await self._text(record.value), "\n".join(headers))
+
+    async def _text(self, data: object) -> str:
+        """Return bytes as text; Avro and Protobuf become JSON, and a binary number a decimal one."""
+        if not isinstance(data, bytes | bytearray | memoryview):
+            return data if isinstance(data, str) else json.dumps(data, default=str)
+        data = bytes(data)
+        decode = await self._decoder(schema_id(data))
+        if decode is not None:
+            with suppress(Exception):  # each library has errors of its own
+                return json.dumps(decode(data[5:]), ensure_ascii=False, default=str)
+        text = _printable(data)
+        if text is not None:
+            return text
+        if len(data) in (4, 8):
+            return str(int.from_bytes(data, "big", signed=True))
+        fields = _protobuf_fields(data)
+        return json.dumps(fields, ensure_ascii=False) if fields else data.decode("latin-1")
+
+    async def _decoder(self, number: int | None) -> Callable[[bytes], Any] | None:
+        if number is None or self._registry is None:
+            return None
+        if number not in self._schemas:
+            found = await self._registry.schema(number)
+            self._schemas[number] = None if found is None else _decoder_of(found)
+        return self._schemas[number]
+
+
+def _decoder_of(schema: dict[str, Any]) -> Callable[[bytes], Any]:
+    kind = schema.get("schemaType", "AVRO")
+    if kind == "JSON":
+        return json.loads
+    if kind == "PROTOBUF":
+        # The first byte is twice the length of the message's path.
+        return lambda data: _protobuf_fields(data[1 + data[0] // 2 :]) or data.decode("latin-1")
+    return lambda data: import_module("fastavro").schemaless_reader(
+        io.BytesIO(data), json.loads(schema["schema"])
+    )
+
+
+def _printable(data: bytes) -> str | None:
+    try:
+        text = data.decode()
+    except UnicodeDecodeError:
+        return None
+    # Protobuf's first field begins with a line feed.
+    is_binary = re.search(r"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]|\A\n[^{\n ]", text)
+    return None if is_binary else text
+
+
+def _protobuf_fields(data: bytes, depth: int = 8) -> dict[str, Any] | None:
+    """Return the fields of a Protobuf message by their numbers; None for other data."""
+    try:
+        message = import_module("google.protobuf.empty_pb2").Empty.FromString(data)
+        fields = import_module("google.protobuf.unknown_fields").UnknownFieldSet(message)
+    except Exception:  # noqa: BLE001 - the library is missing, or the data is not Protobuf
+        return None
+    found: dict[str, Any] = {}
+    for field in fields:
+        value = field.data
+        if isinstance(value, bytes):
+            inner = _printable(value) or (depth and _protobuf_fields(value, depth - 1))
+            value = inner or value.decode("latin-1")
+        name = str(field.field_number)
+        found[f"{name}.{len(found)}" if name in found else name] = (
+            value if isinstance(value, int | str | dict) else None
+        )
+    return found
+
+
+class TopicResults:
+    """The committed records of the topics that the application writes to.
+
+    Args:
+        topics: returns their names.
+    """
+
+    def __init__(
+        self,
+        cluster: AsyncCluster,
+        topics: Callable[[], Collection[str]],
+        decoder: ResultDecoder,
+    ) -> None:
+        self._cluster = cluster
+        self._topics = topics
+        self._decoder = decoder
+        self._known: dict[str, dict[Any, Result]] = {}
+
+    async def read(self) -> Sequence[Result]:
+        """Return the records; for a topic without a leader, those of the last call."""
+        for topic in self._topics():
+            try:
+                records = self._cluster.records(topic)
+            except KafkaError:
+                continue
+            known, found = self._known.get(topic, {}), {}
+            for record in records:
+                position = Position(topic, record.partition, record.offset)
+                found[record] = known.get(record) or await self._decoder.result(
+                    position, record
+                )
+            self._known[topic] = found
+        return [result for each in self._known.values() for result in each.values()]

@@ -1,0 +1,258 @@
+"""Judges one run by the baseline: which records are lost or repeated, and which values are wrong."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from minikafka.check.anomaly_cause import AnomalyCause, cures_of
+from minikafka.check.application_anomalies import ApplicationAnomaly, application_anomalies
+from minikafka.check.application_run import ApplicationRun, Position, RunStep
+from minikafka.check.baseline import Baseline
+from minikafka.check.findings import Finding
+from minikafka.check.input_records import record_names
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.record_story import record_story, run_story
+from minikafka.check.result_fields import KEY, all_higher, fields_of, fingerprint, shown
+from minikafka.check.results import Result
+
+__all__ = ["assigned_run", "run_findings"]
+
+EXAMPLES = 2
+MARKS_MAX = 1_500
+
+_OF_RESULT = ("sent", "acknowledged", "refused", "unconfirmed")
+_FAULTS = ("signalled", "killed", "stopped", "rebalanced", "fault", "event")
+
+
+def assigned_run(run: ObservedRun, baseline: Baseline) -> ApplicationRun:
+    """Return a run in which results and steps have the names of their input records."""
+    names = {
+        number: baseline.names(result)
+        for number, result in run.sent.items()
+        if result.place in baseline.places
+    }
+    steps = [
+        step._replace(records=names.get(step.number, ())) if step.kind in _OF_RESULT else step
+        for step in run.steps
+    ]
+    found = baseline.by_record(run.results)
+    aside = {n for each in baseline.dead_letters(run.results) for n in baseline.names(each)}
+    outputs: dict[str, list[Position]] = {}
+    expected: dict[str, int] = {}
+    for name in run.inputs:
+        places, counts = found[name], baseline.counts.get(name, {})
+        short = None if name in aside else baseline.short_place(name, places)
+        repeated = (p for p, (low, high) in counts.items() if 0 < low == high < len(places[p]))
+        place = short or next(repeated, None)
+        results = [e for p, each in places.items() if place in (None, p) for e in each]
+        outputs[name] = [each.position for each in results]
+        expected[name] = len(results) if place is None else counts[place][0]
+    return ApplicationRun(
+        steps,
+        run.inputs,
+        outputs,
+        expected,
+        frozenset(run.unseen),
+        frozenset(run.aborted),
+        baseline.habits,
+    )
+
+
+def run_findings(
+    run: ObservedRun,
+    baseline: Baseline,
+    name: str,
+    seed: int,
+    assigned: ApplicationRun | None = None,
+) -> list[Finding]:
+    """Return the findings of a run, each cause once.
+
+    Args:
+        name: of the application, for the stories.
+        assigned: the result of `assigned_run`, if the runner has added to it.
+    """
+    judge = _Judge(run, assigned or assigned_run(run, baseline), baseline, name, seed)
+    found: dict[tuple[str, str], Finding] = {}
+    for each in judge.by_ids() if baseline.compare == "ids" else judge.by_values():
+        known = found.setdefault((each.anomaly, each.cause), replace(each, records=0))
+        found[each.anomaly, each.cause] = replace(known, records=known.records + each.records)
+    return list(found.values())
+
+
+class _Judge:
+    def __init__(
+        self,
+        run: ObservedRun,
+        assigned: ApplicationRun,
+        baseline: Baseline,
+        name: str,
+        seed: int,
+    ) -> None:
+        self._run = run
+        self._assigned = assigned
+        self._baseline = baseline
+        self._name = name
+        self._seed = seed
+        self._told: set[tuple[str, AnomalyCause]] = set()
+
+    def by_ids(self) -> Iterator[Finding]:
+        """Yield the anomalies of records. If none is missing, yield wrong values too."""
+        anomalies = application_anomalies(self._assigned)
+        yield from map(self._of_record, anomalies)
+        baseline = self._baseline
+        # A missing or aborted record changes the totals, and explains them.
+        if baseline.is_log or any(each.name != "duplicated" for each in anomalies):
+            return
+        if baseline.dead_letters(self._run.results):
+            return
+        missing, extra = self._changed_values()
+        ignored = baseline.ignored
+        if not missing and baseline.totals:
+            judged = [
+                e for e in self._run.results if self._run.inputs.keys() & baseline.names(e)
+            ]
+            missing, extra = baseline.differences(judged, totals=True)
+            ignored = {name for each in missing for name in fields_of(each)}
+            ignored -= {KEY, *baseline.totals}
+            same = {fingerprint(each, ignored) for each in extra}
+            missing = [each for each in missing if fingerprint(each, ignored) not in same]
+        if missing:
+            yield self._of_values(missing, extra, ignored)
+
+    def _changed_values(self) -> tuple[list[Result], list[Result]]:
+        """Return the results that a record has only without faults, and those that it has instead."""
+        baseline = self._baseline
+        expected, found = (
+            baseline.by_record(baseline.results),
+            baseline.by_record(self._run.results),
+        )
+        missing: list[Result] = []
+        extra: list[Result] = []
+        for name in self._run.inputs:
+            for place, (least, most) in baseline.counts.get(name, {}).items():
+                # A result with several ids depends on its batch.
+                old, new = (
+                    {
+                        fingerprint(e, baseline.ignored): e
+                        for e in each[name][place]
+                        if len(baseline.names(e)) == 1
+                    }
+                    for each in (expected, found)
+                )
+                if least == most and old.keys() - new.keys() and new.keys() - old.keys():
+                    missing += [each for mark, each in old.items() if mark not in new]
+                    extra += [each for mark, each in new.items() if mark not in old]
+        return missing, extra
+
+    def by_values(self) -> Iterator[Finding]:
+        """Yield the differences from the baseline, by record if one record explains them."""
+        baseline, run = self._baseline, self._run
+        missing, extra = baseline.differences(run.results)
+        known = {fingerprint(each, baseline.ignored) for each in baseline.results}
+        copies = [each for each in extra if fingerprint(each, baseline.ignored) in known]
+        if baseline.is_log and not baseline.is_state:
+            extra = copies
+        if baseline.dead_letters(run.results):
+            return
+        if baseline.is_state or len(extra) > len(copies):
+            if missing and run.unreached and not all_higher(missing, extra, baseline.ignored):
+                yield from self._unreached(run.unreached)
+            elif missing or extra:
+                yield self._of_values(missing, extra, baseline.ignored)
+            return
+        anomalies = [each for each in application_anomalies(self._assigned) if self._fits(each)]
+        yield from map(self._of_record, anomalies)
+        explained = {each.record for each in anomalies}
+        missing = [each for each in missing if explained.isdisjoint(baseline.names(each))]
+        copies = [each for each in copies if explained.isdisjoint(baseline.names(each))]
+        if missing and run.unreached:
+            yield from self._unreached(run.unreached)
+        elif missing and run.inputs:
+            yield self._of_values(missing, [], baseline.ignored)
+        elif missing:
+            yield self._of_results("lost", AnomalyCause.NOT_SENT_AGAIN, missing, "is missing")
+        if copies:
+            yield self._of_results("duplicated", AnomalyCause.SENT_TWICE, copies, "is repeated")
+
+    def _fits(self, anomaly: ApplicationAnomaly) -> bool:
+        """Return True if the steps confirm that a result without an id belongs to this record.
+
+        The last value of a counter appears after the last record, whichever record was lost.
+        """
+        steps = self._assigned.steps
+        received = [
+            n
+            for n, s in enumerate(steps)
+            if s.kind == "received" and anomaly.record in s.records
+        ]
+        if anomaly.name == "duplicated":
+            return len(received) > 1 or anomaly.cause is AnomalyCause.RETRY
+        return not received or any(step.kind in _FAULTS for step in steps[received[0] :])
+
+    def _unreached(self, record: str) -> Iterator[Finding]:
+        """Yield the finding for the first record that the application did not finish."""
+        run = self._assigned
+        alone = ApplicationRun(run.steps, {record: run.inputs[record]}, {}, habits=run.habits)
+        yield from map(self._of_record, application_anomalies(alone))
+
+    def _of_record(self, anomaly: ApplicationAnomaly) -> Finding:
+        is_first = (anomaly.name, anomaly.cause) not in self._told
+        self._told.add((anomaly.name, anomaly.cause))
+        story = record_story(self._assigned, anomaly, self._name) if is_first else []
+        return self._finding(anomaly.name, anomaly.record, anomaly.cause, story, 1)
+
+    def _of_values(
+        self, missing: Sequence[Result], extra: Sequence[Result], ignored: set[str]
+    ) -> Finding:
+        """Return the finding for results whose values differ."""
+        is_higher = all_higher(missing, extra, ignored) and self._has_repeats()
+        cause = AnomalyCause.COUNTED_TWICE if is_higher else AnomalyCause.STATE_LOST
+        if self._baseline.habits.in_memory and not is_higher:
+            cause = AnomalyCause.IN_MEMORY
+        examples = sorted(missing, key=lambda each: each.key or "")[:EXAMPLES]
+        keys = {each.key for each in examples}
+        instead = sorted(extra, key=lambda each: (each.key not in keys, each.key or ""))
+        ending = [f"without faults: {shown(each)}" for each in examples]
+        ending += [f"in this run:    {shown(each)}" for each in instead[:EXAMPLES]]
+        ending += [] if extra else ["in this run:    no such result"]
+        story = run_story(self._assigned.steps, ending, self._name)
+        first = (examples or instead)[0]
+        names = record_names(self._baseline.topics, first.text)
+        about = names[0] if names else first.key or shown(first)
+        return self._finding("different", about, cause, story, max(len(missing), len(extra)))
+
+    def _has_repeats(self) -> bool:
+        """Return True if the application received a record twice, or may have sent one twice."""
+        steps = self._assigned.steps
+        places = [step.position for step in steps if step.kind == "received" and step.records]
+        return len(set(places)) < len(places) or any(step.kind == "fault" for step in steps)
+
+    def _of_results(
+        self, anomaly: str, cause: AnomalyCause, results: Sequence[Result], verb: str
+    ) -> Finding:
+        """Return the finding for results that belong to no known input record."""
+        first = results[0]
+        story = run_story(self._assigned.steps, [f"{shown(first)} {verb}"], self._name)
+        return self._finding(anomaly, first.key or shown(first), cause, story, len(results))
+
+    def _finding(
+        self, anomaly: str, record: str, cause: AnomalyCause, story: list[str], count: int
+    ) -> Finding:
+        baseline = self._baseline
+        cures = cures_of(cause, baseline.habits.client, has_topics=bool(baseline.outputs))
+        marks = _marks(self._assigned.steps, record) if story else []
+        return Finding(
+            anomaly, record, self._seed, story, cause.sentence, cures, count, marks=marks
+        )
+
+
+def _marks(steps: Sequence[RunStep], record: str) -> list[tuple[float, str, bool]]:
+    """Return the steps for a picture; of a long run, only some of those of other records."""
+    every = len(steps) // MARKS_MAX + 1
+    return [
+        (round(step.at_s, 4), step.kind, record in step.records)
+        for number, step in enumerate(steps)
+        if number % every == 0 or record in step.records or step.kind in (*_FAULTS, "started")
+    ]

@@ -1,0 +1,278 @@
+"""Records the steps of an application's run.
+
+The recorder reads offsets from the brokers' responses. A runner adds the records and results:
+from the calls of the clients in a simulation, and from Fetch and Produce requests otherwise.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator
+from typing import Any, Literal
+from uuid import UUID
+
+from minikafka.base.errors import ErrorCode
+from minikafka.check.application_run import Habits, Position, RunStep, StepKind
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.results import Result, ResultDecoder
+from minikafka.wire.shapes import optional
+from minikafka.wire.versions import ApiKey
+
+__all__ = ["OFFSET_APIS", "StepRecorder", "error_code"]
+
+OFFSET_APIS = (
+    ApiKey.OFFSET_COMMIT,
+    ApiKey.OFFSET_FETCH,
+    ApiKey.TXN_OFFSET_COMMIT,
+    ApiKey.END_TXN,
+)
+_OF_REQUESTS = ("received", "sent", "acknowledged", "refused", "committed", "fault", "began")
+
+
+def error_code(value: Any) -> int:
+    """Return the error code of a response or of a part of it."""
+    code = value.error_code
+    return int(getattr(code, "value", code))
+
+
+class StepRecorder:
+    """The steps of one run.
+
+    Args:
+        now: returns the seconds since the start.
+        topics: the input topics; None records all topics.
+        topic_name: returns the name of a topic by its id.
+        habits: gets what the steps show of the application.
+
+    Attributes:
+        now: the argument.
+        habits: the argument.
+        steps: oldest first.
+        on_step: called with each new step.
+        inputs: where each judged input record is.
+        aborted: the judged records of aborted transactions.
+        committed: the group's latest offset of each input partition.
+        sent: the place and the record of each result that the application sent, by number.
+        committing: number of commits that the application waits for.
+        commits_automatically: True if a commit that it did not request comes from its client.
+        lent: returns the partitions that a consumer of the check has in the group.
+    """
+
+    def __init__(
+        self,
+        now: Callable[[], float],
+        topics: Collection[str] | None,
+        topic_name: Callable[[UUID], str | None] = lambda _: None,
+        habits: Habits | None = None,
+    ) -> None:
+        self.now = now
+        self.habits = habits or Habits()
+        self._topics = topics
+        self._topic_name = topic_name
+        self._pending: dict[str, list[Position]] = {}
+        self._runs = True
+        self._last_end: int | None = None
+        self._signalled = False
+        self._resumed: set[tuple[str, int]] = set()
+        self._commits_ending = self._ended_ending = self._ended_committing = False
+        self.steps: list[RunStep] = []
+        self.on_step: list[Callable[[RunStep], None]] = []
+        self.inputs: dict[str, Position] = {}
+        self.aborted: dict[str, None] = {}
+        self.committed: dict[tuple[str, int], int] = {}
+        self.sent: dict[int, tuple[str, Any]] = {}
+        self.committing = 0
+        self.commits_automatically = self.habits.sees_calls
+        self.lent: Callable[[], Iterable[tuple[str, int]]] = tuple
+
+    def is_input(self, topic: str) -> bool:
+        """Return True if the topic is an input topic."""
+        return self._topics is None or topic in self._topics
+
+    def is_committed(self, position: Position) -> bool:
+        """Return True if the group will not receive the record at a position again."""
+        return self.committed.get(position[:2], -1) > position.offset
+
+    def topic_of(self, part: Any) -> str:
+        """Return the name of a topic in a message. Newer versions have only its id."""
+        name: str | None = optional(part, "name", None)
+        return name or self._topic_name(part.topic_id) or str(part.topic_id)
+
+    def add(
+        self,
+        kind: StepKind,
+        records: tuple[str, ...] = (),
+        position: Position | None = None,
+        text: str = "",
+        number: int = 0,
+    ) -> None:
+        """Add a step that happens now."""
+        self._add(RunStep(self.now(), kind, records, position, text, number))
+
+    def _add(self, step: RunStep, *, late: bool = False) -> None:
+        """Add a step. A request of a process that has ended is inserted before that end."""
+        if self._last_end is not None and (
+            late or (not self._runs and step.kind in _OF_REQUESTS)
+        ):
+            step = step._replace(at_s=self.steps[self._last_end].at_s)
+            self.steps.insert(self._last_end, step)
+            self._last_end += 1
+        else:
+            self.steps.append(step)
+        for callback in tuple(self.on_step):
+            callback(step)
+
+    def stored(self, name: str, position: Position, broker: str) -> None:
+        """Add an input record whose results are judged."""
+        self.inputs[name] = position
+        self.add("stored", (name,), position, broker)
+
+    def send(self, place: str, record: Any) -> int:
+        """Add a result that the application sent; return its number.
+
+        Args:
+            record: a `Result`, or an object with `key`, `value` and `headers`.
+        """
+        number = len(self.sent) + 1
+        self.sent[number] = place, record
+        self.add("sent", text=place, number=number)
+        return number
+
+    def wrote_to(self, topic: str) -> None:
+        """Note a topic to which the application sends records."""
+        if topic not in self.habits.written:
+            self.habits.written.append(topic)
+
+    async def observed(self, results: Iterable[Result], decoder: ResultDecoder) -> ObservedRun:
+        """Return the run, with the names of the records that the application received."""
+        names = {position: (record,) for record, position in self.inputs.items()}
+        steps = [
+            step._replace(records=names[step.position])
+            if step.kind == "received" and step.position in names
+            else step
+            for step in self.steps
+        ]
+        sent = {
+            number: record
+            if isinstance(record, Result)
+            else await decoder.result(Position(place, 0, -1), record)
+            for number, (place, record) in list(self.sent.items())
+        }
+        return ObservedRun(
+            steps,
+            dict(self.inputs),
+            list(results),
+            self.habits,
+            sent,
+            aborted=list(self.aborted),
+        )
+
+    # --- the process ---------------------------------------------------------------------------
+
+    def started(self) -> None:
+        """Add a new start of the application's process."""
+        self._runs = True
+        self._signalled = self._commits_ending = False
+        self._resumed.clear()
+        self.committing = 0
+        self.add("started")
+
+    def signalled(self) -> None:
+        """Add a SIGTERM that the application's process got."""
+        self._signalled = True
+        self.add("signalled")
+
+    def ended(self, kind: Literal["killed", "stopped"], text: str = "") -> None:
+        """Add the end of the application's process; no effect if it has ended already."""
+        if self._runs:
+            self._ended_committing = self.committing > 0 or not self.commits_automatically
+            self._ended_ending = self._commits_ending
+            self._runs, self._last_end = False, len(self.steps)
+            self.add(kind, text=text)
+
+    # --- offsets -------------------------------------------------------------------------------
+
+    def sought(self, topic: str, partition: int, offset: int) -> None:
+        """Add a seek of the application."""
+        if self.is_input(topic):
+            text = self._after_rebalance(topic, partition)
+            self.add("sought", position=Position(topic, partition, offset), text=text)
+
+    def _after_rebalance(self, topic: str, partition: int) -> str:
+        """Return why the process reads a partition again; empty if it is the first time."""
+        return "after a rebalance" if (topic, partition) in self._resumed else ""
+
+    def commit_requested(self) -> None:
+        """Record that the application waits for a commit."""
+        self.committing += 1
+        self._commits_ending = self._signalled
+
+    def offsets_answered(self, api: int, request: Any, response: Any) -> None:
+        """Add the offsets that a broker commits or returns in the response to one of `OFFSET_APIS`."""
+        if api == ApiKey.OFFSET_FETCH:
+            self._offsets_fetched(response)
+        elif api == ApiKey.OFFSET_COMMIT:
+            automatic = self.commits_automatically and not self.committing
+            self._commit(self._accepted(request, response), automatic=automatic)
+        elif api == ApiKey.TXN_OFFSET_COMMIT:
+            pending = self._pending.setdefault(request.transactional_id, [])
+            pending += self._accepted(request, response)
+        elif error_code(response) == ErrorCode.NONE:
+            self.habits.transactional = True
+            pending = self._pending.pop(request.transactional_id, [])
+            if request.committed:
+                self._commit(pending, automatic=False)
+
+    def _offsets_fetched(self, response: Any) -> None:
+        lent = {tuple(partition) for partition in self.lent()}
+        for group in getattr(response, "groups", None) or [response]:
+            for topic in group.topics:
+                name = self.topic_of(topic)
+                for each in topic.partitions:
+                    position = Position(name, each.partition_index, each.committed_offset)
+                    if (
+                        self.is_input(name)
+                        and not error_code(each)
+                        and position[:2] not in lent
+                    ):
+                        self._resume(position)
+
+    def _resume(self, position: Position) -> None:
+        if self._last_end is not None and position.offset > self.committed.get(
+            position[:2], -1
+        ):
+            self._commit_late(position)  # the process ended before the response
+        text = self._after_rebalance(*position[:2])
+        self._resumed.add(position[:2])
+        self.add("resumed", position=position, text=text)
+
+    def _commit(self, positions: Iterable[Position], *, automatic: bool) -> None:
+        new = [each for each in positions if self.committed.get(each[:2]) != each.offset]
+        self.habits.commits += bool(new)
+        for position in new:
+            if not self._runs:
+                self._commit_late(position)
+                continue
+            self.committed[position[:2]] = position.offset
+            ending = self._commits_ending and not automatic
+            self._add(RunStep(self.now(), "committed", (), position, "", 0, automatic, ending))
+
+    def _commit_late(self, position: Position) -> None:
+        """Add a commit that took effect after the end of the process, just before that end."""
+        automatic = not self._ended_committing
+        self.committed[position[:2]] = position.offset
+        ending = self._ended_ending and not automatic
+        self._add(RunStep(0, "committed", (), position, "", 0, automatic, ending), late=True)
+
+    def _accepted(self, request: Any, response: Any) -> Iterator[Position]:
+        """Yield the offsets of a request that the coordinator accepted."""
+        accepted = {
+            (self.topic_of(topic), each.partition_index)
+            for topic in response.topics
+            for each in topic.partitions
+            if error_code(each) == ErrorCode.NONE
+        }
+        for topic in request.topics:
+            name = self.topic_of(topic)
+            for each in topic.partitions:
+                if self.is_input(name) and (name, each.partition_index) in accepted:
+                    yield Position(name, each.partition_index, each.committed_offset)
