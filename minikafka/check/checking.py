@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any, TypeAlias
 
+from minikafka.base.arguments import checks_arguments
+from minikafka.base.config_keys import ConfigInput
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions, read_options
 from minikafka.check.verdict import ApplicationFailed, Verdict
 from minikafka.check.verdict_files import write_files
 
-__all__ = ["Progress", "run_check", "verdict_for"]
+__all__ = ["Progress", "check_application", "run_check", "verdict_for"]
 
 Progress: TypeAlias = Callable[[str, int], None]
 """Gets the present stage of a check, and the number of runs that have ended since the last call."""
@@ -48,6 +50,60 @@ def run_check(name: str | None = None, **options: Any) -> Verdict:
     if verdict.findings:
         raise ApplicationFailed(verdict.text(), verdict.findings)
     return verdict
+
+
+@checks_arguments
+def check_application(
+    application: str | Callable[[str], Coroutine[Any, Any, Any]],
+    *,
+    topics: Mapping[str, int] | None = None,
+    output: str | None = None,
+    records: int = 50,
+    runs: int = 100,
+    seed: int | None = None,
+    at_least_once: bool = False,
+    config: Mapping[str, ConfigInput] | None = None,
+) -> None:
+    """Check in simulated runs that an aiokafka application loses and repeats no record.
+
+    This is `minikafka check` for a test.
+
+    Args:
+        application: an async function that gets the bootstrap address, or its name as
+            `module:function`. Worker processes import it by its name.
+        topics: the topics that the application reads, as {name: number of partitions}. The default
+            is every topic that its group reads, with 3 partitions.
+        output: topic with its results. The default is every topic that it writes to.
+        records: number of records to feed it in each run.
+        runs: number of runs, each with other faults.
+        seed: run only this seed.
+        at_least_once: accept records with more than one result.
+        config: broker configs by Kafka's names, e.g. {"min.insync.replicas": 1}. By default, topics
+            have three replicas, two of which must be in sync.
+
+    Raises:
+        ApplicationFailed: an `AssertionError` with the story of a record for each cause.
+        ValueError: the application cannot be checked, or a number is less than 1.
+    """
+    for name, number in (("records", records), ("runs", runs)):
+        if number < 1:
+            raise ValueError(f"{name} must be at least 1, not {number}")
+    if not isinstance(application, str):
+        if not callable(application):
+            raise TypeError(f"application must be an async function, not {application!r}")
+        application = f"{application.__module__}:{application.__qualname__}"
+    if ":" not in application:
+        raise ValueError(f"application must look like module:function, not {application!r}")
+    run_check(
+        application,
+        topic=topics,
+        output=output,
+        records=records,
+        runs=runs,
+        seed=seed,
+        at_least_once=at_least_once,
+        config=config,
+    )
 
 
 def verdict_for(

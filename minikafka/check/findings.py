@@ -12,6 +12,7 @@ from minikafka.check.anomaly_cause import AnomalyCause
 
 __all__ = [
     "Finding",
+    "RunOutcome",
     "TriedCure",
     "counted",
     "finding_text",
@@ -84,6 +85,13 @@ class Finding(Struct, frozen=True):
     def as_dict(self) -> dict[str, Any]:
         """Return the finding as it is printed with --json."""
         return {name: each for name, each in to_builtins(self).items() if name != "marks"}
+
+
+class RunOutcome(Struct, frozen=True):
+    """The faults that took place in a run, and its findings."""
+
+    faults: list[str]
+    findings: list[Finding]
 
 
 def merged_findings(findings: Iterable[Finding]) -> list[Finding]:

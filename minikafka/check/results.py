@@ -47,7 +47,9 @@ _DEAD_LETTERS = re.compile(
     r"($|[._\d-])",
     re.IGNORECASE,
 )
-_DEAD_LETTER_HEADER = re.compile(r"^[^=\n]*(exception|dlt|dlq|error)[^=\n]*=", re.I | re.M)
+_DEAD_LETTER_HEADER = re.compile(
+    r"^[^=\n]*(exception|dlt|dlq|error)[^=\n]*=", re.IGNORECASE | re.MULTILINE
+)
 _OWN_TOPICS = re.compile(r"^_|^(changelog|repartition)__|-(changelog|repartition|__leader)$")
 _ERROR = re.compile(r"Traceback|\b\w+(?:Error|Exception)\b|\b(?:ERROR|FATAL|CRITICAL)\b")
 _ERROR_LINES = 6

@@ -189,7 +189,8 @@ class _Judge:
         ]
         if anomaly.name == "duplicated":
             return len(received) > 1 or anomaly.cause is AnomalyCause.RETRY
-        return not received or any(step.kind in _FAULTS for step in steps[received[0] :])
+        later = steps[received[0] :] if received else []
+        return not received or any(step.kind in (*_FAULTS, "refused") for step in later)
 
     def _unreached(self, record: str) -> Iterator[Finding]:
         """Yield the finding for the first record that the application did not finish."""

@@ -18,10 +18,8 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from minikafka.check.simulated.application_check import (
-        ApplicationFailed,
-        check_application,
-    )
+    from minikafka.check.checking import check_application
+    from minikafka.check.verdict import ApplicationFailed
     from minikafka.sim.checks import (
         no_acked_lost,
         no_duplicates,
@@ -97,8 +95,8 @@ _HOMES = {
     **dict.fromkeys(_CHAOS, "minikafka.sim.faults.common_faults"),
     **dict.fromkeys(_CHECKS, "minikafka.sim.checks"),
     **dict.fromkeys(_ERRORS, "minikafka.sim.engine.sim_errors"),
-    "ApplicationFailed": "minikafka.check.simulated.application_check",
-    "check_application": "minikafka.check.simulated.application_check",
+    "ApplicationFailed": "minikafka.check.verdict",
+    "check_application": "minikafka.check.checking",
     "Host": "minikafka.sim.engine.hosts",
     "Result": "minikafka.sim.scenario",
     "Simulation": "minikafka.sim.simulation",

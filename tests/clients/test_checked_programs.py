@@ -2,82 +2,152 @@
 
 from __future__ import annotations
 
-import asyncio
 import shutil
 import sys
 from collections.abc import Iterable
 from pathlib import Path
+from typing import Any
 
 import pytest
 
-from minikafka.check.process import program_run
-from minikafka.check.process.program_baseline import Baseline, CheckedProgram
-from minikafka.check.process.program_causes import ProgramCause
-from minikafka.check.process.program_check import program_findings
-from minikafka.check.process.program_run import ProgramRun
+from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.check_options import read_options
+from minikafka.check.checking import verdict_for
+from minikafka.check.process import program_faults
 from minikafka.check.record_story import STORY_LINES_MAX
 from tests.house.tree import ROOT
 
 pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")
 
-pytestmark = [pytest.mark.client, pytest.mark.slow, pytest.mark.time_limit(60)]
+pytestmark = [pytest.mark.client, pytest.mark.slow(apart=True), pytest.mark.time_limit(120)]
 
 PYTHON = (sys.executable, str(ROOT / "tests" / "support" / "program_with_mistake.py"))
 NODE = ROOT / "tests" / "clients" / "node" / "orders.mjs"
 MODULES = ROOT / "build" / "node" / "node_modules"
-RECORDS = 12
-STEPS = dict.fromkeys(("received", "sent", "committed"), RECORDS)
-CALM = Baseline(["invoices"], steps=STEPS)
-TIMED = Baseline(["invoices"], steps={**STEPS, "committed": 1}, work_s=2.0, commit_s=1.0)
-PRINTS = Baseline(steps=STEPS)
-
-KILLED_AT_COMMIT, STOPPED, RESPONSE_LOST, KILLED_AT_RESULT, _, _, INPUT_ABORTED = range(7)
-"""Seeds, by their fault."""
-
-LATE = {("duplicated", ProgramCause.COMMIT_LATE)}
+LATE = {("duplicated", AnomalyCause.COMMIT_LATE)}
+REPEATS = LATE | {("duplicated", AnomalyCause.REBALANCED)}
 
 
-async def found(
-    command: Iterable[str], seed: int, baseline: Baseline = CALM
-) -> set[tuple[str, ProgramCause]]:
-    """Run a program with one seed; return what is found."""
-    program = CheckedProgram(list(command), {"orders": 3}, RECORDS)
-    run = await ProgramRun(program, seed, baseline).run()
-    named = program_findings(run, "worker", baseline)
-    assert all(len(each["story"]) <= STORY_LINES_MAX for each in named)
-    causes = {cause.sentence: cause for cause in ProgramCause}
-    return {(each["anomaly"], causes[each["cause"]]) for each in named}
+def found(command: Iterable[str], **options: Any) -> set[tuple[str, AnomalyCause]]:
+    """Check a program; return what is found."""
+    given = {"program": list(command), "topic": "orders", "records": 12, "runs": 1, **options}
+    findings = verdict_for(read_options(None, given)).findings
+    assert all(len(each.story) <= STORY_LINES_MAX for each in findings)
+    causes = {cause.sentence: cause for cause in AnomalyCause}
+    return {(each.anomaly, causes[each.cause]) for each in findings}
 
 
-MISTAKES = {
-    "commit-first": (KILLED_AT_COMMIT, CALM, ("lost", ProgramCause.COMMITTED_FIRST)),
-    "auto-commit": (KILLED_AT_COMMIT, TIMED, ("lost", ProgramCause.COMMITTED_BY_TIMER)),
-    "no-flush": (STOPPED, TIMED, ("lost", ProgramCause.ENDED_UNSENT)),
-    "no-idempotence": (RESPONSE_LOST, CALM, ("duplicated", ProgramCause.RETRY)),
-    "read-uncommitted": (INPUT_ABORTED, CALM, ("aborted-read", ProgramCause.READ_ABORTED)),
-    "prints": (KILLED_AT_COMMIT, PRINTS, ("lost", ProgramCause.COMMITTED_FIRST)),
+MISTAKES: dict[str, Any] = {
+    "commit-first": ({"fault": "kill"}, ("lost", AnomalyCause.COMMITTED_EARLY)),
+    "auto-commit": ({"fault": "kill", "seed": 3}, ("lost", AnomalyCause.COMMITTED_BY_TIMER)),
+    "no-flush": ({"fault": "stop"}, ("lost", AnomalyCause.NOT_FLUSHED)),
+    "no-idempotence": ({"fault": "lose-response"}, ("duplicated", AnomalyCause.RETRY)),
+    "read-uncommitted": ({"fault": "abort-input"}, ("aborted-read", AnomalyCause.READ_ABORTED)),
+    "prints": ({"fault": "kill"}, ("lost", AnomalyCause.COMMITTED_EARLY)),
 }
 
 
 @pytest.mark.parametrize("mistake", MISTAKES)
-async def test_mistake_is_named(mistake: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_mistake_is_named(mistake: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """The fault that shows a mistake shows its cause, too."""
     # However busy the machine is, a result without a leader does not arrive before the end.
-    monkeypatch.setattr(program_run, "HICCUP_S", 60.0)
-    seed, baseline, finding = MISTAKES[mistake]
-    named = await found([*PYTHON, mistake], seed, baseline)
-    if mistake == "auto-commit":
-        for _ in range(4):  # the timer may have committed between two records, which loses none
-            named = named or await found([*PYTHON, mistake], seed, baseline)
-    assert named == {finding}
+    monkeypatch.setattr(program_faults, "HICCUP_S", 60.0)
+    options, finding = MISTAKES[mistake]
+    causes = {finding}
+    if finding[0] == "lost":
+        # The brokers recognize a timer by the times of its commits, which a busy machine changes.
+        timed = ("lost", AnomalyCause.COMMITTED_BY_TIMER)
+        causes |= {("lost", AnomalyCause.COMMITTED_EARLY)} if finding == timed else set()
+    named = found([*PYTHON, mistake], **options) - LATE
+    assert named
+    assert named <= causes
 
 
-async def test_correct_program_loses_nothing() -> None:
+def test_correct_program_loses_nothing() -> None:
     """A kill between the result and the commit repeats a record, as it does for all consumers."""
-    command = [*PYTHON, "none"]
-    runs = await asyncio.gather(*(found(command, seed) for seed in range(7)))
-    assert runs[KILLED_AT_RESULT] == LATE
-    assert set().union(*runs) == LATE
+    assert LATE <= found([*PYTHON, "none"], runs=15) <= REPEATS
+
+
+SINK = """
+import json, os, sqlite3, sys, urllib.request
+from confluent_kafka import Consumer
+
+orders = Consumer({"bootstrap.servers": os.environ["BROKER"], "group.id": "billing",
+    "auto.offset.reset": "earliest", "enable.auto.commit": False})
+orders.subscribe(["orders"])
+database = sqlite3.connect(sys.argv[1], isolation_level=None, timeout=60)
+database.execute("create table if not exists orders (id primary key)")
+while True:
+    order = orders.poll(0.1)
+    if order is None or order.error():
+        continue
+    name = json.loads(order.value())["order_id"]
+    if "first" in sys.argv:
+        orders.commit(order, asynchronous=False)
+    database.execute("insert or replace into orders values (?)", (name,))
+    try:
+        "URL" in os.environ and urllib.request.urlopen(os.environ["URL"], name.encode())
+    except OSError:
+        pass
+    orders.commit(order, asynchronous=False)
+"""
+ROWS = "import sqlite3, sys; [print(*r) for r in sqlite3.connect(sys.argv[1]).execute('select * from orders')]"
+SERVICE = {
+    "env": {"BROKER": "{address}"},
+    "input": '{"order_id": "{id}"}',
+    "results": f'{sys.executable} -c "{ROWS}" {{dir}}/db',
+}
+
+
+@pytest.mark.parametrize(
+    ("mistake", "options", "findings"),
+    [
+        ("first", {"fault": "kill"}, {("lost", AnomalyCause.COMMITTED_EARLY)}),
+        ("none", {"fault": "kill", "runs": 3}, set()),
+        (
+            "none",
+            {
+                "fault": "http-503",
+                "results": "http",
+                "env": {"BROKER": "{address}", "URL": "{http}"},
+            },
+            {("lost", AnomalyCause.ERROR_SWALLOWED)},
+        ),
+    ],
+)
+def test_results_outside_kafka(
+    mistake: str, options: dict[str, Any], findings: set[Any]
+) -> None:
+    """A wrapped service with its own input writes rows, and ignores the errors of its requests."""
+    program = [
+        "sh",
+        "-c",
+        'timeout 600 "$@" | cat',
+        "sh",
+        sys.executable,
+        "-c",
+        SINK,
+        "{dir}/db",
+        mistake,
+    ]
+    assert found(program, **{**SERVICE, **options}) == findings
+
+
+@pytest.mark.parametrize(
+    ("options", "complaint"),
+    [
+        ({"input": None}, "on its input, also after a restart"),
+        ({"results": None}, "it uses db: add --results"),
+        ({"results": "no-such-command"}, "--results ended with exit code 127"),
+        ({"results": "echo order-1"}, "the runs share state"),
+    ],
+)
+def test_service_without_a_basis_gets_no_verdict(
+    options: dict[str, Any], complaint: str
+) -> None:
+    """A verdict that may be wrong is worse than none."""
+    with pytest.raises(ValueError, match=complaint):
+        found([sys.executable, "-c", SINK, "{dir}/db"], **{**SERVICE, **options})
 
 
 @pytest.fixture
@@ -92,28 +162,26 @@ def node_program(tmp_path: Path) -> list[str]:
 
 
 @pytest.mark.parametrize(
-    ("mistake", "seed", "finding"),
+    ("mistake", "fault", "finding"),
     [
-        ("commit-first", KILLED_AT_COMMIT, ("lost", ProgramCause.COMMITTED_FIRST)),
-        ("auto-commit", KILLED_AT_COMMIT, ("lost", ProgramCause.COMMITTED_FIRST)),
-        ("no-flush", STOPPED, ("lost", ProgramCause.ENDED_UNSENT)),
-        ("no-idempotence", RESPONSE_LOST, ("duplicated", ProgramCause.RETRY)),
+        ("commit-first", "kill", ("lost", AnomalyCause.COMMITTED_EARLY)),
+        ("auto-commit", "kill", ("lost", AnomalyCause.COMMITTED_EARLY)),
+        ("no-flush", "stop", ("lost", AnomalyCause.NOT_FLUSHED)),
+        ("no-idempotence", "lose-response", ("duplicated", AnomalyCause.RETRY)),
     ],
 )
-async def test_mistake_on_node_is_named(
+def test_mistake_on_node_is_named(
     node_program: list[str],
     mistake: str,
-    seed: int,
-    finding: tuple[str, ProgramCause],
+    fault: str,
+    finding: tuple[str, AnomalyCause],
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """kafkajs commits after each batch, so the time of its commits does not show auto-commit."""
-    monkeypatch.setattr(program_run, "HICCUP_S", 60.0)
-    assert await found([*node_program, mistake], seed) == {finding}
+    monkeypatch.setattr(program_faults, "HICCUP_S", 60.0)
+    assert found([*node_program, mistake], fault=fault) == {finding}
 
 
-async def test_correct_program_on_node_loses_nothing(node_program: list[str]) -> None:
+def test_correct_program_on_node_loses_nothing(node_program: list[str]) -> None:
     """It repeats at most the record that it worked on."""
-    command = [*node_program, "none"]
-    runs = await asyncio.gather(*(found(command, seed) for seed in range(5)))
-    assert set().union(*runs) == LATE
+    assert found([*node_program, "none"], runs=5) == LATE

@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.check.process import input_topics, program_run
 from minikafka.cli import main
 from tests.house.tree import ROOT
 
@@ -38,7 +37,7 @@ def test_program_is_checked(capsys: pytest.CaptureFixture[str]) -> None:
         (["--topic", "orders", "--", "sh", "-c", "exit 3"], "ended with exit code 3 before it"),
         (["--", "sh", "-c", "exit 3"], "ended with exit code 3 before it read a record"),
         (["--topic", "orders", "--", "sleep", "60"], "the program has not connected within"),
-        (["--", "sleep", "60"], "the program reads no topic as a group: add --topic"),
+        (["--", "sleep", "60"], "the program has not connected within"),
         (["--topic", "a", "--output", "a", "--", "true"], "--output a is also an input topic"),
         (["shop:main", "--", "true"], "give either shop:main or a program after --, not both"),
         ([], "name an application, for example shop:main, or a program after --"),
@@ -47,13 +46,11 @@ def test_program_is_checked(capsys: pytest.CaptureFixture[str]) -> None:
 def test_program_that_cannot_be_checked_exits_with_2(
     arguments: list[str],
     complaint: str,
-    monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """One line has the reason."""
-    monkeypatch.setattr(program_run, "READY_S", 0.1 if "sleep" in arguments else 30.0)
-    monkeypatch.setattr(input_topics, "READY_S", 0.1 if "sleep" in arguments else 30.0)
-    assert main(["check", *arguments]) == 2
+    limit = ["--start-timeout", "0.1"] if "sleep" in arguments else []
+    assert main(["check", *limit, *arguments]) == 2
     assert complaint in capsys.readouterr().err
 
 
@@ -74,7 +71,9 @@ def test_signal_also_ends_what_the_program_has_started(
     """A reader of the pipe sees its end when all processes that can write to it have ended."""
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
-    script = f"exec 3>{pipe}; echo ready >&3; sleep 1000 & wait"
+    script = (
+        f"exec 3>{pipe}; echo ready >&3; setsid sleep 1000 & timeout 1000 sleep 1000 & wait"
+    )
     command = [sys.executable, "-m", "minikafka", "check", "--topic", "orders"]
     with subprocess.Popen([*command, "--", "sh", "-c", script]) as check, pipe.open() as end:
         assert end.readline() == "ready\n"

@@ -39,6 +39,7 @@ INTERNAL = frozenset(
         "cuts",
         "default",
         "forget",
+        "forwarded",
         "getaddrinfo",
         "hosts",
         "incarnations",

@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 import json
+from pathlib import Path
 
 import pytest
+from msgspec import to_builtins
 
+import minikafka
 from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.input_records import input_of
 from minikafka.sim.runner.job import Job
 from minikafka.sim.runner.seed_runner import run_seeds
 from tests.support.checked_runs import Found, all_found
@@ -100,16 +105,64 @@ def test_run_without_faults_shows_how_the_application_works(
     application: str, transactions: bool, ignores_copies: bool
 ) -> None:
     """Whether it uses transactions, and whether it ignores a record that it receives again."""
-    options = {
-        "application": f"{FAULTY}:{application}",
-        "topics": {"orders": 3},
-        "records": 10,
-        "outputs": [],
-    }
+    options = CheckOptions(application=f"{FAULTY}:{application}", records=10)
+    setup = to_builtins({"options": options, "input": input_of(options, [], {"orders": 3})})
     target = "minikafka.check.simulated.application_trial:run_application"
-    (report,) = run_seeds(Job(target, options), [0], jobs=1)
+    (report,) = run_seeds(Job(target, {"setup": setup}), [0], jobs=1)
     assert report.ok, report.text
-    normal = json.loads(report.text)
-    assert normal["outputs"] == ["invoices"]
-    assert normal["expected"] == {}
-    assert (normal["transactions"], normal["ignores_copies"]) == (transactions, ignores_copies)
+    run = json.loads(report.text)
+    habits = run["habits"]
+    assert habits["written"] == ["invoices"]
+    assert len(run["results"]) == 10
+    assert (habits["transactional"], habits["ignores_copies"]) == (transactions, ignores_copies)
+
+
+SERVICE = """
+import asyncio, json, logging
+from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
+
+logging.basicConfig(level=logging.INFO)
+
+
+async def work():
+    orders = AIOKafkaConsumer("orders", group_id="billing", enable_auto_commit=False,
+        bootstrap_servers="localhost:9092", auto_offset_reset="earliest")
+    invoices = AIOKafkaProducer(bootstrap_servers="localhost:9092", enable_idempotence=True)
+    async with orders, invoices:
+        async for order in orders:
+            logging.info("a line of the log")
+            await orders.commit()
+            await invoices.send_and_wait("invoices", b"%d" % json.loads(order.value)["cents"])
+
+
+def main():
+    asyncio.run(work())
+
+
+async def app(scope, receive, send):
+    await receive()
+    task = asyncio.create_task(work())
+    await send({"type": "lifespan.startup.complete"})
+    await receive()
+    task.cancel()
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.time_limit(120)
+@pytest.mark.parametrize("name", ["main", "app"])
+def test_service_runs_as_it_is(
+    name: str,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capfd: pytest.CaptureFixture[str],
+) -> None:
+    """It has its address in its code, its own input, results without ids, and a log."""
+    (tmp_path / "billing_service.py").write_text(SERVICE, "utf-8")
+    monkeypatch.syspath_prepend(tmp_path)
+    with pytest.raises(AssertionError, match="Lost: order-") as failure:
+        minikafka.run_check(
+            f"billing_service:{name}", input='{"cents": {n}}', fault="kill", runs=6
+        )
+    assert AnomalyCause.COMMIT_FIRST.sentence in str(failure.value)
+    assert "a line of the log" not in "".join(capfd.readouterr())

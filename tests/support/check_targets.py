@@ -1,58 +1,60 @@
-"""Quick stand-ins for the runs of `minikafka check`."""
+"""Quick stand-ins for the simulated runs of `minikafka check`."""
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from typing import Any
 
+import msgspec
+
 from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.application_run import Position, RunStep
+from minikafka.check.findings import Finding, RunOutcome
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.results import Result
 from minikafka.sim.runner.job import Report
 
 __all__ = ["check_importable", "input_topics", "run_application"]
 
 
-def check_importable(application: str) -> None:
+def _name(setup: Mapping[str, Any]) -> str:
+    return setup["options"]["application"].partition(":")[2]
+
+
+def _report(seed: int, value: object) -> Report:
+    return Report(seed, text=msgspec.json.encode(value).decode())
+
+
+def check_importable(setup: Mapping[str, Any]) -> None:
     """Refuse one application."""
-    if application == "wrong":
+    if _name(setup) == "wrong":
         raise ValueError("wrong is wrong")
 
 
-def input_topics(seed: int, trace_file: str | None = None, *, application: str) -> Report:
+def input_topics(
+    seed: int, trace_file: str | None = None, *, setup: Mapping[str, Any]
+) -> Report:
     """Report one topic, or none for the application `idle`."""
-    return Report(seed, text=json.dumps([] if application == "idle" else ["orders"]))
+    return _report(seed, [] if _name(setup) == "idle" else ["orders"])
 
 
 def run_application(
-    seed: int,
-    trace_file: str | None = None,
-    *,
-    application: str,
-    records: int,
-    normal: Mapping[str, Any] | None = None,
-    settings: Mapping[str, Any] | None = None,
-    **_: Any,
+    seed: int, trace_file: str | None = None, *, setup: Mapping[str, Any]
 ) -> Report:
     """Find a loss in odd seeds, unless the application is `clean`."""
-    if application == "broken":
+    name = _name(setup)
+    if name == "broken":
         return Report(seed, violations=["error:Leak"], text="Traceback\n  line\nLeak: a thread")
-    if normal is None:
-        counts = {f"order-{number}": 0 for number in range(records)}
-        calm = {"outputs": [], "step_s": 1.0, "stopped": None}
-        return Report(
-            seed, text=json.dumps({**calm, "expected": counts if application == "mute" else {}})
-        )
-    finding = {
-        "anomaly": "lost",
-        "record": f"order-{seed}",
-        "story": ["it was", "and is not"][: 3 - seed // 2],
-        "cause": "of a reason.",
-        "cures": ["one", "another"],
-        "records": 2,
-    }
-    if application == "reader":
-        finding |= {"anomaly": "aborted-read", "cause": AnomalyCause.READ_ABORTED.sentence}
-    elif application == "repeater":
-        finding |= {"anomaly": "duplicated", "records": 1}
-    findings = [finding] if seed % 2 and application != "clean" and settings is None else []
-    return Report(seed, text=json.dumps({"findings": findings}))
+    if "baseline" not in setup:
+        inputs = {each["name"]: Position("orders", 0, 0) for each in setup["input"]["records"]}
+        results = [Result(Position("invoices", 0, 0), None, each) for each in inputs]
+        steps = [RunStep(0, "received")]
+        return _report(seed, ObservedRun(steps, inputs, [] if name == "mute" else results))
+    anomaly, cause, records = {
+        "reader": ("aborted-read", AnomalyCause.READ_ABORTED.sentence, 2),
+        "repeater": ("duplicated", "of a reason.", 1),
+    }.get(name, ("lost", "of a reason.", 2))
+    story = ["it was", "and is not"][: 3 - seed // 2]
+    finding = Finding(anomaly, f"order-{seed}", seed, story, cause, ["one", "another"], records)
+    is_found = seed % 2 and name != "clean" and "settings" not in setup
+    return _report(seed, RunOutcome(["a kill"], [finding] if is_found else []))

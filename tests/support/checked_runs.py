@@ -7,9 +7,15 @@ from collections.abc import Iterator, Mapping
 from contextlib import closing
 from dataclasses import replace
 
+from msgspec import to_builtins
+
 from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.application_run import Habits
+from minikafka.check.baseline import Baseline
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.input_records import input_of
 from minikafka.check.record_story import STORY_LINES_MAX
-from minikafka.check.simulated.application_trial import run_application
+from minikafka.check.simulated.application_trial import TrialSetup, run_application
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 
@@ -56,20 +62,21 @@ def run_one(seed: int, trace_file: str | None = None, *, applications: list[str]
     """Run the application whose place in the list is the hundreds of the seed."""
     application = applications[seed // RUNS_MAX]
     name = application.partition(":")[2]
-    report = run_application(
-        seed % RUNS_MAX,
-        application=application,
-        topics={"orders": 3},
-        records=50,
-        outputs=["invoices"],
-        normal={
-            "step_s": STEP_S.get(name, 0.5),
-            "transactions": name in TRANSACTIONS,
-            "ignores_copies": name == "deduplicates_in_memory",
-            "waits_for_replicas": name not in WEAK_ACKS,
-            "created": {"invoices": CREATED.get(name, {})},
-        },
+    options = CheckOptions(application=application)
+    given = input_of(options, [], {"orders": 3})
+    habits = Habits(
+        client="aiokafka",
+        commits=1,
+        step_s=STEP_S.get(name, 0.5),
+        transactional=name in TRANSACTIONS,
+        ignores_copies=name == "deduplicates_in_memory",
+        waits_for_replicas=name not in WEAK_ACKS,
+        created={"invoices": CREATED.get(name, {})},
     )
+    counts = {each.name: {"invoices": (1, 1)} for each in given.records}
+    baseline = Baseline(["orders"], ["invoices"], habits=habits, counts=counts)
+    setup = to_builtins(TrialSetup(options, given, baseline))
+    report = run_application(seed % RUNS_MAX, setup=setup)
     return replace(report, seed=seed)
 
 

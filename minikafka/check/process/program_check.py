@@ -308,11 +308,12 @@ class _ProgramCheck:
         has_loss = any(each.anomaly == "lost" for _, _, found in judged for each in found)
         if baseline.habits.commit_s is None or can_hold or has_loss:
             return []
-        return [
+        remark = (
             "a timer commits; if it commits offsets of records that are still being processed, as "
             "the auto-commit of librdkafka and aiokafka does, a kill can lose one in a moment that "
             "no run has met"
-        ]
+        )
+        return [remark]
 
 
 async def _all(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
@@ -354,7 +355,9 @@ def program_name(command: Sequence[str]) -> str:
         name = PurePath(word).stem
         if previous in ("-cp", "-classpath") or word.startswith("-") or "=" in word:
             continue
-        if previous == "-m" or word.count(".") > 2 > word.count("/") + 1 and previous != "-jar":
+        if previous == "-m" or (
+            word.count(".") > 2 > word.count("/") + 1 and previous != "-jar"
+        ):
             return word.rpartition(".")[2]
         if (
             name.rstrip("0123456789.") not in (*_WRAPPERS, "")

@@ -434,10 +434,13 @@ class _Script:
         run, view = self._run, self._run.view
         members = len(view.members)
         joins: list[None] = []
+
+        def joined() -> bool:
+            joins.append(None)
+            return False
+
         with ExitStack() as stack:
-            stack.enter_context(
-                self._rule("FindCoordinator", hold=True, when=lambda: bool(joins.append(None)))
-            )
+            stack.enter_context(self._rule("FindCoordinator", hold=True, when=joined))
             await run.supervisor.start()
             await run.until(
                 lambda: joins or run.supervisor.instances < 2, run.around.start_timeout_s

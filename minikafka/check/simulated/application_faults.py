@@ -14,10 +14,11 @@ from typing import Any
 from aiokafka import AIOKafkaConsumer
 
 from minikafka.check.application_run import RunStep, StepKind
+from minikafka.check.fault_names import FAULTS
 from minikafka.check.simulated.application_process import ApplicationProcess
 from minikafka.check.simulated.client_calls import ClientCalls, Membership
 from minikafka.check.simulated.lost_leader import lose_last_replica, lose_leader
-from minikafka.check.simulated.step_recorder import StepRecorder
+from minikafka.check.step_recorder import StepRecorder
 from minikafka.requests.fault_rule import FaultRule
 from minikafka.sim.simulation import Simulation
 
@@ -37,10 +38,13 @@ class ApplicationFaults:
     Args:
         outputs: the topics whose produce requests may fail.
         records: number of input records.
+        commits: False if the application never commits.
+        allowed: the names of the faults that it may cause.
         last_replica: let leaders fail while they are the only replica in sync.
 
     Attributes:
         lasting: True while a fault keeps the application from its work.
+        caused: the faults so far, in the words of the verdict.
     """
 
     def __init__(
@@ -52,6 +56,8 @@ class ApplicationFaults:
         outputs: Sequence[str],
         records: int,
         *,
+        allowed: Sequence[str],
+        commits: bool,
         last_replica: bool,
     ) -> None:
         self._simulation = simulation
@@ -62,7 +68,11 @@ class ApplicationFaults:
         self._records = records
         self._last_replica = last_replica
         self._draws = Random(f"{simulation.seed}:application")  # noqa: S311 - reproducible
+        self._allowed = allowed
+        exists = {"committed": commits, "acknowledged": bool(outputs)}
+        self._steps = [kind for kind in _STEPS if exists.get(kind, True)]
         self.lasting = False
+        self.caused: list[str] = []
 
     async def cause(self) -> None:
         """Cause one to three faults in sequence, or one broker fault with several brokers."""
@@ -70,15 +80,19 @@ class ApplicationFaults:
             await self._lose_leader()
             return
         draws = self._draws
-        kinds: list[Callable[[], Coroutine[Any, Any, None]]] = [self._kill, self._kill]
-        kinds += [self._stop, self._rebalance]
+        acts: dict[str, Callable[[], Coroutine[Any, Any, None]]] = {
+            "kill": self._kill,
+            "stop": self._stop,
+            "second-instance": self._rebalance,
+        }
         if self._outputs:
-            kinds += [self._lose_response, self._refuse]
-        for _ in range(draws.randint(1, _FAULTS_MAX)):
-            fault = draws.choice(kinds)
+            acts |= {"lose-response": self._lose_response, "refuse": self._refuse}
+        kinds = [name for name in ("kill", *acts) if name in self._allowed]
+        for _ in range(draws.randint(1, _FAULTS_MAX) if kinds else 0):
+            fault = acts[draws.choice(kinds)]
             # Prefer early steps, because some kinds of steps are rare.
             count = int(self._records ** draws.random())
-            await self._reached(draws.choice(_STEPS), count)
+            await self._reached(draws.choice(self._steps), count)
             await fault()
             self._simulation.faults += 1
 
@@ -108,6 +122,7 @@ class ApplicationFaults:
         """Kill the application, and start it again."""
         await self._wait_a_little()
         self._process.kill()
+        self.caused.append(FAULTS["kill"])
         await asyncio.sleep(self._draws.uniform(*_DOWN_S))
         self._process.start()
 
@@ -115,12 +130,14 @@ class ApplicationFaults:
         """Stop the application with SIGTERM. Its supervisor starts it again."""
         await self._wait_a_little()
         self._process.stop()
+        self.caused.append(FAULTS["stop"])
 
     async def _rebalance(self) -> None:
         """Let another consumer join the application's group for a while."""
         membership = self._calls.membership
         if membership is not None and membership.consumer.subscription():
             self.lasting = True
+            self.caused.append(FAULTS["second-instance"])
             await self._simulation.host("visitor").spawn(self._visit(membership))
             self.lasting = False
 
@@ -128,6 +145,7 @@ class ApplicationFaults:
         """Let the leader of a partition with results fail, after some of the results."""
         await self._reached("acknowledged", int(self._records ** self._draws.random()))
         self.lasting = True
+        self.caused.append(FAULTS["power-loss"])
         topic = self._draws.choice(self._outputs)
         lose = lose_last_replica if self._last_replica else lose_leader
         await lose(
@@ -157,17 +175,18 @@ class ApplicationFaults:
 
     async def _lose_response(self) -> None:
         """Lose the response to the next produce request."""
-        await self._fail("lost its response", drop=True, after=True)
+        await self._fail("lose-response", "lost its response", drop=True, after=True)
 
     async def _refuse(self) -> None:
         """Answer the next produce request with an error that is not retriable."""
-        await self._fail(f"got {_REFUSAL}", error=_REFUSAL)
+        await self._fail("refuse", f"got {_REFUSAL}", error=_REFUSAL)
 
-    async def _fail(self, what: str, **action: Any) -> None:
+    async def _fail(self, name: str, what: str, **action: Any) -> None:
         topic = self._draws.choice(self._outputs)
 
         def fires() -> bool:
             self._recorder.add("fault", text=f"a produce request to {topic} {what}")
+            self.caused.append(FAULTS[name])
             return True
 
         self._simulation.cluster.faults.add(

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from aiokafka import AIOKafkaProducer
 
 from minikafka.check.application_run import Position
-from minikafka.check.input_records import input_record
-from minikafka.check.simulated.step_recorder import StepRecorder
+from minikafka.check.input_records import InputRecord
+from minikafka.check.step_recorder import StepRecorder
 from minikafka.sim.simulation import Simulation
 
 __all__ = ["ApplicationFeed"]
@@ -25,40 +25,34 @@ class ApplicationFeed:
     """The producer of the input records.
 
     Args:
-        topics: the topics that get the records, round-robin.
+        broker: returns the name of a partition's leader.
         transactions: write in transactions, some of which are aborted.
-
-    Attributes:
-        inputs: the position of each judged record, by name.
-        aborted: the judged records of aborted transactions.
     """
 
     def __init__(
         self,
         simulation: Simulation,
         recorder: StepRecorder,
-        topics: Sequence[str],
+        broker: Callable[[str, int], str],
         *,
         transactions: bool = False,
     ) -> None:
         self._simulation = simulation
         self._recorder = recorder
-        self._topics = topics
+        self._broker = broker
         self._transactions = transactions
         self._judged = True
-        self.inputs: dict[str, Position] = {}
-        self.aborted: dict[str, None] = {}
 
-    async def write(self, numbers: Sequence[int], *, judged: bool = True) -> None:
-        """Write the records with these numbers.
+    async def write(self, records: Sequence[InputRecord], *, judged: bool = True) -> None:
+        """Write records.
 
         Args:
             judged: False for records whose results do not matter.
         """
         self._judged = judged
-        await self._simulation.host("feed").spawn(self._write(numbers))
+        await self._simulation.host("feed").spawn(self._write(records))
 
-    async def _write(self, numbers: Sequence[int]) -> None:
+    async def _write(self, records: Sequence[InputRecord]) -> None:
         transactions = self._transactions and self._judged
         producer = AIOKafkaProducer(
             bootstrap_servers=self._simulation.bootstrap,
@@ -68,36 +62,36 @@ class ApplicationFeed:
         )
         async with producer:
             if not transactions:
-                for number in numbers:
-                    await self._send(producer, number)
+                for record in records:
+                    await self._send(producer, record)
                 return
-            draws, left = self._simulation.rng, list(numbers)
+            draws, left = self._simulation.rng, list(records)
             while left:
                 count = draws.randint(1, TRANSACTION_RECORDS_MAX)
                 await self._transact(producer, left[:count], abort=draws.random() < ABORTED)
                 del left[:count]
 
     async def _transact(
-        self, producer: AIOKafkaProducer, numbers: Sequence[int], *, abort: bool
+        self, producer: AIOKafkaProducer, records: Sequence[InputRecord], *, abort: bool
     ) -> None:
         await producer.begin_transaction()
-        names = tuple([await self._send(producer, number) for number in numbers])
+        names = tuple([await self._send(producer, record) for record in records])
         if not abort:
             await producer.commit_transaction()
             return
-        self.aborted.update(dict.fromkeys(names))
+        self._recorder.aborted.update(dict.fromkeys(names))
         await producer.abort_transaction()
         self._recorder.add("aborted", names)
 
-    async def _send(self, producer: AIOKafkaProducer, number: int) -> str:
+    async def _send(self, producer: AIOKafkaProducer, record: InputRecord) -> str:
         """Write a record, and wait a little; return its name."""
-        topic = self._topics[number % len(self._topics)]
-        name, value = input_record(topic, number)
-        stored = await producer.send_and_wait(topic, value, key=name.encode())
+        # Keys that are ids spread the records over the partitions.
+        partition = None if record.key == record.name.encode() else record.partition
+        stored = await producer.send_and_wait(
+            record.topic, record.value, record.key, partition, headers=list(record.headers)
+        )
         position = Position(stored.topic, stored.partition, stored.offset)
         if self._judged:
-            self.inputs[name] = position
-            broker = self._recorder.broker(stored.topic, stored.partition)
-            self._recorder.add("stored", (name,), position, broker)
+            self._recorder.stored(record.name, position, self._broker(*position[:2]))
         await asyncio.sleep(self._simulation.rng.uniform(0, GAP_S_MAX))
-        return name
+        return record.name

@@ -7,7 +7,7 @@ from collections.abc import Callable, Coroutine
 from signal import SIGTERM
 from typing import Any
 
-from minikafka.check.simulated.step_recorder import StepRecorder
+from minikafka.check.step_recorder import StepRecorder
 from minikafka.sim.engine.hosts import Host, Incarnation
 
 __all__ = ["ApplicationProcess"]

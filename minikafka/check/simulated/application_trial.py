@@ -3,25 +3,41 @@
 from __future__ import annotations
 
 import asyncio
-import json
+import io
 import logging
-from collections import defaultdict
-from collections.abc import Callable, Coroutine, Mapping, Sequence
-from contextlib import suppress
-from dataclasses import asdict, dataclass, field
-from importlib import import_module
-from inspect import iscoroutinefunction
+import os
+import platform
+from collections import deque
+from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
+from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
+from dataclasses import replace
 from itertools import pairwise
 from random import Random
 from typing import Any
 
-from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_anomalies import application_anomalies
-from minikafka.check.application_run import ApplicationRun, Position
-from minikafka.check.input_records import record_names, record_prefix
-from minikafka.check.record_story import record_story
+import msgspec
+from msgspec import Struct
+
+from minikafka.apis.dispatch import as_object
+from minikafka.base.errors import ErrorCode
+from minikafka.check.application_run import Habits
+from minikafka.check.baseline import Baseline
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.fault_names import FAULTS
+from minikafka.check.findings import RunOutcome
+from minikafka.check.input_records import CheckInput, record_names
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.placeholders import filled
+from minikafka.check.registry_client import RegistryClient, with_schema_ids
+from minikafka.check.results import LOGS, LogResults, Result, ResultDecoder, TopicResults
+from minikafka.check.run_findings import assigned_run, run_findings
 from minikafka.check.simulated.application_faults import ApplicationFaults
 from minikafka.check.simulated.application_feed import ApplicationFeed
+from minikafka.check.simulated.application_loading import (
+    application_coroutine,
+    load_application,
+    short_name,
+)
 from minikafka.check.simulated.application_process import ApplicationProcess
 from minikafka.check.simulated.client_calls import ClientCalls
 from minikafka.check.simulated.fresh_modules import fresh_module
@@ -30,20 +46,23 @@ from minikafka.check.simulated.result_topics import (
     create_topics,
     durability_settings,
 )
-from minikafka.check.simulated.step_recorder import StepRecorder
 from minikafka.check.simulated.vanished_results import why_vanished, with_broker_steps
+from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder
+from minikafka.sim.engine.hosts import Host
+from minikafka.sim.rules.invariants import Answer
 from minikafka.sim.runner.job import Report
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
+from minikafka.wire.versions import ApiKey
 
-__all__ = ["check_importable", "input_topics", "run_application"]
+__all__ = ["TrialSetup", "check_importable", "input_topics", "run_application"]
 
 _INTERRUPTIONS = ("signalled", "killed", "stopped", "started", "rebalanced")
+_LOCAL = ("localhost", 9092)
+_REGISTRY = "http://localhost:8081"
+_OUTPUT_LINES = 15
 
-Application = Callable[[str], Coroutine[Any, Any, Any]]
-
-PARTITIONS = 3
 READY_S = 30.0
 """Virtual seconds for which the input records wait for the application's consumer."""
 QUIET_S = 90.0
@@ -73,111 +92,143 @@ TRANSACTIONS = 0.5
 """The fraction of the runs with transactional input, if the application uses transactions."""
 TRANSACTION_S = 1_000.0
 """The longest time for which the killed application's open transaction can hide later results."""
+ENDS_MAX = 5
+"""An application that ends this often without faults is in a crash loop."""
 TIME_LIMIT_S = 36_000.0
 
 
-def check_importable(application: str) -> None:
-    """Raise ValueError if `application` is not `module:function` of an async function."""
-    try:
-        _load(application)
-    except ValueError:
-        raise
-    except Exception as error:
-        why = f"{type(error).__name__}: {error}"
-        raise ValueError(f"cannot import {application.partition(':')[0]}: {why}") from error
+class TrialSetup(Struct, frozen=True):
+    """The arguments of the runs of an application.
+
+    Args:
+        baseline: None for a run without faults. Its seed 0 writes the input in order, and
+            another seed begins with the last partition.
+        settings: replacements for the settings of the application's clients. Names with dots
+            are settings of the topics with its results.
+    """
+
+    options: CheckOptions
+    input: CheckInput = CheckInput()
+    baseline: Baseline | None = None
+    settings: dict[str, Any] = {}
 
 
-def _load(application: str) -> Application:
-    module, colon, name = application.partition(":")
-    if not (module and colon and name):
-        shape = "module:function, for example shop:main"
-        raise ValueError(f"APP must look like {shape}, not {application!r}")
-    try:
-        function = getattr(import_module(module), name, None)
-    except ModuleNotFoundError as error:
-        raise ValueError(f"cannot import {module}: {error}") from error
-    if not iscoroutinefunction(function):
-        missing = f"{module} has no function {name!r}"
-        raise ValueError(
-            missing if function is None else f"{application} is not an async function"
-        )
-    return function
+def check_importable(setup: Mapping[str, Any]) -> None:
+    """Import the application with its variables; raise ValueError if it cannot be simulated."""
+    options = msgspec.convert(setup["options"], CheckOptions)
+    host, port = options.fixed_address or _LOCAL
+    values = {"address": f"{host}:{port}", "host": host, "port": str(port)}
+    values |= {"registry": _REGISTRY, "run": "1", "free_port": "8000"}
+    os.environ["KAFKA_BOOTSTRAP_SERVERS"] = values["address"]
+    os.environ.update((name, filled(value, values)) for name, value in options.pairs("env"))
+    os.chdir(options.folder)
+    platform.platform()  # its first call starts a process, which a run refuses
+    with redirect_stdout(_OUTPUT[1]), redirect_stderr(_OUTPUT[2]):
+        load_application(options.application or "")
 
 
-def input_topics(seed: int, trace_file: str | None = None, *, application: str) -> Report:
-    """Report the topics whose offsets the application's group asks for, as a JSON list."""
+class _Lines(io.TextIOBase):
+    """A stream that passes each line on. Log handlers that an import creates keep it."""
+
+    def __init__(self) -> None:
+        self._rest = ""
+        self.on_line: Callable[[str], None] = lambda _: None
+
+    def write(self, text: str) -> int:
+        """Pass the whole lines on."""
+        *lines, self._rest = (self._rest + text).split("\n")
+        for line in lines:
+            self.on_line(line)
+        return len(text)
+
+
+_OUTPUT: dict[int, Any] = {1: _Lines(), 2: _Lines()}
+
+
+def input_topics(
+    seed: int, trace_file: str | None = None, *, setup: Mapping[str, Any]
+) -> Report:
+    """Report the topics that the application's consumers subscribe to, as a JSON list."""
     _silence()
+    options = msgspec.convert(setup["options"], CheckOptions)
     found: list[str] = []
 
     async def scenario(simulation: Simulation) -> None:
-        recorder = StepRecorder(lambda: simulation.now, record_names(()))
-        simulation.invariants.on_answer.append(recorder.answered)
-        host = simulation.host(_short_name(application))
-        function = _load(application)
-        working = host.start(lambda: function(simulation.bootstrap))
-        await _wait(simulation, lambda: bool(recorder.steps), READY_S)
-        working.cancel()
-        host.program = None
-        host.crash()
-        found.extend({step.position.topic: None for step in recorder.steps if step.position})
+        recorder = StepRecorder(lambda: simulation.now, None)
+        host = _host(simulation, options)
+        calls = ClientCalls(recorder, host.name, {}, 1)
+        application = load_application(options.application or "")
+        with calls.watched():
+            process = ApplicationProcess(
+                host, recorder, lambda: application_coroutine(application, simulation.bootstrap)
+            )
+            await _wait(
+                simulation, lambda: any(e.assignment() for e in calls.consumers), READY_S
+            )
+            await asyncio.sleep(SETTLE_S)
+            for each in calls.consumers:
+                found.extend(
+                    sorted({*each.subscription(), *(p.topic for p in each.assignment())})
+                )
+            process.close()
 
-    result = run(scenario, seed=seed, brokers=1, config=CONFIG, keep_trace=False)
-    text = result.text() if result.error is not None else json.dumps(found)
+    with redirect_stdout(_OUTPUT[1]), redirect_stderr(_OUTPUT[2]):
+        result = run(scenario, seed=seed, brokers=1, config=CONFIG, keep_trace=False)
+    text = result.text() if result.error is not None else msgspec.json.encode(found).decode()
     return Report(seed, result.hash, result.violations, text=text)
 
 
+def _host(simulation: Simulation, options: CheckOptions) -> Host:
+    """Return the application's host, on which the address in its code leads to broker 1."""
+    host, network = simulation.host(short_name(options.application or "")), simulation.network
+    name, port = options.fixed_address or _LOCAL
+    broker, _, own_port = simulation.bootstrap.partition(",")[0].rpartition(":")
+    target = host if name in ("localhost", "127.0.0.1") else simulation.host(name)
+    network.forwarded[target.ip, port] = network.getaddrinfo(broker, own_port)[0][4]
+    return host
+
+
 def run_application(
-    seed: int,
-    trace_file: str | None = None,
-    *,
-    application: str,
-    topics: Mapping[str, int],
-    records: int,
-    outputs: Sequence[str],
-    normal: Mapping[str, Any] | None = None,
-    settings: Mapping[str, Any] | None = None,
-    config: Mapping[str, str] | None = None,
+    seed: int, trace_file: str | None = None, *, setup: Mapping[str, Any]
 ) -> Report:
-    """Run an application with one seed and report its anomalies.
+    """Run an application with one seed.
+
+    The text of the report is a `RunOutcome` as JSON, or without faults an `ObservedRun`.
 
     Args:
-        application: `module:function`.
-        topics: the input topics, as {name: number of partitions}.
-        records: number of input records.
-        outputs: topics with the application's results; empty for all that it writes to.
-        normal: the report of the run without faults; None to make that run.
-        settings: replacements for the settings of the application's clients. Names with dots
-            are settings of the topics with its results.
-        config: configs of the brokers. Those that decide whether acknowledged records are lost
-            hold for the topics with results only.
+        setup: a `TrialSetup` as plain values.
     """
     _silence()
-    known = None if normal is None else _NormalRun(**normal)
-    settings, config = settings or {}, config or {}
-    of_topics = {name: value for name, value in settings.items() if "." in name}
-    of_clients = {name: settings[name] for name in settings if name not in of_topics}
-    tested = _tested_topics(seed, known, outputs, durability_settings(config))
+    given = msgspec.convert(setup, TrialSetup)
+    options, baseline, config = given.options, given.baseline, given.options.configs
+    outputs = list(options.output) if baseline is None else baseline.outputs
+    may_fail = baseline is not None and outputs and "power-loss" in options.faults
+    habits = baseline.habits if baseline is not None and may_fail else None
+    of_topics = {name: value for name, value in given.settings.items() if "." in name}
+    # Configs that decide whether acknowledged records are lost hold for results only.
+    tested = _tested_topics(seed, habits, outputs, durability_settings(config))
     results = {name: each | of_topics for name, each in tested.items()}
-    trial = _Trial(application, topics, records, outputs, known, of_clients, results)
-    result = run(
-        trial.run,
-        seed=seed,
-        topics={} if results else {**topics, **dict.fromkeys(outputs, 1)},
-        keep_trace=False,
-        time_limit_s=TIME_LIMIT_S,
-        **_cluster(seed, known, config, tests_topics=bool(results)),
-    )
+    trial = _Trial(given, seed, outputs, results)
+    with trial.reading_output():
+        result = run(
+            trial.run,
+            seed=seed,
+            topics={} if results else {**given.input.topics, **dict.fromkeys(outputs, 1)},
+            keep_trace=False,
+            time_limit_s=TIME_LIMIT_S,
+            **_cluster(seed, habits, config, tests_topics=bool(results)),
+        )
     if result.error is not None:
         return Report(seed, result.hash, result.violations, text=result.text())
-    found = asdict(trial.normal()) if known is None else {"findings": trial.findings()}
+    found = trial.observed if baseline is None else trial.outcome(baseline)
     return Report(
         seed,
         result.hash,
         virtual_s=result.virtual,
         wall_s=result.outcome.wall_s,
-        ops=records,
+        ops=len(given.input.records),
         faults=0 if result.simulation is None else result.simulation.faults,
-        text=json.dumps(found),
+        text=msgspec.json.encode(found).decode(),
     )
 
 
@@ -187,21 +238,21 @@ def _brokers_fail(seed: int) -> bool:
 
 
 def _tested_topics(
-    seed: int, normal: _NormalRun | None, outputs: Sequence[str], config: Mapping[str, str]
+    seed: int, habits: Habits | None, outputs: Sequence[str], config: Mapping[str, str]
 ) -> dict[str, dict[str, str]]:
     """Return the topics with results and their known settings, if this run lets brokers fail.
 
     The result is empty if no setting is known. The check then assumes three replicas and
     `min.insync.replicas=2`, which lose nothing with acks=all.
     """
-    if normal is None or not _brokers_fail(seed):
+    if habits is None or not _brokers_fail(seed):
         return {}
-    found = {name: {**config, **normal.created.get(name, {})} for name in outputs}
+    found = {name: {**config, **habits.created.get(name, {})} for name in outputs}
     return found if any(found.values()) else {}
 
 
 def _cluster(
-    seed: int, normal: _NormalRun | None, config: Mapping[str, str], *, tests_topics: bool
+    seed: int, habits: Habits | None, config: Mapping[str, str], *, tests_topics: bool
 ) -> dict[str, Any]:
     """Return the arguments of `run` for the cluster.
 
@@ -213,200 +264,262 @@ def _cluster(
     if tests_topics:
         configs = {**CONFIG, **CONTROLLED_CLUSTER["config"], **own}
         return {**CONTROLLED_CLUSTER, "config": configs}
-    fail = normal is not None and not normal.waits_for_replicas and _brokers_fail(seed)
+    fail = habits is not None and not habits.waits_for_replicas and _brokers_fail(seed)
     return {"brokers": BROKERS if fail else 1, "config": {**CONFIG, **own}}
 
 
-@dataclass(frozen=True)
-class _NormalRun:
-    """The behaviour of an application in a run without faults.
-
-    Args:
-        expected: the number of results of each record, if it is not 1.
-        outputs: the topics that it writes to.
-        step_s: the longest time between two steps.
-        transactions: True if it uses transactions.
-        ignores_copies: True if it writes no result for a record that it receives again.
-        waits_for_replicas: True if all of its producers have acks=all.
-        stopped: how its first process ended; None if it did not end.
-        created: the topics that it creates, with the settings that decide whether acknowledged
-            records are lost.
-    """
-
-    expected: Mapping[str, int] = field(default_factory=dict)
-    outputs: Sequence[str] = ()
-    step_s: float = QUIET_S
-    transactions: bool = False
-    ignores_copies: bool = False
-    waits_for_replicas: bool = True
-    stopped: str | None = None
-    created: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-
-
 class _Trial:
-    """One run of an application; without faults if `normal` is None."""
+    """One run of an application; without faults if the setup has no baseline."""
 
     def __init__(
         self,
-        application: str,
-        topics: Mapping[str, int],
-        records: int,
+        setup: TrialSetup,
+        seed: int,
         outputs: Sequence[str],
-        normal: _NormalRun | None,
-        settings: Mapping[str, Any],
         topic_settings: Mapping[str, Mapping[str, str]],
     ) -> None:
-        self._application = application
-        self._name = _short_name(application)
-        self._topics = topics
-        self._records = records
+        self._setup = setup
+        self._seed = seed
+        self._input = setup.input
+        self._baseline = setup.baseline
+        self._application = setup.options.application or ""
         self._outputs = outputs
-        self._normal = normal
-        self._settings = settings
         self._topic_settings = topic_settings
-        step_s = QUIET_S if normal is None else normal.step_s
+        step_s = QUIET_S if setup.baseline is None else setup.baseline.habits.step_s
         self._quiet_s = min(PATIENCE * max(step_s, SETTLE_S), QUIET_S)
-        self._results: dict[str, list[Position]] = {}
-        self._ignores_copies = False
-        self._normal_steps = 0
-        self._recorder: StepRecorder
+        values = [each.value or b"" for each in setup.input.records]
+        self._logs = {fd: LogResults(LOGS[name], values) for fd, name in enumerate(LOGS, 1)}
+        self._lines: deque[str] = deque(maxlen=_OUTPUT_LINES)
+        self._decoder = ResultDecoder()
+        self._recorder = StepRecorder(
+            lambda: 0.0, setup.input.topics, habits=Habits(client="aiokafka")
+        )
         self._brokers: ClusterRecorder | None = None
+        self._faults: ApplicationFaults | None = None
         self._calls: ClientCalls
         self._feed: ApplicationFeed
-        self._faults: ApplicationFaults | None = None
+        self._topics: TopicResults
+        self.observed: ObservedRun
+
+    @contextmanager
+    def reading_output(self) -> Iterator[None]:
+        """Keep the lines that the application prints during the block."""
+        _OUTPUT[1].on_line = lambda line: self._add_line(1, line)
+        _OUTPUT[2].on_line = lambda line: self._add_line(2, line)
+        with redirect_stdout(_OUTPUT[1]), redirect_stderr(_OUTPUT[2]):
+            yield
+
+    def _add_line(self, fd: int, line: str) -> None:
+        self._lines.append(line)
+        result, baseline = self._logs[fd].add(line), self._baseline
+        if result is not None and baseline is not None and result.place in baseline.places:
+            self._recorder.send(result.place, result)
 
     async def run(self, simulation: Simulation) -> None:
         """Run the application until it has processed everything, or does nothing more."""
-        recorder = self._recorder = StepRecorder(
-            lambda: simulation.now,
-            record_names(map(record_prefix, self._topics)),
-            list(self._topics),
-        )
-        for checks in simulation.invariants.hooks.values():
-            checks.clear()  # the invariants check the brokers, not the application
-        simulation.invariants.on_answer.append(recorder.answered)
-        if len(simulation.brokers) > 1:
-            self._brokers = ClusterRecorder(simulation.loop, simulation.invariants)
-            self._quiet_s = QUIET_S
-        if self._topic_settings:
-            await create_topics(simulation, self._topics, self._topic_settings)
-        transactions = (
-            self._normal is not None
-            and self._normal.transactions
-            and simulation.rng.random() < TRANSACTIONS
-        )
-        self._feed = ApplicationFeed(
-            simulation, recorder, list(self._topics), transactions=transactions
-        )
-        host = simulation.host(self._name)
-        calls = self._calls = ClientCalls(
-            recorder, host.name, self._settings, len(simulation.brokers)
-        )
-        with calls.watched():
+        recorder, baseline = self._recorder, self._baseline
+        host = await self._prepare(simulation)
+        with self._calls.watched():
             process = ApplicationProcess(host, recorder, self._program(simulation.bootstrap))
-            await _wait(simulation, lambda: bool(recorder.steps), READY_S)
+            await _wait(simulation, self._is_reading, READY_S)
+            before = list(await self._read())
             causing = None
-            if self._normal is not None:
+            if baseline is not None:
                 self._faults = ApplicationFaults(
                     simulation,
                     recorder,
                     process,
-                    calls,
+                    self._calls,
                     self._outputs,
-                    self._records,
+                    len(self._input.records),
+                    allowed=self._setup.options.faults,
+                    commits=baseline.habits.commits > 0,
                     last_replica=bool(self._topic_settings),
                 )
                 causing = simulation.loop.create_task(self._faults.cause())
-            await self._feed.write(range(1, self._records + 1))
-            await self._finished(simulation)
-            self._normal_steps = len(recorder.steps)
-            if self._is_waiting():
-                extra = min(self._records, EXTRA_RECORDS_MAX)
-                await self._feed.write(
-                    range(self._records + 1, self._records + extra + 1), judged=False
-                )
-                await self._finished(simulation)
-            if self._normal is None:
-                await self._feed_copies(simulation)
+            owners = await self._write_input(simulation)
+            times = [step.at_s for step in recorder.steps]
+            recorder.habits.step_s = max((b - a for a, b in pairwise(times)), default=0.0)
+            calm = await self._feed_more(simulation)
             if causing is not None:
                 causing.cancel()
             process.close()
         await _wait(simulation, lambda: self._is_readable(simulation), TRANSACTION_S)
-        if self._normal is not None:
-            self._results = self._read(simulation)
+        results = await self._read() if calm is None else calm
+        run = self.observed = await recorder.observed(results, self._decoder)
+        run.before, run.owners, run.unseen = before, owners, self._calls.unseen()
+        run.output, run.errors = (
+            list(self._lines),
+            sum(log.errors for log in self._logs.values()),
+        )
+
+    async def _prepare(self, simulation: Simulation) -> Host:
+        """Create the topics, the registry and the observers; return the application's host."""
+        recorder, options, habits = self._recorder, self._setup.options, self._habits()
+        recorder.now = lambda: simulation.now
+        for checks in simulation.invariants.hooks.values():
+            checks.clear()  # the invariants check the brokers, not the application
+        simulation.invariants.on_answer.append(self._answered)
+        if len(simulation.brokers) > 1:
+            self._brokers = ClusterRecorder(simulation.loop, simulation.invariants)
+            self._quiet_s = QUIET_S
+        if self._topic_settings:
+            await create_topics(simulation, self._input.topics, self._topic_settings)
+        may_abort = self._baseline is not None and self._baseline.compare == "ids"
+        transactions = (
+            may_abort
+            and "abort-input" in options.faults
+            and (habits.transactional or options.asks_for("abort-input"))
+            and simulation.rng.random() < TRANSACTIONS
+        )
+        host = _host(simulation, options)
+        of_clients = {
+            name: each for name, each in self._setup.settings.items() if "." not in name
+        }
+        self._calls = ClientCalls(recorder, host.name, of_clients, len(simulation.brokers))
+        self._feed = ApplicationFeed(
+            simulation, recorder, self._calls.broker, transactions=transactions
+        )
+        if self._input.schemas or options.uses("registry"):
+            await self._start_registry(simulation, host)
+        self._topics = TopicResults(simulation.cluster, self._output_topics, self._decoder)
+        return host
+
+    async def _start_registry(self, simulation: Simulation, host: Host) -> None:
+        from minikafka.schema_registry.registry_server import SchemaRegistryServer
+
+        server = SchemaRegistryServer(simulation.cluster, host="registry", port=8081)
+        await simulation.host("registry").spawn(server.start())
+        simulation.network.forwarded[host.ip, 8081] = simulation.host("registry").ip, 8081
+        registry, given = RegistryClient(server.url), self._input
+        ids = await registry.register_all(given.schemas)
+        self._decoder = ResultDecoder(registry)
+        records, spare = (
+            [with_schema_ids(e, ids) for e in each] for each in (given.records, given.spare)
+        )
+        self._input = CheckInput(given.topics, records, spare)
+
+    def _habits(self) -> Habits:
+        return self._recorder.habits if self._baseline is None else self._baseline.habits
+
+    def _answered(self, answer: Answer) -> None:
+        """Pass on the offsets that a broker commits or returns, and note the leaders."""
+        if answer.from_broker or answer.response is None:
+            return
+        if answer.api_key == ApiKey.PRODUCE:
+            for topic in answer.response.topics:
+                name = topic.name or answer.broker.image.topic_names.get(topic.topic_id)
+                for partition in topic.partitions:
+                    if name is not None and partition.error_code == ErrorCode.NONE:
+                        self._calls.leaders[name, partition.index] = answer.broker.node_id
+        elif answer.api_key in OFFSET_APIS:
+            response = as_object(answer.api_key, answer.version, answer.response)
+            self._recorder.offsets_answered(answer.api_key, answer.request, response)
+
+    def _is_reading(self) -> bool:
+        """Return True if the group has its offsets, or a consumer without one has had time."""
+        if any(step.kind != "sent" for step in self._recorder.steps):
+            return True
+        return self._calls.membership is None and self._recorder.now() > READY_S / 3
 
     def _program(self, bootstrap: str) -> Callable[[], Coroutine[Any, Any, Any]]:
         """Return a function that calls the application, each time with an empty memory."""
         module, _, name = self._application.partition(":")
-        function = _load(self._application)
+        application = load_application(self._application)
         processes = 0
 
         def start() -> Coroutine[Any, Any, Any]:
             nonlocal processes
             processes += 1
-            again = getattr(fresh_module(module), name) if processes > 1 else function
-            return again(bootstrap)
+            again = getattr(fresh_module(module), name) if processes > 1 else application
+            return application_coroutine(again, bootstrap)
 
         return start
 
-    async def _feed_copies(self, simulation: Simulation) -> None:
-        """Write some records again, to see whether the application ignores copies.
-
-        New records follow, because an application may collect records for a batch.
-        """
-        self._results = self._read(simulation)
-        copies = range(max(1, self._records - COPIES + 1), self._records + 1)
-        new = range(2 * self._records + 1, 2 * self._records + NEW_RECORDS + 1)
-        await self._feed.write([*copies, *new], judged=False)
+    async def _write_input(self, simulation: Simulation) -> list[tuple[str, Result]]:
+        """Write the records; return the record after which each result appeared, if that is known."""
+        records, owners = self._input.records, list[tuple[str, Result]]()
+        if self._baseline is not None or not self._seed:
+            await self._feed.write(records)
+        else:
+            known = set(await self._read())
+            for each in sorted(records, key=lambda e: (e.topic, e.partition), reverse=True):
+                await self._feed.write([each])
+                await asyncio.sleep(LASTING_S)
+                new = [result for result in await self._read() if result not in known]
+                owners += [(each.name, result) for result in new]
+                known.update(new)
         await self._finished(simulation)
-        found = self._read(simulation)
-        self._ignores_copies = found.keys() > self._results.keys() and all(
-            found[name] == results for name, results in self._results.items()
+        return owners
+
+    async def _feed_more(self, simulation: Simulation) -> list[Result] | None:
+        """Write records that are not judged; return the results before the copies, if any follow.
+
+        An application may collect records until it has enough for a batch. Copies show whether it
+        ignores a record that it receives again.
+        """
+        recorder, given = self._recorder, self._input
+        results = await self._read()
+        named = [record_names(given.topics, each.text) for each in results]
+        if not (any(named) if self._baseline is None else self._baseline.compare == "ids"):
+            return None
+        if any(not recorder.is_committed(recorder.inputs[n]) for n in await self._unfinished()):
+            await self._feed.write(
+                given.spare[: min(len(given.records), EXTRA_RECORDS_MAX)], judged=False
+            )
+            await self._finished(simulation)
+        if self._baseline is not None or self._seed:
+            return None
+        results = await self._read()
+        copies = given.records[-COPIES:]
+        await self._feed.write([*copies, *given.spare[-NEW_RECORDS:]], judged=False)
+        await self._finished(simulation)
+        later = [
+            each
+            for each in await self._read()
+            if each not in results and each.position.partition >= 0
+        ]
+        names = {name for each in later for name in record_names(given.topics, each.text)}
+        recorder.habits.ignores_copies = bool(names) and names.isdisjoint(
+            e.name for e in copies
         )
+        return results
 
     async def _finished(self, simulation: Simulation) -> None:
-        """Wait until the application does nothing more."""
-        while True:
-            last = self._recorder.steps[-1].at_s
+        """Wait until the application does nothing more, or ends at each start."""
+        steps, unfinished, read_at = self._recorder.steps, True, -1
+        while self._baseline is not None or sum(s.kind == "stopped" for s in steps) < ENDS_MAX:
+            if read_at != len(steps):
+                read_at, unfinished = len(steps), bool(await self._unfinished())
             quiet_s = max(QUIET_S, PATIENCE * self._calls.session_s)
-            if not self._unfinished():
+            if not unfinished:
                 quiet_s = SETTLE_S
             elif self._has_partitions():
                 quiet_s = self._quiet_s
-            left_s = last + quiet_s - simulation.now
+            left_s = steps[-1].at_s + quiet_s - simulation.now
             if left_s <= 0 and not (self._faults is not None and self._faults.lasting):
                 return
             wait_s = min(left_s, SETTLE_S) if left_s > 0 else LASTING_S
             await asyncio.sleep(wait_s + 0.001)
 
-    def _unfinished(self) -> list[str]:
-        """Return the records without a result or without a committed offset."""
-        expected = {} if self._normal is None else self._normal.expected
-        processed = {
-            name
-            for step in self._recorder.steps
-            if step.kind in ("acknowledged", "unconfirmed")
-            for name in step.records
-        }
+    async def _unfinished(self) -> list[str]:
+        """Return the records without their results or without a committed offset."""
+        recorder, baseline, results = self._recorder, self._baseline, await self._read()
+        judged = [name for name in recorder.inputs if name not in recorder.aborted]
+        if baseline is None:
+            found = {n for each in results for n in record_names(self._input.topics, each.text)}
+            lacking = [name for name in judged if name not in found]
+        else:
+            lacking = baseline.lacking(results, judged)
+            if baseline.compare != "ids" and lacking:
+                return judged
+            judged = [name for name in judged if baseline.short_place(name, {}) is not None]
+        commits = baseline is None or baseline.habits.commits > 0
         return [
             name
-            for name, position in self._feed.inputs.items()
-            if expected.get(name, 1) > 0
-            and name not in self._feed.aborted
-            and (name not in processed or not self._is_committed(position))
+            for name in judged
+            if name in lacking or (commits and not recorder.is_committed(recorder.inputs[name]))
         ]
-
-    def _is_committed(self, position: Position) -> bool:
-        return self._recorder.committed.get(position[:2], -1) > position.offset
-
-    def _is_waiting(self) -> bool:
-        """Return True if the application may be waiting for more records to process some.
-
-        An application may collect records until it has enough for a batch.
-        """
-        return any(
-            not self._is_committed(self._feed.inputs[name]) for name in self._unfinished()
-        )
 
     def _has_partitions(self) -> bool:
         """Return True if the application reads from its partitions since its last start."""
@@ -420,10 +533,9 @@ class _Trial:
         return False
 
     def _output_topics(self) -> list[str]:
-        """Return the topics with results; by default all that the application wrote to."""
-        return [
-            name for name in self._outputs or self._recorder.written if name not in self._topics
-        ]
+        """Return the topics with results, and all others that the application wrote to."""
+        names = dict.fromkeys([*self._outputs, *self._recorder.habits.written])
+        return [name for name in names if name not in self._input.topics]
 
     def _is_readable(self, simulation: Simulation) -> bool:
         """Return True if no open transaction hides results."""
@@ -441,71 +553,30 @@ class _Trial:
             if broker == state.leader
         )
 
-    def _read(self, simulation: Simulation) -> dict[str, list[Position]]:
-        """Return the results of each record that the log holds."""
-        found: dict[str, list[Position]] = defaultdict(list)
-        for topic in self._output_topics():
-            for record in simulation.records(topic):
-                position = Position(topic, record.partition, record.offset)
-                parts = [record.key, record.value, *(value for _, value in record.headers)]
-                for name in dict.fromkeys(
-                    name for part in parts for name in self._recorder.names(part)
-                ):
-                    found[name].append(position)
-        return found
+    async def _read(self) -> list[Result]:
+        """Return the results of all sources."""
+        return [
+            e for source in (self._topics, *self._logs.values()) for e in await source.read()
+        ]
 
-    def normal(self) -> _NormalRun:
-        """Return the application's behaviour in the run without faults."""
-        steps = self._recorder.steps[: self._normal_steps]
-        counts = {name: len(self._results.get(name, ())) for name in self._feed.inputs}
-        return _NormalRun(
-            expected={name: count for name, count in counts.items() if count != 1},
-            outputs=self._output_topics(),
-            step_s=max(b.at_s - a.at_s for a, b in pairwise(steps)),
-            transactions=self._recorder.transactional,
-            ignores_copies=self._ignores_copies,
-            waits_for_replicas=self._calls.waits_for_replicas,
-            created=self._calls.created,
-            stopped=next((step.text for step in steps if step.kind == "stopped"), None),
-        )
-
-    def findings(self) -> list[dict[str, Any]]:
-        """Return the anomalies, each cause once, with the story of its first record."""
-        assert self._normal is not None, "a run without faults has no anomalies"
-        steps = self._recorder.finished(self._feed.inputs)
-        why: dict[str, AnomalyCause] = {}
+    def outcome(self, baseline: Baseline) -> RunOutcome:
+        """Return the faults of the run, and its anomalies, each cause once."""
+        run = assigned_run(self.observed, baseline)
         if self._brokers is not None:
             in_sync_min = {
                 name: int(settings.get("min.insync.replicas", 2))
                 for name, settings in self._topic_settings.items()
             }
-            why = why_vanished(steps, self._results, self._brokers.steps, in_sync_min)
-            steps = with_broker_steps(steps, self._results, self._brokers.steps)
-        run = ApplicationRun(
-            steps,
-            self._feed.inputs,
-            self._results,
-            self._normal.expected,
-            self._recorder.unseen(),
-            self._feed.aborted.keys(),
-            ignores_copies=self._normal.ignores_copies,
-            vanished=why,
-        )
-        found: dict[tuple[str, str], dict[str, Any]] = {}
-        for each in application_anomalies(run):
-            known = found.get((each.name, each.cause.name))
-            if known is not None:
-                known["records"] += 1
-                continue
-            found[each.name, each.cause.name] = {
-                "anomaly": each.name,
-                "record": each.record,
-                "story": record_story(run, each, self._name),
-                "cause": each.cause.sentence,
-                "cures": list(each.cause.cures),
-                "records": 1,
-            }
-        return list(found.values())
+            events = self._brokers.steps
+            run = replace(
+                run,
+                steps=with_broker_steps(run.steps, run.outputs, events),
+                vanished=why_vanished(run.steps, run.outputs, events, in_sync_min),
+            )
+        faults = [] if self._faults is None else self._faults.caused
+        faults += [FAULTS["abort-input"]] if run.aborted else []
+        name = short_name(self._application)
+        return RunOutcome(faults, run_findings(self.observed, baseline, name, self._seed, run))
 
 
 def _silence() -> None:
@@ -518,9 +589,3 @@ async def _wait(simulation: Simulation, condition: Callable[[], bool], seconds: 
     """Wait until the condition is true, at most for the given virtual seconds."""
     with suppress(TimeoutError):
         await simulation.until(condition, seconds)
-
-
-def _short_name(application: str) -> str:
-    """Return the function's name; for `main` that of its module."""
-    module, _, function = application.partition(":")
-    return module.rpartition(".")[2] if function == "main" else function

@@ -9,13 +9,15 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from functools import wraps
+from types import SimpleNamespace
 from typing import Any, NamedTuple
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 
+from minikafka.check.application_run import Position
 from minikafka.check.simulated.result_topics import created_settings, fitted_topic
-from minikafka.check.simulated.step_recorder import StepRecorder
+from minikafka.check.step_recorder import StepRecorder
 from minikafka.sim.engine.hosts import HOST
 
 __all__ = ["ClientCalls", "Membership"]
@@ -45,9 +47,9 @@ class ClientCalls:
 
     Attributes:
         membership: the settings of the application's latest consumer with a group, or None.
-        waits_for_replicas: True if all producers have acks=all.
+        consumers: all that the application has created.
         session_s: the longest time for which a killed consumer keeps its partitions.
-        created: the topics that the application creates, with their `created_settings`.
+        leaders: the broker that last acknowledged a produce request, by partition.
     """
 
     def __init__(
@@ -58,9 +60,19 @@ class ClientCalls:
         self._settings = settings
         self._brokers = brokers
         self.membership: Membership | None = None
-        self.waits_for_replicas = True
+        self._futures: dict[int, Any] = {}
+        self.leaders: dict[tuple[str, int], int] = {}
         self.session_s = 0.0
-        self.created: dict[str, dict[str, str]] = {}
+        self.consumers: list[AIOKafkaConsumer] = []
+
+    def broker(self, topic: str, partition: int) -> str:
+        """Return the broker that last acknowledged a produce request for the partition."""
+        leader = self.leaders.get((topic, partition))
+        return "a broker" if leader is None else f"broker {leader}"
+
+    def unseen(self) -> list[int]:
+        """Return the numbers of the results whose error the application has not retrieved."""
+        return [number for number, future in self._futures.items() if future._log_traceback]
 
     @contextmanager
     def watched(self) -> Iterator[None]:
@@ -109,6 +121,7 @@ class ClientCalls:
     def _new_consumer(self, original: Any, client: Any, *topics: str, **options: Any) -> None:
         options |= self._replaced(producer=False)
         original(client, *topics, **options)
+        self.consumers.append(client)
         if options.get("group_id") is None:
             return
         self._recorder.commits_automatically = options.get("enable_auto_commit", True)
@@ -117,9 +130,15 @@ class ClientCalls:
         common = {name: options[name] for name in shared if name in options}
         self.membership = Membership(client, common)
 
+    def _received(self, records: Iterable[Any]) -> None:
+        for record in records:
+            if self._recorder.is_input(record.topic):
+                position = Position(record.topic, record.partition, record.offset)
+                self._recorder.add("received", position=position)
+
     async def _getone(self, original: Any, client: Any, *partitions: Any) -> Any:
         record = await original(client, *partitions)
-        self._recorder.received([record])
+        self._received([record])
         return record
 
     async def _getmany(
@@ -127,7 +146,7 @@ class ClientCalls:
     ) -> Any:
         found = await original(client, *partitions, **options)
         for records in found.values():
-            self._recorder.received(records)
+            self._received(records)
         return found
 
     async def _commit(self, original: Any, client: Any, *offsets: Any, **options: Any) -> Any:
@@ -156,7 +175,7 @@ class ClientCalls:
         original(client, **options)
         idempotent = options.get("enable_idempotence") or options.get("transactional_id")
         if not idempotent and options.get("acks") not in ("all", -1):
-            self.waits_for_replicas = False
+            self._recorder.habits.waits_for_replicas = False
 
     async def _send(
         self,
@@ -169,9 +188,26 @@ class ClientCalls:
         **options: Any,
     ) -> Any:
         future = await original(client, topic, value, key, *args, **options)
-        headers = [part for _, part in options.get("headers") or ()]
-        self._recorder.sent(topic, [key, value, *headers], future)
+        record = SimpleNamespace(key=key, value=value, headers=options.get("headers") or ())
+        self._recorder.wrote_to(topic)
+        number = self._recorder.send(topic, record)
+        self._futures[number] = future
+        future.add_done_callback(lambda _: self._answered(number))
         return future
+
+    def _answered(self, number: int) -> None:
+        future = self._futures[number]
+        if future.cancelled():
+            return
+        # `exception()` would mark the error as retrieved by the application.
+        error = future._exception
+        if error is not None:
+            self._recorder.add("refused", text=type(error).__name__, number=number)
+        elif (result := future.result()) is None:
+            self._recorder.add("unconfirmed", number=number)
+        else:
+            position = Position(result.topic, result.partition, result.offset)
+            self._recorder.add("acknowledged", (), position, self.broker(*position[:2]), number)
 
     # --- topics ------------------------------------------------------------------------------
 
@@ -179,6 +215,8 @@ class ClientCalls:
         self, original: Any, client: Any, topics: Iterable[NewTopic], *args: Any, **options: Any
     ) -> Any:
         topics = list(topics)
-        self.created |= {topic.name: created_settings(topic) for topic in topics}
+        self._recorder.habits.created |= {
+            topic.name: created_settings(topic) for topic in topics
+        }
         fitted = [fitted_topic(topic, self._brokers) for topic in topics]
         return await original(client, fitted, *args, **options)

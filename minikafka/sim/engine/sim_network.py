@@ -50,6 +50,7 @@ class SimNetwork:
         hosts: by name, in the order of their creation.
         cuts: pairs (source, target) whose link is cut.
         default: the link between two hosts for which `set_link` was not called.
+        forwarded: the address that a connection reaches in place of another one.
         noted: addresses that unconnected sockets will connect to.
         random: draws the delays, losses and splits of segments.
         taps: called with (connection, side, bytes) for each write; side 0 opened the connection.
@@ -60,6 +61,7 @@ class SimNetwork:
         self.loop = loop
         self.hosts: dict[str, Host] = {}
         self.default = Link()
+        self.forwarded: dict[tuple[str, int], tuple[str, int]] = {}
         self.noted: dict[socket.socket, Any] = {}
         self.taps: list[Callable[[int, int, bytes], None]] = []
         self.connection_taps: list[Callable[[int, int], None]] = []
@@ -274,6 +276,7 @@ class SimNetwork:
         Raises:
             OSError: refused, timed out, or no such host.
         """
+        ip, port = self.forwarded.get((ip, port), (ip, port))
         source, target = self.loop.here, self._by_ip.get(ip)
         if target is None:
             raise OSError(errno.EHOSTUNREACH, f"no simulated host {ip}")

@@ -22,7 +22,8 @@ def test_finding_is_told_with_how_to_have_it_again(capsys: pytest.CaptureFixture
     """Runs with the same cause are one finding."""
     arguments = ["check", "shop:main", "--topic", "orders:2", "--output", "invoices"]
     assert main([*arguments, "--runs", "4"]) == 1
-    summary, *rest = capsys.readouterr().out.splitlines()
+    basis, summary, *rest = capsys.readouterr().out.splitlines()
+    assert basis == "Without faults, 50 of 50 records have a result in the topic invoices"
     assert re.fullmatch(r"4 runs in \d+ s: 4 records lost in 2 runs", summary)
     assert rest == [
         "",
@@ -32,7 +33,9 @@ def test_finding_is_told_with_how_to_have_it_again(capsys: pytest.CaptureFixture
         "Why: of a reason.",
         "Cure: one",
         "  or: another",
-        "Again: minikafka check shop:main --topic orders:2 --records 50 --output invoices --seed 1",
+        "Again: minikafka check shop:main --topic orders:2 --output invoices --seed 1",
+        "",
+        "Covered: a kill",
     ]
 
 
@@ -40,6 +43,11 @@ def test_json_is_one_object(capsys: pytest.CaptureFixture[str]) -> None:
     """`--seed` runs one seed only."""
     assert main(["check", "shop:main", "--seed", "3", "--json"]) == 1
     assert json.loads(capsys.readouterr().out) == {
+        "basis": "Without faults, 50 of 50 records have a result in the topic invoices",
+        "accepted": [],
+        "remarks": [],
+        "covered": {"a kill": [3]},
+        "not_covered": {},
         "runs": 1,
         "findings": [
             {
@@ -59,40 +67,45 @@ def test_json_is_one_object(capsys: pytest.CaptureFixture[str]) -> None:
 
 def test_setting_that_prevents_a_finding_is_told(capsys: pytest.CaptureFixture[str]) -> None:
     """The stand-in for the run finds nothing with the setting."""
-    arguments = ["check", "reader", "--topic", "orders"]
+    arguments = ["check", "shop:reader", "--topic", "orders"]
     assert main([*arguments, "--runs", "30"]) == 1
     printed = capsys.readouterr().out
     assert (
         "\nTried: with isolation_level=read_committed, it did not happen in 20 runs\n"
         in printed
     )
-    assert re.match(r"2\d runs in ", printed), "25 runs after the first finding are enough"
+    assert re.search(r"\n2\d runs in ", printed), "25 runs after the first finding are enough"
+    assert main([*arguments, "--runs", "3"]) == 1
+    assert "it did not happen in 3 runs" in capsys.readouterr().out
 
 
 def test_repeats_can_be_accepted(capsys: pytest.CaptureFixture[str]) -> None:
     """Without a transaction, an application cannot avoid them."""
-    arguments = ["check", "repeater", "--topic", "orders", "--runs", "2"]
+    arguments = ["check", "shop:repeater", "--topic", "orders", "--runs", "2"]
     assert main(arguments) == 1
     assert "1 record repeated" in capsys.readouterr().out
     assert main([*arguments, "--at-least-once"]) == 0
-    assert "nothing lost" in capsys.readouterr().out
+    assert "nothing lost; --at-least-once accepts 1 record repeated" in capsys.readouterr().out
 
 
 def test_nothing_found(capsys: pytest.CaptureFixture[str]) -> None:
     """The exit code is 0."""
-    assert main(["check", "clean", "--runs", "2"]) == 0
-    assert capsys.readouterr().out.endswith("s: nothing lost, nothing repeated\n")
+    assert main(["check", "shop:clean", "--runs", "2"]) == 0
+    assert "s: nothing lost, nothing repeated\n" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
     ("arguments", "complaint"),
     [
-        (["wrong"], "wrong is wrong"),
-        (["idle"], "the application reads no topic as a group: name its input topics"),
-        (["mute"], "the application processed nothing without faults: it wrote to no topic"),
-        (["broken"], "the application cannot be simulated: Leak: a thread"),
-        (["shop", "--topic", "a:0"], "--topic must look like NAME or NAME:PARTITIONS"),
-        (["shop", "--topic", "a", "--output", "a"], "--output a is also an input topic"),
+        (["shop:wrong"], "wrong is wrong"),
+        (["shop:idle"], "the application reads no topic as a group: name its input topics"),
+        (
+            ["shop:mute"],
+            "the application processed nothing without faults: it wrote to no topic",
+        ),
+        (["shop:broken"], "the application cannot be simulated: Leak: a thread"),
+        (["shop:main", "--topic", "a:0"], "--topic must look like NAME or NAME:PARTITIONS"),
+        (["shop:main", "--topic", "a", "--output", "a"], "--output a is also an input topic"),
     ],
 )
 def test_what_cannot_be_checked_exits_with_2(

@@ -116,8 +116,8 @@ FAILOVER = ("bench", "failover")
             "minikafka check: put -- before a program: minikafka check -- python worker.py\n",
         ),
         (
-            ["check", "--config", "a=b", "--", "true"],
-            "minikafka check: leave out --config: it works with simulated applications",
+            ["check", "shop:main", "--before", "true"],
+            "minikafka check: --before needs a real process",
         ),
         (
             ["check", "json:loads", "--config", "min.insync.replica=1"],

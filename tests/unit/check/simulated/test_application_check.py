@@ -19,20 +19,19 @@ def test_finding_is_raised_with_its_story() -> None:
     """The message has the command that shows the finding again."""
     with pytest.raises(AssertionError, match="Lost: order-1 ") as failure:
         sim.check_application("shop:main", topics={"orders": 2}, output="invoices", runs=2)
-    assert str(failure.value).endswith(
-        "Again: minikafka check shop:main --topic orders:2 --records 50 --output invoices --seed 1"
-    )
+    again = "minikafka check shop:main --topic orders:2 --records 50 --output invoices --seed 1"
+    assert f"Again: {again}\n" in str(failure.value)
     assert isinstance(failure.value, sim.ApplicationFailed)
     assert [each.anomaly for each in failure.value.findings] == ["lost"]
 
 
 def test_clean_application_passes() -> None:
     """So does one that repeats records, if this is accepted."""
-    sim.check_application("clean", runs=2)
-    sim.check_application("repeater", runs=2, at_least_once=True)
+    sim.check_application("shop:clean", runs=2)
+    sim.check_application("shop:repeater", runs=2, at_least_once=True)
 
 
 def test_application_that_does_nothing_is_refused() -> None:
     """A test of it would always pass."""
     with pytest.raises(ValueError, match="processed nothing without faults"):
-        sim.check_application("mute")
+        sim.check_application("shop:mute")

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import socket
+import sys
 from collections.abc import Iterator
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from minikafka.check.simulated import application_check
 from minikafka.cli import main
+from minikafka.sim.runner import dask_seeds
 from minikafka.sim.runner.dask_seeds import run_seeds_on_dask
 from minikafka.sim.runner.job import Job, JobRefused
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
+from tests.house.tree import ROOT
 
 distributed = pytest.importorskip("distributed", reason="Dask is not installed")
 
@@ -55,7 +60,7 @@ def test_command_runs_there(scheduler: str, capsys: pytest.CaptureFixture[str]) 
     assert capsys.readouterr().out.startswith("trials seeds=2 ok=2 violations=0")
 
 
-@pytest.mark.parametrize("application", ["shop:main", "reader", "clean"])
+@pytest.mark.parametrize("application", ["shop:main", "shop:reader", "shop:clean"])
 def test_check_has_the_same_report(
     application: str,
     scheduler: str,
@@ -108,11 +113,45 @@ def test_scheduler_that_does_not_answer_is_named(capsys: pytest.CaptureFixture[s
     assert f"no Dask scheduler answers at {address}" in capsys.readouterr().err
 
 
-def test_program_runs_on_this_machine(capsys: pytest.CaptureFixture[str]) -> None:
-    """Its processes and sockets are real."""
-    arguments = ["check", "--engine", "dask", "--scheduler", "a:1", "--", "python", "worker.py"]
-    assert main(arguments) == 2
-    assert (
-        "leave out --engine: it works with simulated applications, not with programs"
-        in capsys.readouterr().err
-    )
+@pytest.mark.slow
+@pytest.mark.time_limit(120)
+def test_program_runs_there(scheduler: str, capsys: pytest.CaptureFixture[str]) -> None:
+    """A worker starts the cluster and the processes of each run."""
+    program = [
+        sys.executable,
+        str(ROOT / "tests/support/program_with_mistake.py"),
+        "commit-first",
+    ]
+    arguments = ["check", "--topic", "orders", "--seed", "0", "--scheduler", scheduler]
+    assert main([*arguments, "--", *program]) == 1
+    assert "Lost: order-" in capsys.readouterr().out
+
+
+def test_each_checkout_runs_its_own_code(
+    scheduler: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Two checkouts have a module of the same name, and a worker runs the jobs of both."""
+    for name in ("first", "second"):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "same_name.py").write_text(
+            "from minikafka.sim.runner.job import Report\n"
+            f"def run(seed, trace_file=None): return Report(seed, text={name!r})\n"
+        )
+        before = list(sys.path)
+        path = [str(tmp_path / name), *dask_seeds._own_path()]
+        with monkeypatch.context() as patch:
+            patch.setattr(dask_seeds, "_own_path", lambda path=path: path)
+            (report,) = run_seeds_on_dask(Job("same_name:run"), [0], scheduler)
+        assert (report.text, sys.path) == (name, before)
+
+
+def test_job_ends_with_the_last_worker(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Dask itself would wait for another worker."""
+    monkeypatch.setattr(dask_seeds, "LOOK_S", 0)
+    monkeypatch.setattr(dask_seeds, "RETURN_S", -1)
+    workers = {"one": 2}
+    cluster = dask_seeds.DaskCluster(SimpleNamespace(nthreads=lambda: workers), "a:1")
+    cluster.check_workers()
+    workers.clear()
+    with pytest.raises(WorkerFailed, match="has lost its last worker"):
+        cluster.check_workers()

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from minikafka.check.application_run import Position, RunStep
-from minikafka.check.input_records import record_names
-from minikafka.check.simulated.step_recorder import StepRecorder
+from minikafka.check.step_recorder import StepRecorder
 
 
 def test_commit_of_a_dead_process_comes_before_its_end() -> None:
     """The next process reads an offset whose commit nobody heard of."""
-    recorder = StepRecorder(lambda: 1.0, record_names(["order"]))
+    recorder = StepRecorder(lambda: 1.0, ["orders"])
     recorder.add("received", position=Position("orders", 0, 4))
     recorder.committing += 1
     recorder.ended("killed")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.check.simulated.application_trial import check_importable
+from minikafka.check.simulated.application_loading import load_application
 
 
 @pytest.mark.parametrize(
@@ -19,9 +19,9 @@ from minikafka.check.simulated.application_trial import check_importable
 def test_wrong_application_is_refused(application: str, complaint: str) -> None:
     """The message names what is wrong."""
     with pytest.raises(ValueError, match=complaint):
-        check_importable(application)
+        load_application(application)
 
 
 def test_async_function_is_accepted() -> None:
     """It need not be called `main`."""
-    check_importable("asyncio:sleep")
+    assert load_application("asyncio:sleep").__name__ == "sleep"
