@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_anomalies import application_anomalies
-from minikafka.check.application_run import ApplicationRun, Position, RunStep, StepKind
+from minikafka.check.application_run import ApplicationRun, Habits, Position, RunStep, StepKind
 
 FIRST, SECOND = Position("orders", 0, 0), Position("orders", 0, 1)
 INPUTS = {"order-1": FIRST, "order-2": SECOND}
@@ -122,7 +122,11 @@ def test_record_without_a_commit_is_stuck() -> None:
     [
         ([RECEIVED, SENT], AnomalyCause.RETRY),
         ([RECEIVED, SENT, SENT], AnomalyCause.SENT_AGAIN),
-        ([RECEIVED, SENT, ("killed", None), RECEIVED, SENT], AnomalyCause.COMMIT_LATE),
+        (
+            [RECEIVED, SENT, ("killed", None), ("resumed", 0), RECEIVED, SENT],
+            AnomalyCause.COMMIT_LATE,
+        ),
+        ([RECEIVED, SENT, ("killed", None), RECEIVED, SENT], AnomalyCause.FROM_BEGINNING),
         ([RECEIVED, SENT, RECEIVED, SENT], AnomalyCause.READ_AGAIN),
         ([RECEIVED, SENT, ("resumed", 0), RECEIVED, SENT], AnomalyCause.REBALANCED),
         ([RECEIVED, SENT, ("resumed", 9), RECEIVED, SENT], AnomalyCause.BEHIND_END),
@@ -140,9 +144,9 @@ def test_cause_of_a_repetition(
 
 def test_application_that_ignores_copies_has_forgotten_a_record() -> None:
     """Only a restart lets it process the record again."""
-    given = steps(RECEIVED, SENT, ("killed", None), RECEIVED, SENT)
+    given = steps(RECEIVED, SENT, ("killed", None), ("resumed", 0), RECEIVED, SENT)
     outputs = {"order-1": [RESULT, OTHER], "order-2": [RESULT]}
-    run = ApplicationRun(given, INPUTS, outputs, ignores_copies=True)
+    run = ApplicationRun(given, INPUTS, outputs, habits=Habits(ignores_copies=True))
     assert causes(run) == [("duplicated", "order-1", AnomalyCause.FORGOTTEN)]
 
 

@@ -1,22 +1,94 @@
-"""Names of input records in the results of a program."""
+"""Input records from templates and files, and their ids in results."""
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
+from typing import Any
+
 import pytest
 
-from minikafka.check.input_records import record_names
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import read_options
+from minikafka.check.input_records import InputRecord, input_of, input_sources, record_names
+
+
+def records(**given: Any) -> list[InputRecord]:
+    """Return the input records for some options."""
+    options = read_options("shop:main", {"topic": "orders", **given})
+    return input_of(options, input_sources(options), options.topics).records
 
 
 @pytest.mark.parametrize(
-    ("value", "names"),
+    ("text", "names"),
     [
-        (b'{"id": "order-37"}', ("order-37",)),
-        ("order-3, order-4 and order-3", ("order-3", "order-4")),
-        ({"order": "order-5"}, ("order-5",)),
-        (b"reorder-3 order-3a pre-order-3 order-", ()),
-        (None, ()),
+        ('{"id": "ORDER-37"}', ("order-37",)),
+        ("order-3, payment-4 and order-3", ("order-3", "payment-4")),
+        ("reorder-3 order-3a pre-order-3 order- orders-1", ()),
+        ("", ()),
     ],
 )
-def test_names_in_a_value(value: object, names: tuple[str, ...]) -> None:
-    """A name is found once, as a whole word, in bytes, texts and objects."""
-    assert record_names(["order", "payment"])(value) == names
+def test_names_in_a_text(text: str, names: tuple[str, ...]) -> None:
+    """A name is found once, as a whole word, in any letter case."""
+    assert record_names(["orders", "payments"], text) == names
+
+
+def test_template_fills_value_key_and_headers() -> None:
+    """Records with the same key share a partition."""
+    found = records(input="id={id} {n} {x}", key="user{n%2}", header="trace={id}", records=6)
+    assert (found[2].value, found[2].key, found[2].headers) == (
+        b"id=order-3 3 {x}",
+        b"user1",
+        (("trace", b"order-3"),),
+    )
+    assert len({(each.key, each.partition) for each in found}) == 2
+    assert {each.partition for each in records()} == {0, 1, 2}
+    assert {each.key for each in records(key="")} == {None}
+
+
+def test_each_topic_has_its_template() -> None:
+    """A template without a topic is for the other topics."""
+    found = records(
+        topic=["orders", "payments"], input=["payments=paid {id}", "{id}"], records=2
+    )
+    assert [(each.topic, each.value) for each in found] == [
+        ("payments", b"paid payment-1"),
+        ("orders", b"order-2"),
+    ]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_file_has_a_value_in_each_line(tmp_path: Path, encoding: str) -> None:
+    """A byte-order mark and CRLF are no part of it, and it is no template."""
+    (tmp_path / "in").write_bytes("café\r\n\r\n{id}\r\n".encode(encoding))
+    assert [each.value for each in records(folder=tmp_path, input="@in")] == [
+        "café".encode(),
+        b"{id}",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("data", "message"), [(b"\n", "no records"), (b"a\n\xe9", "line 2 .* not UTF-8")]
+)
+def test_wrong_file(tmp_path: Path, data: bytes, message: str) -> None:
+    """The error says what is wrong."""
+    (tmp_path / "in").write_bytes(data)
+    with pytest.raises(CheckImpossible, match=message):
+        records(folder=tmp_path, input="@in")
+
+
+def test_consumed_record_is_kept_whole(tmp_path: Path) -> None:
+    """A line of `consume --format json` gives topic, key, binary value, headers and time."""
+    line = {
+        "topic": "orders",
+        "partition": 4,
+        "offset": 7,
+        "key": "k",
+        "value": {"base64": "/wA="},
+    }
+    (tmp_path / "in").write_text(
+        json.dumps(line | {"headers": [["h", None]], "timestamp_ms": 5})
+    )
+    assert records(folder=tmp_path, input="@in", topic=None) == [
+        InputRecord("order-1", "orders", 1, b"k", b"\xff\0", (("h", None),), 5)
+    ]

@@ -1,57 +1,59 @@
-"""What can still become of the records of a run."""
+"""For how long a run waits for a silent program."""
 
 from __future__ import annotations
 
-from minikafka.check.application_run import Position
-from minikafka.check.input_records import record_names
-from minikafka.check.process.program_steps import ProgramSteps
-from minikafka.check.process.run_progress import RecordProgress, RunProgress
+from types import SimpleNamespace
+from typing import Any
 
-FIRST = Position("orders", 0, 0)
+from minikafka.check.application_run import Habits, Position
+from minikafka.check.baseline import Baseline
+from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.run_progress import DONE_S, LONG_S, SETTLE_S, SHORT_S, RunProgress
+from minikafka.check.results import Result
+from minikafka.check.step_recorder import StepRecorder
 
-
-def progress(*, commits: bool = True) -> tuple[ProgramSteps, RunProgress]:
-    """Return a run with one record."""
-    steps = ProgramSteps(lambda: 0.0, record_names([]), (), lambda _: None, prints=False)
-    steps.inputs["order-1"] = FIRST
-    return steps, RunProgress(steps, ["invoices"], {}, commits=commits)
-
-
-def test_record_is_done_with_result_and_commit() -> None:
-    """Before the commit, a kill would bring it back."""
-    steps, run = progress()
-    assert run.states() == {RecordProgress.OPEN}
-    steps.stored["audit"]["order-1"] += 1
-    assert run.states() == {RecordProgress.OPEN}
-    steps.stored["invoices"]["order-1"] += 1
-    assert run.states() == {RecordProgress.OPEN}
-    steps.committed["orders", 0] = 1
-    assert run.states() == {RecordProgress.DONE}
-    assert run.is_committed()
+PLACE = ("orders", 0)
+INPUTS = {"order-1": Position(*PLACE, 0), "order-2": Position(*PLACE, 1)}
 
 
-def test_record_is_done_with_its_result_if_no_commit_is_due() -> None:
-    """The timer of auto-commit would take seconds."""
-    steps, run = progress(commits=False)
-    steps.stored["invoices"]["order-1"] += 1
-    assert run.states() == {RecordProgress.DONE}
-    assert not run.is_committed()
+def progress(*done: str) -> tuple[StepRecorder, BrokerView, RunProgress]:
+    """Return a run that has fetched two records, and has the invoices of some."""
+    steps = StepRecorder(lambda: 0.0, ["orders"])
+    steps.inputs |= INPUTS
+    view = BrokerView(steps)
+    view.positions[PLACE] = 2
+    found = [Result(Position("invoices", 0, n), None, name) for n, name in enumerate(done)]
+    audit = Result(Position("audit", 0, 0), None, "order-1")
+    results: Any = SimpleNamespace(version=1, results=[audit, *found])
+    counts = {name: {"invoices": (1, 1)} for name in INPUTS}
+    baseline = Baseline(["orders"], ["invoices"], habits=Habits(located=[PLACE]), counts=counts)
+    return steps, view, RunProgress(steps, view, results, baseline, 60)
+
+
+def test_run_is_done_with_results_and_commits() -> None:
+    """It does not wait for the timer of auto-commit, which would take seconds."""
+    steps, _, run = progress(*INPUTS)
+    assert (run.patience_s(), run.is_committed) == (SHORT_S, False)
+    steps.committed[PLACE] = 2
+    assert (run.patience_s(), run.is_committed) == (DONE_S, True)
 
 
 def test_record_of_an_aborted_transaction_is_not_awaited() -> None:
     """A program that reads committed records never receives it."""
-    steps, run = progress()
+    assert progress("order-2")[2].lacking() == ["order-1"]
+    steps, _, run = progress("order-2")
     steps.aborted["order-1"] = None
-    assert run.states() == set()
+    assert run.lacking() == []
 
 
 def test_record_is_lost_when_its_process_has_ended() -> None:
     """Until the next process reads on behind it, the result may still come."""
-    steps, run = progress()
-    steps.received.add(FIRST)
-    steps.committed["orders", 0] = 1
-    assert run.states() == {RecordProgress.ABANDONED}
-    steps.started()
-    assert run.states() == {RecordProgress.ABANDONED}
-    steps.resumed["orders", 0] = 1
-    assert run.states() == {RecordProgress.LOST}
+    steps, view, run = progress("order-2")
+    run.canaries = ["order-2"]
+    view.received[INPUTS["order-1"]] = 1
+    assert run.patience_s() == LONG_S
+    view.received.clear()
+    view.positions.clear()
+    assert run.patience_s() == LONG_S
+    steps.committed[PLACE] = 2
+    assert run.patience_s() == SETTLE_S

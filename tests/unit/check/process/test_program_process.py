@@ -1,0 +1,51 @@
+"""A command ends with every process that it has started."""
+
+from __future__ import annotations
+
+import asyncio
+import shutil
+from contextlib import suppress
+from pathlib import Path
+
+import psutil
+import pytest
+
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.process.program_process import ProcessTree
+
+CHILD = "sh -c 'echo $$; exec sleep 600'"
+
+
+def runs(process: psutil.Process) -> bool:
+    """Return True if a process has not ended."""
+    with suppress(psutil.NoSuchProcess):
+        return bool(process.is_running() and process.status() != psutil.STATUS_ZOMBIE)
+    return False
+
+
+@pytest.mark.skipif(
+    not (shutil.which("setsid") and shutil.which("timeout")), reason="needs setsid and timeout"
+)
+@pytest.mark.parametrize("ending", ["wait", "exit"])
+async def test_whole_tree_ends(tmp_path: Path, ending: str) -> None:
+    """Also children in another session or process group, and those whose parent has ended."""
+    lines: asyncio.Queue[str] = asyncio.Queue()
+    tree = ProcessTree(lambda _, line: lines.put_nowait(line))
+    command = f"setsid {CHILD} & timeout 600 {CHILD} & {CHILD} & (setsid {CHILD} &); {ending}"
+    await tree.start(command, {}, str(tmp_path))
+    try:
+        children = [psutil.Process(int(await lines.get())) for _ in range(4)]
+        assert all(map(runs, children))
+    finally:
+        await tree.close()
+    left = list(filter(runs, children))
+    for each in left:
+        each.kill()
+    assert not left
+    assert tree.exit_code is not None
+
+
+async def test_program_that_does_not_exist(tmp_path: Path) -> None:
+    """The error names it."""
+    with pytest.raises(CheckImpossible, match=r"cannot start \./missing"):
+        await ProcessTree(lambda *_: None).start(["./missing"], {}, str(tmp_path))

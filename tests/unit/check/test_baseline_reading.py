@@ -1,0 +1,86 @@
+"""What the runs without faults show."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+import pytest
+
+from minikafka.check.application_run import Position, RunStep
+from minikafka.check.baseline import Baseline
+from minikafka.check.baseline_reading import baseline_of
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.results import COMMAND, Result
+
+INPUTS = {f"order-{n}": Position("orders", 0, n) for n in range(50)}
+STEPS = [RunStep(1, "received"), RunStep(2, "committed", position=Position("orders", 0, 50))]
+
+
+def run(values: Iterable[str], place: str = "invoices", **more: Any) -> ObservedRun:
+    """Return a run that has committed 50 records, and has these results."""
+    partition = -1 if " " in place else 0
+    results = [
+        Result(Position(place, partition, n), None, each) for n, each in enumerate(values)
+    ]
+    return ObservedRun(STEPS, INPUTS, results, **more)
+
+
+def baseline(*runs: ObservedRun, **options: Any) -> Baseline:
+    """Return the baseline of a program."""
+    return baseline_of(CheckOptions(program=("worker",), **options), ["orders"], runs)
+
+
+def test_basis_says_how_few_records_have_a_result() -> None:
+    """A filter drops some records in each run, and another record may have two results."""
+    few = run([*list(INPUTS)[:5], "order-0"])
+    found = baseline(few, few)
+    assert found.basis == "Without faults, 5 of 50 records have a result in the topic invoices"
+    assert [found.counts[f"order-{n}"]["invoices"] for n in (0, 1, 5)] == [
+        (2, 2),
+        (1, 1),
+        (0, 0),
+    ]
+    assert found.remarks[0].startswith("45 of 50 records had no result")
+
+
+@pytest.mark.parametrize(
+    ("runs", "options", "message"),
+    [
+        ([ObservedRun([], INPUTS, [])], {}, "it received no record of orders"),
+        ([run(["done"])], {"compare": "ids"}, "no result contains the id"),
+        ([run(INPUTS, "orders-dlq")], {}, "only dead letters, to orders-dlq.*--input"),
+        ([run([], errors=50)], {}, "50 errors for 50 records"),
+        ([run([], sinks=["shop.db"])], {}, "it uses shop.db: add --results"),
+        ([run(INPUTS), run([])], {}, "the runs share state"),
+        (
+            [run(INPUTS, COMMAND), run(INPUTS, COMMAND, before=run(INPUTS, COMMAND).results)],
+            {"results": "cat rows"},
+            "the runs share state.*--before",
+        ),
+        ([run(INPUTS)], {"ignore": ("time",)}, "no result has the field time"),
+    ],
+)
+def test_program_that_cannot_be_checked(
+    runs: list[ObservedRun], options: dict[str, Any], message: str
+) -> None:
+    """The error gives the reason, instead of a verdict that may be wrong."""
+    with pytest.raises(CheckImpossible, match=message):
+        baseline(*runs, **options)
+
+
+@pytest.mark.parametrize("word", ["order", "item"])
+def test_times_and_uuids_are_ignored(word: str) -> None:
+    """With ids and without; other values still count."""
+
+    def of_day(day: int, cents: int = 5) -> ObservedRun:
+        return run(
+            f'{{"id": "{word}-{n}", "cents": {cents}, "at": "2026-01-0{day}T10:00:00Z", "uuid": "{day:08x}-0000-4000-8000-{n:012x}"}}'
+            for n in range(50)
+        )
+
+    found = baseline(of_day(1), of_day(2))
+    assert found.differences(of_day(3).results) == ([], [])
+    assert len(found.differences(of_day(3, cents=6).results)[0]) == 50

@@ -1,0 +1,80 @@
+"""The options of a check, and the errors for wrong ones."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import read_options
+
+PROJECT = """
+[tool.minikafka.check.shop]
+program = "python 'my app.py'"
+topic = { orders = 2 }
+env = { BROKER = "{address}" }
+at-least-once = true
+runs = 5
+
+[tool.minikafka.check.typo]
+recrods = 5
+"""
+
+
+@pytest.fixture(autouse=True)
+def _project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "pyproject.toml").write_text(PROJECT)
+    (tmp_path / "src").mkdir()
+    monkeypatch.chdir(tmp_path / "src")
+
+
+def test_table_gives_the_options(tmp_path: Path) -> None:
+    """Its folder is that of the file, and a given option replaces its own."""
+    options = read_options("shop", {"runs": 2, "topic": None})
+    assert (options.program, options.topics) == (("python", "my app.py"), {"orders": 2})
+    assert (options.env, options.at_least_once) == (("BROKER={address}",), True)
+    assert (options.seeds, Path(options.folder)) == (range(2), tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("name", "given", "message"),
+    [
+        ("other", {}, "its checks are: shop, typo"),
+        ("typo", {}, "unknown option recrods.*records"),
+        (None, {}, "name an application"),
+        ("app:main", {"program": "worker"}, "not both"),
+        ("app:main", {"before": "true"}, "--before needs a real process"),
+        ("app:main", {"fault": "pause"}, "--fault pause needs a real process"),
+        ("shop", {"records": 0}, "--records is wrong"),
+        ("shop", {"compare": "some"}, "must be ids, all or last"),
+        ("shop", {"topic": "orders:0"}, "NAME:PARTITIONS"),
+        ("shop", {"output": "orders"}, "also an input topic"),
+        ("shop", {"env": "A"}, "NAME=VALUE"),
+        ("shop", {"env": "A={adress}"}, "unknown placeholder"),
+        ("shop", {"results": "http"}, "needs the placeholder"),
+        ("shop", {"address": "localhost"}, "HOST:PORT"),
+        ("shop", {"feed": "true", "key": "a"}, "leave out --key"),
+        ("shop", {"fault": "fire"}, "no fault 'fire'"),
+        ("shop", {"skip_fault": "all"}, "leaves no fault"),
+        ("shop", {"junit": "missing/a.xml"}, "cannot write"),
+    ],
+)
+def test_wrong_option(name: str | None, given: dict[str, Any], message: str) -> None:
+    """It gets one line."""
+    with pytest.raises(CheckImpossible, match=message) as caught:
+        read_options(name, given)
+    assert "\n" not in str(caught.value)
+
+
+def test_command_that_repeats_a_run() -> None:
+    """It is quoted for the shell, and leaves out what the table has."""
+    assert (
+        read_options("shop", {"records": 9}).again(3)
+        == "minikafka check shop --records 9 --seed 3"
+    )
+    options = read_options(
+        None, {"program": ["a", "b c"], "key": "$x", "at_least_once": True, "runs": 9}
+    )
+    assert options.again(0) == "minikafka check --key '$x' --at-least-once --seed 0 -- a 'b c'"

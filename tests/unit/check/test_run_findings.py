@@ -1,0 +1,109 @@
+"""The findings of one run, by its baseline."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+import pytest
+
+from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.application_run import Habits, Position, RunStep
+from minikafka.check.baseline_reading import baseline_of
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.results import Result
+from minikafka.check.run_findings import run_findings
+
+INPUTS = {f"order-{n}": Position("orders", 0, n) for n in range(4)}
+RECEIVED = [RunStep(1, "received", (name,), position) for name, position in INPUTS.items()]
+COMMITTED = RunStep(3, "committed", position=Position("orders", 0, 4))
+KILLED = [*RECEIVED, COMMITTED, RunStep(4, "killed")]
+
+
+def run(values: Iterable[str], steps: list[RunStep], **more: Any) -> ObservedRun:
+    """Return a run of a process whose results have one key."""
+    results = [Result(Position("totals", 0, n), "shop", each) for n, each in enumerate(values)]
+    return ObservedRun(steps, INPUTS, results, Habits(sees_calls=False, commits=1), **more)
+
+
+def judged(
+    faulty: ObservedRun, *calm: ObservedRun, **options: Any
+) -> list[tuple[str, str, str]]:
+    """Return the anomaly, the record and the name of the cause of each finding."""
+    baseline = baseline_of(CheckOptions(program=("worker",), **options), ["orders"], calm)
+    assert not run_findings(calm[-1], baseline, "worker", 0)
+    causes = {cause.sentence: cause.name for cause in AnomalyCause}
+    return [
+        (each.anomaly, each.record, causes[each.cause])
+        for each in run_findings(faulty, baseline, "worker", 1)
+    ]
+
+
+@pytest.mark.parametrize(
+    ("totals", "steps", "cause"),
+    [("1212", KILLED, "STATE_LOST"), ("12345", [RECEIVED[0], *KILLED], "COUNTED_TWICE")],
+)
+def test_wrong_last_total(totals: str, steps: list[RunStep], cause: str) -> None:
+    """It is too low after a loss of state, and too high after a repeat."""
+    calm = run("1234", [*RECEIVED, COMMITTED])
+    assert judged(run(totals, steps), calm, calm, compare="last") == [
+        ("different", "shop", cause)
+    ]
+
+
+def test_wrong_total_with_ids() -> None:
+    """Each record has its result, and the total depends on their order, but not at the end."""
+
+    def totals(order: str, values: str) -> ObservedRun:
+        pairs = zip(order, values, strict=True)
+        return run((f'{{"id": "order-{n}", "total": {total}}}' for n, total in pairs), KILLED)
+
+    calm = totals("0123", "2468"), totals("3210", "2468")
+    assert judged(totals("1032", "2468"), *calm) == []
+    assert judged(totals("0123", "2424"), *calm) == [("different", "order-3", "STATE_LOST")]
+
+
+def test_loss_without_ids_is_named_by_its_owner() -> None:
+    """A run that got one record at a time shows which result belongs to it."""
+    calm = run("abcd", [*RECEIVED, COMMITTED])
+    calm.owners = list(zip(INPUTS, calm.results, strict=True))
+    assert judged(run("abd", KILLED), calm, calm) == [("lost", "order-2", "COMMITTED_EARLY")]
+
+
+def test_record_that_latest_skips_is_lost_and_not_stuck() -> None:
+    """Without a committed offset, the next process begins behind it."""
+    steps = [
+        *RECEIVED[:3],
+        RunStep(2, "killed"),
+        RunStep(2.5, "stored", ("order-3",), INPUTS["order-3"], "broker 1"),
+        RunStep(3, "started"),
+        RunStep(4, "resumed", position=Position("orders", 0, -1)),
+        RunStep(5, "began", position=Position("orders", 0, 4)),
+    ]
+    done, calm = list(INPUTS)[:3], run(INPUTS, KILLED)
+    assert judged(run(done, steps), calm) == [("lost", "order-3", "SKIPPED")]
+    assert judged(run(done, steps[:-2]), calm) == [("stuck", "order-3", "NOT_REACHED")]
+
+
+@pytest.mark.parametrize(
+    ("error", "transactional", "cause"),
+    [
+        ("INVALID_RECORD", False, "ERROR_SWALLOWED"),
+        ("INVALID_RECORD", True, "CLIENT_COMMITTED"),
+        ("OUT_OF_ORDER_SEQUENCE_NUMBER", False, "SEQUENCE_GAP"),
+    ],
+)
+def test_client_library_as_the_cause(error: str, transactional: bool, cause: str) -> None:
+    """The application is not blamed for what its client does after a refusal."""
+    calm = run(INPUTS, KILLED)
+    calm.habits.transactional = transactional
+    steps = [
+        *RECEIVED,
+        RunStep(2, "sent", number=1),
+        RunStep(2, "refused", text=error, number=1),
+        COMMITTED,
+    ]
+    assert judged(run(list(INPUTS)[:3], steps, sent={1: calm.results[3]}), calm) == [
+        ("lost", "order-3", cause)
+    ]

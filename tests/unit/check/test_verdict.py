@@ -1,0 +1,45 @@
+"""The words of a verdict."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.findings import Finding
+from minikafka.check.verdict import Verdict, verdict_of
+
+
+def verdict(*findings: Finding, at_least_once: bool = False) -> Verdict:
+    """Return the verdict of two runs with a kill."""
+    options = CheckOptions(application="shop:main", at_least_once=at_least_once)
+    runs = [(0, ["a kill after a commit"], findings), (1, ["a kill before a fetch"], ())]
+    return verdict_of(options, "The basis", runs, ["a remark"], {"SIGTERM": "a reason"})
+
+
+def test_basis_is_first_and_coverage_is_last() -> None:
+    """So a reader sees what `nothing lost` is worth."""
+    assert verdict().text().splitlines() == [
+        "The basis",
+        "2 runs in 0 s: nothing lost, nothing repeated",
+        "",
+        "Remark: a remark",
+        "Covered: a kill after a commit and before a fetch. Not covered: SIGTERM (a reason)",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("anomaly", "cause"),
+    [("duplicated", AnomalyCause.COMMIT_LATE), ("different", AnomalyCause.COUNTED_TWICE)],
+)
+def test_at_least_once_accepts_repeats_and_says_so(anomaly: str, cause: AnomalyCause) -> None:
+    """It never says that nothing was repeated, and it accepts no loss."""
+    repeat = Finding(anomaly, "order-1", 0, [], cause.sentence, cause.cures)
+    assert len(verdict(repeat).findings) == 1
+    accepted = verdict(repeat, at_least_once=True)
+    assert not accepted.findings
+    assert "nothing lost; --at-least-once accepts 1 " in accepted.summary
+    assert "nothing repeated" not in accepted.text()
+    both = verdict(repeat, Finding("lost", "order-2", 0, [], "why", []), at_least_once=True)
+    assert [each.anomaly for each in both.findings] == ["lost"]
+    assert "nothing" not in both.summary

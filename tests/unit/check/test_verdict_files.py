@@ -1,0 +1,48 @@
+"""A verdict as JUnit XML and as HTML."""
+
+from __future__ import annotations
+
+from html import unescape
+from pathlib import Path
+from xml.etree.ElementTree import Element, parse
+
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.findings import Finding
+from minikafka.check.verdict import verdict_of
+from minikafka.check.verdict_files import write_files
+
+MARKUP = '<em a="1">é &amp; ]]></em>'
+TEXT = MARKUP + "\x1b\0\udcff"
+
+
+def options_in(folder: Path) -> CheckOptions:
+    """Return options that ask for both files."""
+    return CheckOptions(folder=str(folder), program=(TEXT,), junit="a.xml", report="a.html")
+
+
+def suite_in(folder: Path) -> Element:
+    """Return the suite of the XML, after a check that both files have the markup only as text."""
+    page = (folder / "a.html").read_text("utf-8")
+    assert "<em" not in page
+    assert MARKUP in unescape(page)
+    (suite,) = parse(folder / "a.xml").getroot()
+    assert suite.find(".//em") is None
+    assert MARKUP in "".join(suite.itertext())
+    return suite
+
+
+def test_text_of_users_stays_text(tmp_path: Path) -> None:
+    """Each fault is a test, which fails if one of its runs has a finding."""
+    options = options_in(tmp_path)
+    finding = Finding("lost", TEXT, 0, [TEXT], TEXT, [TEXT], marks=[(1.0, "stored", True)])
+    runs = [(0, ["a kill"], [finding]), (1, ["SIGTERM"], [])]
+    write_files(options, verdict_of(options, TEXT, runs, [TEXT], {"a pause": TEXT}))
+    suite = suite_in(tmp_path)
+    assert [suite.get(name) for name in ("tests", "failures", "skipped")] == ["3", "1", "1"]
+
+
+def test_check_without_a_verdict_is_an_error(tmp_path: Path) -> None:
+    """The files have the reason and the program's output."""
+    write_files(options_in(tmp_path), CheckImpossible(TEXT, [TEXT]))
+    assert suite_in(tmp_path).get("errors") == "1"
