@@ -159,7 +159,7 @@ class _Known:
         if not habits.awaits_acks and self._steps(record, "sent"):
             return AnomalyCause.NOT_ACKNOWLEDGED
         end = next((step for step in self._ended if step.at_s >= commit.at_s), None)
-        if end is not None and end.text == CLEAN_END:
+        if end is not None and end.text == CLEAN_END and not self._steps(record, "refused"):
             return AnomalyCause.NOT_FLUSHED
         is_timed = habits.commit_s is not None
         return AnomalyCause.COMMITTED_BY_TIMER if is_timed else AnomalyCause.COMMITTED_EARLY
@@ -238,10 +238,18 @@ class _Known:
         """Return why the offset after an unprocessed record was committed."""
         position = self._run.inputs[record]
         since_s = self._start_before(commit)
-        if not any(
-            since_s <= step.at_s <= commit.at_s for step in self._steps(record, "received")
-        ):
+        received = [
+            step.at_s
+            for step in self._steps(record, "received")
+            if since_s <= step.at_s <= commit.at_s
+        ]
+        if not received:
             return self._why_skipped(record, position, since_s, commit.at_s)
+        if not self._steps(record, "sent") and any(
+            received[-1] < step.at_s < commit.at_s and _offset(step) < 0
+            for step in self._resumed[position[:2]]
+        ):
+            return AnomalyCause.SKIPPED  # after a rebalance before the first commit
         sent = [step for step in self._steps(record, "sent") if step.at_s <= commit.at_s]
         answers = [self._answers[step.number] for step in sent if step.number in self._answers]
         refused = [

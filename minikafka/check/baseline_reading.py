@@ -180,7 +180,8 @@ def _given_fields(options: CheckOptions, results: Sequence[Result]) -> set[str]:
     fields = dict.fromkeys(name for each in results for name in fields_of(each))
     found = set()
     for name in options.ignore:
-        named = {each for each in fields if has_name(each, name)}
+        exact = fields.keys() & {name}
+        named = exact or {each for each in fields if has_name(each, name)}
         if fields and not named:
             known = ", ".join(list(fields)[:20])
             raise CheckImpossible(

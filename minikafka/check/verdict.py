@@ -75,7 +75,10 @@ class Verdict:
         if kills:
             faults.insert(0, f"a kill {listed(name.removeprefix('a kill ') for name in kills)}")
         text = f"Covered: {'; '.join(faults) or 'no fault'}"
-        missing = [f"{name} ({why})" for name, why in self.not_covered.items()]
+        reasons: dict[str, list[str]] = {}
+        for name, why in self.not_covered.items():
+            reasons.setdefault(why, []).append(name)
+        missing = [f"{listed(names)} ({why})" for why, names in reasons.items()]
         return f"{text}. Not covered: {'; '.join(missing)}" if missing else text
 
     def story(self, finding: Finding) -> str:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import os
+import re
 from collections import deque
 from collections.abc import Callable, Coroutine, Iterable, Sequence
-from itertools import count
+from itertools import count, pairwise
 from pathlib import PurePath
 from typing import Any, Literal, TypeVar
 
@@ -351,17 +352,13 @@ def program_name(command: Sequence[str]) -> str:
     'billing'
     """
     words = [word for part in command for word in part.split()]
-    for previous, word in zip(["", *words], words, strict=False):
-        name = PurePath(word).stem
-        if previous in ("-cp", "-classpath") or word.startswith("-") or "=" in word:
+    for previous, word in pairwise(["", *words]):
+        if previous in ("-cp", "-classpath") or not re.fullmatch(r"[\w./][\w./-]*", word):
             continue
-        if previous == "-m" or (
-            word.count(".") > 2 > word.count("/") + 1 and previous != "-jar"
-        ):
-            return word.rpartition(".")[2]
-        if (
-            name.rstrip("0123456789.") not in (*_WRAPPERS, "")
-            and name.replace("-", "").replace("_", "").replace(".", "").isalnum()
-        ):
-            return name
+        is_dotted = previous == "-m" or re.fullmatch(
+            r"(\w+\.){3,}\w+", word
+        )  # a module or a class
+        for name in reversed(word.split(".")) if is_dotted else [PurePath(word).stem]:
+            if name.rstrip("0123456789.") not in (*_WRAPPERS, ""):
+                return name
     return "the program"

@@ -349,11 +349,10 @@ class _Script:
         run, released = self._run, asyncio.Event()
         held = 0
 
-        async def hold_request() -> bool:
+        async def hold_request() -> None:
             nonlocal held
             held += 1
             await released.wait()
-            return False
 
         with ExitStack() as stack:
             stack.callback(released.set)

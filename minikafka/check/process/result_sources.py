@@ -21,8 +21,10 @@ BODY_BYTES_MAX = 64 << 20
 _NOT_RUNNABLE = (126, 127)
 """Exit codes of the shell for a command that does not exist or cannot be executed."""
 
-Interceptor: TypeAlias = Callable[[], Awaitable[bool]]
-"""Runs before a request is stored. If it returns False, the request gets 503 instead."""
+Interceptor: TypeAlias = Callable[[], Awaitable[bool | None]]
+"""Runs before a request is stored. If it returns False, the request gets 503 instead.
+If it returns None, the request has not arrived.
+"""
 
 
 class CommandResults:
@@ -122,8 +124,9 @@ class HttpReceiver:
         for value in elements(body) or [""]:
             result = Result(Position(RECEIVER, -1, len(recorder.sent) + 1), key, value)
             sent[recorder.send(RECEIVER, result)] = result
-        if self.intercept is not None and not await self.intercept():
-            for number in sent:
+        is_stored = self.intercept is None or await self.intercept()
+        if not is_stored:
+            for number in () if is_stored is None else sent:
                 recorder.add("refused", text="503", number=number)
             return web.json_response({"error": "unavailable"}, status=503)
         for number, result in sent.items():

@@ -29,7 +29,14 @@ from minikafka.check.input_records import CheckInput, record_names
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.placeholders import filled
 from minikafka.check.registry_client import RegistryClient, with_schema_ids
-from minikafka.check.results import LOGS, LogResults, Result, ResultDecoder, TopicResults
+from minikafka.check.results import (
+    LOGS,
+    LogResults,
+    Result,
+    ResultDecoder,
+    ResultSource,
+    TopicResults,
+)
 from minikafka.check.run_findings import assigned_run, run_findings
 from minikafka.check.simulated.application_faults import ApplicationFaults
 from minikafka.check.simulated.application_feed import ApplicationFeed
@@ -555,9 +562,8 @@ class _Trial:
 
     async def _read(self) -> list[Result]:
         """Return the results of all sources."""
-        return [
-            e for source in (self._topics, *self._logs.values()) for e in await source.read()
-        ]
+        sources: list[ResultSource] = [self._topics, *self._logs.values()]
+        return [each for source in sources for each in await source.read()]
 
     def outcome(self, baseline: Baseline) -> RunOutcome:
         """Return the faults of the run, and its anomalies, each cause once."""
