@@ -183,8 +183,9 @@ class AnomalyCause(Enum):
         "store the state before the commit, and restore it when partitions are assigned",
     )
     NOT_SENT_AGAIN = (
-        "the result was not stored, and the program did not send it again.",
-        "mark a record as sent only after a broker has acknowledged it, with acks=all",
+        "the result was not stored, and the program did not send it again before the run ended.",
+        "mark a record as sent only after a broker has acknowledged it",
+        "if the program takes up claimed records again after a time, shorten that time",
     )
     SENT_TWICE = (
         "the program wrote the result again after the fault.",

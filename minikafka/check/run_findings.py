@@ -172,9 +172,18 @@ class _Judge:
         elif missing and run.inputs:
             yield self._of_values(missing, [], baseline.ignored)
         elif missing:
-            yield self._of_results("lost", AnomalyCause.NOT_SENT_AGAIN, missing, "is missing")
+            yield self._of_results("lost", self._why_missing(missing), missing, "is missing")
         if copies:
             yield self._of_results("duplicated", AnomalyCause.SENT_TWICE, copies, "is repeated")
+
+    def _why_missing(self, missing: Sequence[Result]) -> AnomalyCause:
+        """Return why a program without input lacks results."""
+        run, ignored = self._run, self._baseline.ignored
+        numbers = (step.number for step in run.steps if step.kind == "acknowledged")
+        acknowledged = {fingerprint(run.sent[number], ignored) for number in numbers}
+        if any(fingerprint(each, ignored) in acknowledged for each in missing):
+            return AnomalyCause.RESULT_VANISHED
+        return AnomalyCause.NOT_SENT_AGAIN
 
     def _fits(self, anomaly: ApplicationAnomaly) -> bool:
         """Return True if the steps confirm that a result without an id belongs to this record.

@@ -44,7 +44,7 @@ def check_command(
         raise UsageFailed(COMMAND, str(error)) from error
     except KeyboardInterrupt:
         show_note(f"{COMMAND}: interrupted, so there is no verdict")
-        raise
+        return 0  # as each command does after a signal
     show_text(json.dumps(verdict.as_dict()) if as_json else verdict.text())
     return 1 if verdict.findings else 0
 

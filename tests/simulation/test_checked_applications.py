@@ -48,7 +48,11 @@ MISTAKES: dict[str, Found] = {
 }
 ALSO: dict[str, Found] = {
     "commits_wrong_partition": {("duplicated", AnomalyCause.BEHIND_END)},
-    "never_flushes": {("lost", AnomalyCause.COMMIT_AT_END)},
+    "fires_and_forgets": {("lost", AnomalyCause.SEQUENCE_GAP)},
+    "never_flushes": {
+        ("lost", AnomalyCause.COMMIT_AT_END),
+        ("lost", AnomalyCause.SEQUENCE_GAP),
+    },
     "waits_for_the_leader_only": {("duplicated", AnomalyCause.RETRY)},
 }
 """What else the mistake causes."""

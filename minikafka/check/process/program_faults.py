@@ -187,8 +187,10 @@ class _Script:
         self._topic = draws.choice(self._baseline.outputs) if self._baseline.outputs else None
         count = len(run.feed.left)
         self._first = draws.randint(count // 10, count * 2 // 5)
+        if fault.step == "fetch" and not fault.after:
+            self._first = 0  # only a group without a commit shows `auto.offset.reset=latest`
         self._second = max(1, count * 3 // 10)
-        self._third = count // 10
+        self._third = min(count - 1, max(3, count // 10)) if count else 0
         self._has_input = count > 0
 
     async def play(self) -> None:

@@ -13,6 +13,7 @@ from collections.abc import Generator, Iterator, Sequence
 from concurrent.futures import CancelledError
 from contextlib import contextmanager, suppress
 from dataclasses import asdict
+from functools import partial
 from importlib import import_module
 from importlib.util import find_spec
 from typing import Any
@@ -52,10 +53,10 @@ def run_seeds_on_dask(job: Job, seeds: Sequence[int], scheduler: str) -> Generat
     with dask_cluster(scheduler) as cluster:
         size = min(max(1, len(seeds) // (cluster.threads * SHARES)), SHARE_SEEDS_MAX)
         parts = [list(seeds[start : start + size]) for start in range(0, len(seeds), size)]
+        # Dask would store a large keyword argument under its name, for the jobs of all clients.
         # With `pure=False`, Dask runs a repeated request again instead of reusing its result.
-        futures = cluster.client.map(
-            _run_part, parts, job=asdict(job), path=_own_path(), pure=False
-        )
+        task = partial(_run_part, job=asdict(job), path=_own_path())
+        futures = cluster.client.map(task, parts, pure=False)
         try:
             while futures:
                 for future in cluster.finished(futures):
