@@ -374,12 +374,14 @@ class _Known:
 
         An application that works on records in parallel sends results in any order.
         """
-        stored: dict[tuple[str, int], list[tuple[int, int, str]]] = defaultdict(list)
-        for record in self._run.inputs:
+        stored: dict[object, list[tuple[int, int, str]]] = defaultdict(list)
+        for record, source in self._run.inputs.items():
+            # The requests of a process may come from one thread for each partition.
+            sender = None if self._run.habits.sees_calls else source[:2]
             first = next(iter(self._run.outputs.get(record, ())), None)
             for step in self._steps(record, "acknowledged"):
                 if first is not None and step.position == first:
-                    stored[first[:2]].append((step.number, first.offset, record))
+                    stored[first[:2], sender].append((step.number, first.offset, record))
         for results in stored.values():
             lowest = None
             for _, offset, record in sorted(results, reverse=True):
