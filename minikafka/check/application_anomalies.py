@@ -125,7 +125,9 @@ class _Known:
             is_vanished = bool(self._steps(record, "acknowledged"))
             cause = AnomalyCause.RESULT_VANISHED if is_vanished else AnomalyCause.WENT_ON
             return ApplicationAnomaly("lost", record, cause)
-        last = next((step for step in reversed(self._run.steps) if step.kind in _WORK), None)
+        # A refusal is the likely reason why the application does nothing more.
+        work = [step for step in self._run.steps if step.kind in _WORK]
+        last = next(reversed([step for step in work if step.kind == "refused"] or work), None)
         return ApplicationAnomaly("stuck", record, AnomalyCause.NOT_REACHED, other=last)
 
     def _went_past(self, position: Position) -> bool:

@@ -1,4 +1,4 @@
-"""What an application does without faults, and so what it must do under them."""
+"""The results of an application without faults, which it must also have under faults."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from msgspec import Struct, field
 from minikafka.check.application_run import Habits
 from minikafka.check.input_records import record_names
 from minikafka.check.result_fields import all_higher, fingerprint, last_results
-from minikafka.check.results import COMMAND, LOGS, Result
+from minikafka.check.results import COMMAND, LOGS, AppResult
 
 __all__ = ["SOME_RESULT", "Baseline"]
 
@@ -44,7 +44,7 @@ class Baseline(Struct):
     compare: Literal["ids", "all", "last"] = "ids"
     habits: Habits = field(default_factory=Habits)
     counts: dict[str, dict[str, tuple[int, int]]] = {}
-    results: list[Result] = []
+    results: list[AppResult] = []
     ignored: set[str] = set()
     totals: set[str] = set()
     startup: set[str] = set()
@@ -63,14 +63,14 @@ class Baseline(Struct):
         """True if the results are lines among others that the application prints."""
         return all(place in LOGS.values() for place in self.places)
 
-    def names(self, result: Result) -> tuple[str, ...]:
+    def names(self, result: AppResult) -> tuple[str, ...]:
         """Return the input records that a result belongs to, as far as they are known."""
         if self.compare == "ids":
             return record_names(self.topics, result.text)
         owner = self.owners.get(fingerprint(result, self.ignored))
         return () if owner is None else (owner,)
 
-    def relevant(self, results: Iterable[Result]) -> list[Result]:
+    def relevant(self, results: Iterable[AppResult]) -> list[AppResult]:
         """Return the results that count."""
         found = [each for each in results if each.place in self.places]
         if self.compare == "ids":
@@ -81,21 +81,21 @@ class Baseline(Struct):
             if each.place == COMMAND or fingerprint(each, self.ignored) not in self.startup
         ]
 
-    def by_record(self, results: Iterable[Result]) -> dict[str, dict[str, list[Result]]]:
+    def by_record(self, results: Iterable[AppResult]) -> dict[str, dict[str, list[AppResult]]]:
         """Return the results that count, by input record and place."""
-        found: dict[str, dict[str, list[Result]]] = defaultdict(lambda: defaultdict(list))
+        found: dict[str, dict[str, list[AppResult]]] = defaultdict(lambda: defaultdict(list))
         for each in self.relevant(results):
             for name in self.names(each):
                 found[name][each.place].append(each)
         return found
 
-    def dead_letters(self, results: Iterable[Result]) -> list[Result]:
+    def dead_letters(self, results: Iterable[AppResult]) -> list[AppResult]:
         """Return the records that the application put aside instead of processing them."""
         return [
             each for each in results if each.place not in self.places and each.is_dead_letter
         ]
 
-    def lacking(self, results: Iterable[Result], records: Iterable[str]) -> list[str]:
+    def lacking(self, results: Iterable[AppResult], records: Iterable[str]) -> list[str]:
         """Return those of the records that have too few results and no dead letter.
 
         Results without ids are compared as a whole; `SOME_RESULT` then stands for what is missing.
@@ -115,7 +115,7 @@ class Baseline(Struct):
             if name not in aside and self.short_place(name, found[name]) is not None
         ]
 
-    def short_place(self, record: str, found: dict[str, list[Result]]) -> str | None:
+    def short_place(self, record: str, found: dict[str, list[AppResult]]) -> str | None:
         """Return a place in which a record has too few results.
 
         One line of a log is enough, because another line may report the commit.
@@ -131,8 +131,8 @@ class Baseline(Struct):
         return self.compare == "last" or self.overwrites
 
     def differences(
-        self, results: Iterable[Result], *, totals: bool = False
-    ) -> tuple[list[Result], list[Result]]:
+        self, results: Iterable[AppResult], *, totals: bool = False
+    ) -> tuple[list[AppResult], list[AppResult]]:
         """Return the results of the baseline that are missing, and those that are too many.
 
         Args:
@@ -145,7 +145,9 @@ class Baseline(Struct):
         return _without(expected, found, ignored), _without(found, expected, ignored)
 
 
-def _without(ones: list[Result], others: list[Result], ignored: set[str]) -> list[Result]:
+def _without(
+    ones: list[AppResult], others: list[AppResult], ignored: set[str]
+) -> list[AppResult]:
     left = Counter(fingerprint(each, ignored) for each in others)
     found = []
     for each in ones:

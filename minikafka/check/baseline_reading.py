@@ -25,7 +25,7 @@ from minikafka.check.result_fields import (
     has_name,
     last_results,
 )
-from minikafka.check.results import COMMAND, LOGS, RECEIVER, Result, is_own_topic
+from minikafka.check.results import COMMAND, LOGS, RECEIVER, AppResult, is_own_topic
 
 __all__ = ["SHARED_STATE", "baseline_of", "refuse_old_results"]
 
@@ -175,7 +175,7 @@ def _why_nothing(options: CheckOptions, baseline: Baseline, run: ObservedRun) ->
     return f"the {what} processed nothing without faults: {why}"
 
 
-def _given_fields(options: CheckOptions, results: Sequence[Result]) -> set[str]:
+def _given_fields(options: CheckOptions, results: Sequence[AppResult]) -> set[str]:
     """Return the fields that `--ignore` names."""
     fields = dict.fromkeys(name for each in results for name in fields_of(each))
     found = set()
@@ -247,7 +247,7 @@ def _is_number(text: str) -> bool:
     return re.fullmatch(r"-?\d+(\.\d+)?", text) is not None
 
 
-def _serial_fields(results: Sequence[Result]) -> Iterator[str]:
+def _serial_fields(results: Sequence[AppResult]) -> Iterator[str]:
     """Yield the fields that number the results, as a sequence of a database does.
 
     A kill leaves a gap in such numbers.
@@ -302,17 +302,17 @@ def _choose_comparison(
         _assign_owners(baseline, runs)
 
 
-def _has_same_size(runs: Sequence[Sequence[Result]]) -> bool:
+def _has_same_size(runs: Sequence[Sequence[AppResult]]) -> bool:
     return len({len(results) for results in runs}) == 1
 
 
-def _shuffled_serials(runs: Sequence[Sequence[Result]], ignored: set[str]) -> set[str]:
+def _shuffled_serials(runs: Sequence[Sequence[AppResult]], ignored: set[str]) -> set[str]:
     """Return the fields that number the results, if the runs give a result different numbers."""
     marks = [Counter(fingerprint(each, ignored) for each in results) for results in runs]
     return set() if all(each == marks[0] for each in marks) else set(_serial_fields(runs[0]))
 
 
-def _grows(field: str, lasts: Sequence[Sequence[Result]]) -> bool:
+def _grows(field: str, lasts: Sequence[Sequence[AppResult]]) -> bool:
     """Return True if a total goes on from the value at which the first run ended."""
     first, *later = (
         {each.key: fields_of(each).get(field, "") for each in results} for results in lasts
@@ -327,7 +327,7 @@ def _grows(field: str, lasts: Sequence[Sequence[Result]]) -> bool:
 
 
 def _choose_lines(
-    baseline: Baseline, runs: Sequence[ObservedRun], lines: Sequence[Sequence[Result]]
+    baseline: Baseline, runs: Sequence[ObservedRun], lines: Sequence[Sequence[AppResult]]
 ) -> None:
     """Keep the lines of a log that all runs have, and that appeared after an input record."""
     for name in differing_fields(lines):

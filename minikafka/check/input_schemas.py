@@ -26,7 +26,8 @@ Encoder: TypeAlias = Callable[[Any], bytes]
 """Returns the bytes for the JSON value of a record."""
 
 _IMPORT = re.compile(r'^\s*import\s+(?:public\s+)?"([^"]+)"', re.MULTILINE)
-_WELL_KNOWN = "google/protobuf/"
+_WELL_KNOWN = ("google/protobuf/", "google/type/", "confluent/")
+"""The registry has these files."""
 _MESSAGE = re.compile(r"(.+\.proto):([\w.]+)", re.IGNORECASE)
 _SHOWN_MAX = 80
 
@@ -158,8 +159,12 @@ class _Schemas:
     async def _add_descriptor(self, pool: Any, number: int | None, name: str) -> Any:
         """Add a registered or well-known file to the pool, after those that it imports."""
         if number is None:
-            module = _library(name.removesuffix(".proto").replace("/", ".") + "_pb2")
-            data = module.DESCRIPTOR.serialized_pb
+            module = name.removesuffix(".proto").replace("/", ".") + "_pb2"
+            home = "confluent_kafka.schema_registry." if name.startswith("confluent/") else ""
+            try:
+                data = import_module(home + module).DESCRIPTOR.serialized_pb
+            except ImportError:
+                data = b""  # most files need it only for options
         else:
             found = await self._registry.schema(number, serialized=True)
             assert found is not None, "it is registered"
@@ -171,7 +176,12 @@ class _Schemas:
                 pool.FindFileByName(other)
             except KeyError:
                 await self._add_descriptor(pool, self._imported.get(other), other)
-        pool.Add(file)
+        try:
+            pool.Add(file)
+        except TypeError as error:
+            raise CheckImpossible(
+                f"--schema cannot encode with {name} ({error}): write the input with --feed"
+            ) from error
         return file
 
 

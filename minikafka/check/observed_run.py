@@ -1,11 +1,11 @@
-"""What a runner observed in one run, before results are assigned to input records."""
+"""The observations of one run, before results are assigned to input records."""
 
 from __future__ import annotations
 
 from msgspec import Struct, field
 
 from minikafka.check.application_run import Habits, Position, RunStep
-from minikafka.check.results import Result
+from minikafka.check.results import AppResult
 
 __all__ = ["ObservedRun"]
 
@@ -34,11 +34,11 @@ class ObservedRun(Struct):
 
     steps: list[RunStep]
     inputs: dict[str, Position]
-    results: list[Result]
+    results: list[AppResult]
     habits: Habits = field(default_factory=Habits)
-    sent: dict[int, Result] = {}
-    before: list[Result] = []
-    owners: list[tuple[str, Result]] = []
+    sent: dict[int, AppResult] = {}
+    before: list[AppResult] = []
+    owners: list[tuple[str, AppResult]] = []
     overwrites: bool = False
     aborted: list[str] = []
     unseen: list[int] = []

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Any
 
-from minikafka.check.results import RECEIVER, Result
+from minikafka.check.results import RECEIVER, AppResult
 
 __all__ = [
     "KEY",
@@ -35,7 +35,7 @@ _TIME = re.compile(
 
 
 @lru_cache(maxsize=1 << 16)
-def fields_of(result: Result) -> Mapping[str, str]:
+def fields_of(result: AppResult) -> Mapping[str, str]:
     """Return the fields of a result: the paths in JSON, or else the columns, counted from 1."""
     found = {} if result.key is None else {KEY: _TIME.sub("TIME", result.key)}
     text = _TIME.sub("TIME", result.value)
@@ -65,13 +65,13 @@ def has_name(field: str, name: str) -> bool:
     return f".{name.strip().lower()}." in f".{field.lower()}."
 
 
-def fingerprint(result: Result, ignored: Collection[str]) -> str:
+def fingerprint(result: AppResult, ignored: Collection[str]) -> str:
     """Return a text that is the same for two results if they differ only in ignored fields."""
     kept = sorted(each for each in fields_of(result).items() if each[0] not in ignored)
     return json.dumps([result.place, kept], ensure_ascii=False)
 
 
-def last_results(results: Iterable[Result]) -> list[Result]:
+def last_results(results: Iterable[AppResult]) -> list[AppResult]:
     """Return the last result of each key. The key of a line or a request is its first field."""
     last = {}
     for each in results:
@@ -82,7 +82,7 @@ def last_results(results: Iterable[Result]) -> list[Result]:
     return list(last.values())
 
 
-def differing_fields(runs: Sequence[Sequence[Result]]) -> set[str]:
+def differing_fields(runs: Sequence[Sequence[AppResult]]) -> set[str]:
     """Return the fields whose values are not the same in all runs, in any order."""
     values: dict[str, list[Counter[str]]] = defaultdict(lambda: [Counter() for _ in runs])
     for number, results in enumerate(runs):
@@ -95,7 +95,7 @@ def differing_fields(runs: Sequence[Sequence[Result]]) -> set[str]:
 
 
 def all_higher(
-    expected: Sequence[Result], found: Sequence[Result], ignored: Collection[str]
+    expected: Sequence[AppResult], found: Sequence[AppResult], ignored: Collection[str]
 ) -> bool:
     """Return True if each expected result has a found one that differs only in higher numbers.
 
@@ -120,7 +120,7 @@ def all_higher(
     return True
 
 
-def _numbers(result: Result, ignored: Collection[str]) -> tuple[object, list[float]]:
+def _numbers(result: AppResult, ignored: Collection[str]) -> tuple[object, list[float]]:
     """Return the fields that are not numbers, and the sizes of the numbers."""
     shape: list[tuple[str, str | None]] = [("", result.place)]
     numbers = []
@@ -136,7 +136,7 @@ def _numbers(result: Result, ignored: Collection[str]) -> tuple[object, list[flo
     return tuple(shape), numbers
 
 
-def shown(result: Result) -> str:
+def shown(result: AppResult) -> str:
     """Return a result in one short line."""
     text = result.value if result.key is None else f"{result.key}: {result.value}"
     text = " ".join(text.split())

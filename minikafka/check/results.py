@@ -1,6 +1,6 @@
 """The results of an application, and the sources that have them.
 
-Every source gives the same `Result`: a record of a topic, a line, or an HTTP request, as text.
+Every source gives the same `AppResult`: a record of a topic, a line, or an HTTP request, as text.
 """
 
 from __future__ import annotations
@@ -24,8 +24,8 @@ __all__ = [
     "COMMAND",
     "LOGS",
     "RECEIVER",
+    "AppResult",
     "LogResults",
-    "Result",
     "ResultDecoder",
     "ResultSource",
     "TopicResults",
@@ -56,7 +56,7 @@ _ERROR_LINES = 6
 """Indented lines belong to an error for this many lines after it."""
 
 
-class Result(Struct, frozen=True):
+class AppResult(Struct, frozen=True):
     """One result.
 
     Args:
@@ -91,7 +91,7 @@ class Result(Struct, frozen=True):
 class ResultSource(Protocol):
     """A place in which an application leaves its results."""
 
-    async def read(self) -> Sequence[Result]:
+    async def read(self) -> Sequence[AppResult]:
         """Return all results that the source has now."""
         ...
 
@@ -131,12 +131,12 @@ class LogResults:
     def __init__(self, place: str, inputs: Iterable[bytes] = ()) -> None:
         self._place = place
         self._own = {word for each in inputs for word in _ERROR.findall(each.decode("latin-1"))}
-        self._results: list[Result] = []
+        self._results: list[AppResult] = []
         self._count = 0
         self._error_at = -_ERROR_LINES - 1
         self.errors = 0
 
-    def add(self, line: str) -> Result | None:
+    def add(self, line: str) -> AppResult | None:
         """Add a line; return its result, or None if it is empty or belongs to an error."""
         self._count += 1
         if set(_ERROR.findall(line)) - self._own:
@@ -146,10 +146,10 @@ class LogResults:
         is_detail = line[:1].isspace() and self._count - self._error_at <= _ERROR_LINES
         if is_detail or not line.strip() or len(self._results) >= LINES_MAX:
             return None
-        self._results.append(Result(Position(self._place, -1, self._count), None, line))
+        self._results.append(AppResult(Position(self._place, -1, self._count), None, line))
         return self._results[-1]
 
-    async def read(self) -> Sequence[Result]:
+    async def read(self) -> Sequence[AppResult]:
         """Return the lines so far."""
         return self._results
 
@@ -161,11 +161,11 @@ class ResultDecoder:
         self._registry = registry
         self._schemas: dict[int, Callable[[bytes], Any] | None] = {}
 
-    async def result(self, position: Position, record: Any) -> Result:
+    async def result(self, position: Position, record: Any) -> AppResult:
         """Return the result for an object with `key`, `value` and `headers`."""
         key = None if record.key is None else await self._text(record.key)
         headers = [f"{name}={await self._text(value)}" for name, value in record.headers]
-        return Result(position, key, await self._text(record.value), "\n".join(headers))
+        return AppResult(position, key, await self._text(record.value), "\n".join(headers))
 
     async def _text(self, data: object) -> str:
         """Return bytes as text; Avro and Protobuf become JSON, and a binary number a decimal one."""
@@ -251,9 +251,9 @@ class TopicResults:
         self._cluster = cluster
         self._topics = topics
         self._decoder = decoder
-        self._known: dict[str, dict[Any, Result]] = {}
+        self._known: dict[str, dict[Any, AppResult]] = {}
 
-    async def read(self) -> Sequence[Result]:
+    async def read(self) -> Sequence[AppResult]:
         """Return the records; for a topic without a leader, those of the last call."""
         for topic in self._topics():
             try:

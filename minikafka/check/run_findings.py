@@ -15,7 +15,7 @@ from minikafka.check.input_records import record_names
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.record_story import record_story, run_story
 from minikafka.check.result_fields import KEY, all_higher, fields_of, fingerprint, shown
-from minikafka.check.results import Result
+from minikafka.check.results import AppResult
 
 __all__ = ["assigned_run", "run_findings"]
 
@@ -121,15 +121,15 @@ class _Judge:
         if missing:
             yield self._of_values(missing, extra, ignored)
 
-    def _changed_values(self) -> tuple[list[Result], list[Result]]:
+    def _changed_values(self) -> tuple[list[AppResult], list[AppResult]]:
         """Return the results that a record has only without faults, and those that it has instead."""
         baseline = self._baseline
         expected, found = (
             baseline.by_record(baseline.results),
             baseline.by_record(self._run.results),
         )
-        missing: list[Result] = []
-        extra: list[Result] = []
+        missing: list[AppResult] = []
+        extra: list[AppResult] = []
         for name in self._run.inputs:
             for place, (least, most) in baseline.counts.get(name, {}).items():
                 # A result with several ids depends on its batch.
@@ -176,7 +176,7 @@ class _Judge:
         if copies:
             yield self._of_results("duplicated", AnomalyCause.SENT_TWICE, copies, "is repeated")
 
-    def _why_missing(self, missing: Sequence[Result]) -> AnomalyCause:
+    def _why_missing(self, missing: Sequence[AppResult]) -> AnomalyCause:
         """Return why a program without input lacks results."""
         run, ignored = self._run, self._baseline.ignored
         numbers = (step.number for step in run.steps if step.kind == "acknowledged")
@@ -214,7 +214,7 @@ class _Judge:
         return self._finding(anomaly.name, anomaly.record, anomaly.cause, story, 1)
 
     def _of_values(
-        self, missing: Sequence[Result], extra: Sequence[Result], ignored: set[str]
+        self, missing: Sequence[AppResult], extra: Sequence[AppResult], ignored: set[str]
     ) -> Finding:
         """Return the finding for results whose values differ."""
         is_higher = all_higher(missing, extra, ignored) and self._has_repeats()
@@ -240,7 +240,7 @@ class _Judge:
         return len(set(places)) < len(places) or any(step.kind == "fault" for step in steps)
 
     def _of_results(
-        self, anomaly: str, cause: AnomalyCause, results: Sequence[Result], verb: str
+        self, anomaly: str, cause: AnomalyCause, results: Sequence[AppResult], verb: str
     ) -> Finding:
         """Return the finding for results that belong to no known input record."""
         first = results[0]

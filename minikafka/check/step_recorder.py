@@ -13,7 +13,7 @@ from uuid import UUID
 from minikafka.base.errors import ErrorCode
 from minikafka.check.application_run import Habits, Position, RunStep, StepKind
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.results import Result, ResultDecoder
+from minikafka.check.results import AppResult, ResultDecoder
 from minikafka.wire.shapes import optional
 from minikafka.wire.versions import ApiKey
 
@@ -130,7 +130,7 @@ class StepRecorder:
         """Add a result that the application sent; return its number.
 
         Args:
-            record: a `Result`, or an object with `key`, `value` and `headers`.
+            record: a `AppResult`, or an object with `key`, `value` and `headers`.
         """
         number = len(self.sent) + 1
         self.sent[number] = place, record
@@ -142,7 +142,9 @@ class StepRecorder:
         if topic not in self.habits.written:
             self.habits.written.append(topic)
 
-    async def observed(self, results: Iterable[Result], decoder: ResultDecoder) -> ObservedRun:
+    async def observed(
+        self, results: Iterable[AppResult], decoder: ResultDecoder
+    ) -> ObservedRun:
         """Return the run, with the names of the records that the application received."""
         names = {position: (record,) for record, position in self.inputs.items()}
         steps = [
@@ -153,7 +155,7 @@ class StepRecorder:
         ]
         sent = {
             number: record
-            if isinstance(record, Result)
+            if isinstance(record, AppResult)
             else await decoder.result(Position(place, 0, -1), record)
             for number, (place, record) in list(self.sent.items())
         }

@@ -11,7 +11,7 @@ from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_run import Position, RunStep
 from minikafka.check.findings import Finding, RunOutcome
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.results import Result
+from minikafka.check.results import AppResult
 from minikafka.sim.runner.job import Report
 
 __all__ = ["check_importable", "input_topics", "run_application"]
@@ -47,7 +47,7 @@ def run_application(
         return Report(seed, violations=["error:Leak"], text="Traceback\n  line\nLeak: a thread")
     if "baseline" not in setup:
         inputs = {each["name"]: Position("orders", 0, 0) for each in setup["input"]["records"]}
-        results = [Result(Position("invoices", 0, 0), None, each) for each in inputs]
+        results = [AppResult(Position("invoices", 0, 0), None, each) for each in inputs]
         steps = [RunStep(0, "received")]
         return _report(seed, ObservedRun(steps, inputs, [] if name == "mute" else results))
     anomaly, cause, records = {

@@ -1,4 +1,4 @@
-"""What the brokers see of a program: its requests and their responses.
+"""Records the steps of a program from its requests and their responses.
 
 The brokers do not see when the program works on a record. A consumer fetches records in advance,
 so `received` means that a broker sent the record to the program. `sent` is the time at which the
@@ -36,7 +36,7 @@ Place = tuple[str, int]
 SESSION_S = 46.0
 """Longer than the session of a member with the consumer protocol, which the broker chooses."""
 DELIVERIES_MAX = 12
-"""A program that fetches a record more often than this makes no progress."""
+"""Further deliveries of a record to one process are no steps of the run."""
 SLOW_FETCH_MS = 1_000
 
 
@@ -46,6 +46,8 @@ class BrokerView(RequestJournal):
     Attributes:
         connected_s: when the program sent its first request.
         active_s: when it last did something that may lead to a result.
+        awaits_retries: True if a program that fetches a record again and again is still at work.
+            It may wait for a lock that its killed process had.
         timeout_s: the longest session or transaction that its clients asked for.
         missing: the topics that it asked for and that do not exist, with the time of that request.
         subscribed: the topics whose committed offsets it asked for.
@@ -77,6 +79,7 @@ class BrokerView(RequestJournal):
         }
         self.connected_s: float | None = None
         self.active_s = 0.0
+        self.awaits_retries = True
         self.timeout_s = SESSION_S
         self.missing: dict[str, float] = {}
         self.subscribed: dict[str, None] = {}
@@ -246,6 +249,8 @@ class BrokerView(RequestJournal):
             self.received[position] += 1
             if self.received[position] <= DELIVERIES_MAX:
                 recorder.add("received", position=position, text=self._broker)
+            elif self.awaits_retries:
+                self.note_activity()
 
     def _records_produced(
         self,

@@ -19,7 +19,7 @@ from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import CheckInput
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process.program_run import ProgramRun
-from minikafka.check.process.run_plan import PlannedFault, RunPlan
+from minikafka.check.process.run_plan import ProgramFault, RunPlan
 from minikafka.check.process.run_surroundings import BROKERS, surroundings
 from minikafka.check.registry_client import with_schema_ids
 from minikafka.check.results import RECEIVER
@@ -177,7 +177,7 @@ async def _feed_singly(run: ProgramRun) -> None:
 class _Script:
     """Feeds a run and causes its fault."""
 
-    def __init__(self, run: ProgramRun, fault: PlannedFault) -> None:
+    def __init__(self, run: ProgramRun, fault: ProgramFault) -> None:
         assert run.plan.baseline is not None
         self._run = run
         self._fault = fault
@@ -550,6 +550,7 @@ class _Script:
         feed = self._run.feed
         if not feed.left:
             return False
+        self._run.view.awaits_retries = False  # no retry can parse it
         await feed.write_bad(feed.left[0])
         await feed.write(self._second)
         await self._worked_off()

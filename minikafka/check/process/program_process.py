@@ -20,7 +20,7 @@ import psutil
 
 from minikafka.check.check_impossible import CheckImpossible
 
-__all__ = ["ProcessTree"]
+__all__ = ["LOOK_S", "ProcessTree"]
 
 LINE_BYTES_MAX = 1 << 20
 """Bytes of an unfinished line after which it counts as a line."""

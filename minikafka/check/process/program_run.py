@@ -21,8 +21,8 @@ from minikafka.check.process.run_surroundings import Surroundings
 from minikafka.check.process.start_failures import crashed, not_started
 from minikafka.check.results import (
     LOGS,
+    AppResult,
     LogResults,
-    Result,
     ResultDecoder,
     ResultSource,
     TopicResults,
@@ -114,8 +114,8 @@ class ProgramRun:
         self._hurried_s = 0.0
         self._has_committed: set[Position] = set()
         self.has_given_up = False
-        self.before: list[Result] = []
-        self.owners: list[tuple[str, Result]] = []
+        self.before: list[AppResult] = []
+        self.owners: list[tuple[str, AppResult]] = []
         self.faults: list[str] = []
 
     def _sources(self) -> list[ResultSource]:

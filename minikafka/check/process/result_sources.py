@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, TypeAlias
 from minikafka.check.application_run import Position
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.process.run_surroundings import Surroundings
-from minikafka.check.results import COMMAND, RECEIVER, Result, elements
+from minikafka.check.results import COMMAND, RECEIVER, AppResult, elements
 from minikafka.check.step_recorder import StepRecorder
 
 if TYPE_CHECKING:
@@ -39,10 +39,10 @@ class CommandResults:
     def __init__(self, around: Surroundings, command: str) -> None:
         self._around = around
         self._command = command
-        self._results: list[Result] = []
+        self._results: list[AppResult] = []
         self.failure: CheckImpossible | None = None
 
-    async def read(self) -> Sequence[Result]:
+    async def read(self) -> Sequence[AppResult]:
         """Run the command; if it fails, return the results of its last success.
 
         Raises:
@@ -62,7 +62,7 @@ class CommandResults:
             return self._results
         lines = elements("\n".join(done.lines))
         self._results = [
-            Result(Position(COMMAND, -1, number), None, line)
+            AppResult(Position(COMMAND, -1, number), None, line)
             for number, line in enumerate(lines, 1)
         ]
         return self._results
@@ -77,7 +77,7 @@ class HttpReceiver:
 
     def __init__(self, recorder: StepRecorder) -> None:
         self._recorder = recorder
-        self._results: list[Result] = []
+        self._results: list[AppResult] = []
         self._runner: web.BaseRunner | None = None
         self.intercept: Interceptor | None = None
 
@@ -107,7 +107,7 @@ class HttpReceiver:
         if self._runner is not None:
             await self._runner.cleanup()
 
-    async def read(self) -> Sequence[Result]:
+    async def read(self) -> Sequence[AppResult]:
         """Return the requests that got 200. Each line or array element of a body is a result."""
         return self._results
 
@@ -122,7 +122,7 @@ class HttpReceiver:
         key = f"{request.method} {request.path_qs}"
         sent = {}
         for value in elements(body) or [""]:
-            result = Result(Position(RECEIVER, -1, len(recorder.sent) + 1), key, value)
+            result = AppResult(Position(RECEIVER, -1, len(recorder.sent) + 1), key, value)
             sent[recorder.send(RECEIVER, result)] = result
         is_stored = self.intercept is None or await self.intercept()
         if not is_stored:

@@ -15,10 +15,10 @@ from minikafka.check.findings import listed
 from minikafka.check.input_records import CheckInput, record_names
 from minikafka.check.results import RECEIVER
 
-__all__ = ["FaultChoice", "PlannedFault", "RunPlan"]
+__all__ = ["FaultChoice", "ProgramFault", "RunPlan"]
 
 
-class PlannedFault(NamedTuple):
+class ProgramFault(NamedTuple):
     """A fault, and for a kill its moment.
 
     Args:
@@ -53,7 +53,7 @@ class RunPlan(Struct, frozen=True):
 
     number: str
     seed: int = 0
-    fault: PlannedFault | None = None
+    fault: ProgramFault | None = None
     feed: Literal["paced", "burst", "single"] = "paced"
     baseline: Baseline | None = None
     topics: Sequence[str] = ()
@@ -62,22 +62,22 @@ class RunPlan(Struct, frozen=True):
 
 
 _PLANS = (
-    PlannedFault("kill", "commit"),
-    PlannedFault("stop"),
-    PlannedFault("lose-response"),
-    PlannedFault("kill", "result"),
-    PlannedFault("refuse"),
-    PlannedFault("kill", "fetch"),
-    PlannedFault("abort-input"),
-    PlannedFault("kill", "result", after=False),
-    PlannedFault("kill", "commit", after=False),
-    PlannedFault("http-503"),
-    PlannedFault("power-loss"),
-    PlannedFault("second-instance"),
-    PlannedFault("pause"),
-    PlannedFault("bad-record"),
-    PlannedFault("rolling-restart"),
-    PlannedFault("kill", "fetch", after=False),
+    ProgramFault("kill", "commit"),
+    ProgramFault("stop"),
+    ProgramFault("lose-response"),
+    ProgramFault("kill", "result"),
+    ProgramFault("refuse"),
+    ProgramFault("kill", "fetch"),
+    ProgramFault("abort-input"),
+    ProgramFault("kill", "result", after=False),
+    ProgramFault("kill", "commit", after=False),
+    ProgramFault("http-503"),
+    ProgramFault("power-loss"),
+    ProgramFault("second-instance"),
+    ProgramFault("pause"),
+    ProgramFault("bad-record"),
+    ProgramFault("rolling-restart"),
+    ProgramFault("kill", "fetch", after=False),
 )
 """Consecutive seeds take consecutive entries, so that a few runs cover all of them."""
 _ONCE = ("abort-input", "bad-record", "rolling-restart", "pause", "power-loss")
@@ -101,7 +101,7 @@ class FaultChoice:
         self._options = options
         self._baseline = baseline
         reasons = dict(_reasons(given, baseline, is_single=is_single))
-        self.plans: list[PlannedFault] = []
+        self.plans: list[ProgramFault] = []
         self.left_out: dict[str, str] = {}
         for plan in _PLANS:
             why = reasons.get(plan.name, reasons.get(plan.step))
@@ -114,7 +114,7 @@ class FaultChoice:
             elif why or (plan.name in options.fault and not plan.step):
                 self.left_out[plan.words] = why or "the program has no step for it"
 
-    def fault_of(self, seed: int) -> PlannedFault:
+    def fault_of(self, seed: int) -> ProgramFault:
         """Return the fault of a seed."""
         if 0 <= seed < len(self.plans):
             return self.plans[seed]
@@ -122,7 +122,7 @@ class FaultChoice:
         often = often or self.plans
         return often[(seed - len(self.plans)) % len(often)]
 
-    def must_survive(self, fault: PlannedFault) -> bool:
+    def must_survive(self, fault: ProgramFault) -> bool:
         """Return False if a finding under the fault is only a remark."""
         if self._options.asks_for(fault.name):
             return True

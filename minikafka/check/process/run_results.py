@@ -10,7 +10,7 @@ from minikafka.check.baseline import Baseline
 from minikafka.check.input_records import record_names
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.result_fields import fingerprint
-from minikafka.check.results import COMMAND, LOGS, Result, ResultSource, is_own_topic
+from minikafka.check.results import COMMAND, LOGS, AppResult, ResultSource, is_own_topic
 from minikafka.check.step_recorder import StepRecorder
 
 __all__ = ["RunResults"]
@@ -58,8 +58,8 @@ class RunResults:
         self._reading: asyncio.Task[None] | None = None
         self._due_s = self._changed_s = 0.0
         self._state: object = (0, frozenset())
-        self.results: list[Result] = []
-        self.counted: list[Result] = []
+        self.results: list[AppResult] = []
+        self.counted: list[AppResult] = []
         self.read_s = self.delivered_s = self.step_s = 0.0
         self.version = 0
         self.overwrites = False
@@ -110,7 +110,7 @@ class RunResults:
             self.version += 1
             self._view.note_activity()
 
-    def _counted(self) -> list[Result]:
+    def _counted(self) -> list[AppResult]:
         baseline = self._baseline
         if baseline is not None:
             return baseline.relevant(self.results) + baseline.dead_letters(self.results)

@@ -25,7 +25,7 @@ from minikafka.check.registry_client import RegistryClient
 from minikafka.check.user_files import read_text
 from minikafka.cluster.cluster import AsyncCluster
 
-__all__ = ["ADDRESS", "OUTPUT_LINES", "Finished", "Surroundings", "surroundings"]
+__all__ = ["ADDRESS", "BROKERS", "OUTPUT_LINES", "Finished", "Surroundings", "surroundings"]
 
 ADDRESS = "KAFKA_BOOTSTRAP_SERVERS"
 """The environment variable with the address of the cluster."""

@@ -31,8 +31,8 @@ from minikafka.check.placeholders import filled
 from minikafka.check.registry_client import RegistryClient, with_schema_ids
 from minikafka.check.results import (
     LOGS,
+    AppResult,
     LogResults,
-    Result,
     ResultDecoder,
     ResultSource,
     TopicResults,
@@ -443,9 +443,9 @@ class _Trial:
 
         return start
 
-    async def _write_input(self, simulation: Simulation) -> list[tuple[str, Result]]:
+    async def _write_input(self, simulation: Simulation) -> list[tuple[str, AppResult]]:
         """Write the records; return the record after which each result appeared, if that is known."""
-        records, owners = self._input.records, list[tuple[str, Result]]()
+        records, owners = self._input.records, list[tuple[str, AppResult]]()
         if self._baseline is not None or not self._seed:
             await self._feed.write(records)
         else:
@@ -459,7 +459,7 @@ class _Trial:
         await self._finished(simulation)
         return owners
 
-    async def _feed_more(self, simulation: Simulation) -> list[Result] | None:
+    async def _feed_more(self, simulation: Simulation) -> list[AppResult] | None:
         """Write records that are not judged; return the results before the copies, if any follow.
 
         An application may collect records until it has enough for a batch. Copies show whether it
@@ -560,7 +560,7 @@ class _Trial:
             if broker == state.leader
         )
 
-    async def _read(self) -> list[Result]:
+    async def _read(self) -> list[AppResult]:
         """Return the results of all sources."""
         sources: list[ResultSource] = [self._topics, *self._logs.values()]
         return [each for source in sources for each in await source.read()]

@@ -13,7 +13,7 @@ from minikafka.check.baseline_reading import baseline_of
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.results import COMMAND, Result
+from minikafka.check.results import COMMAND, AppResult
 
 INPUTS = {f"order-{n}": Position("orders", 0, n) for n in range(50)}
 STEPS = [RunStep(1, "received"), RunStep(2, "committed", position=Position("orders", 0, 50))]
@@ -23,7 +23,7 @@ def run(values: Iterable[str], place: str = "invoices", **more: Any) -> Observed
     """Return a run that has committed 50 records, and has these results."""
     partition = -1 if " " in place else 0
     results = [
-        Result(Position(place, partition, n), None, each) for n, each in enumerate(values)
+        AppResult(Position(place, partition, n), None, each) for n, each in enumerate(values)
     ]
     return ObservedRun(STEPS, INPUTS, results, **more)
 

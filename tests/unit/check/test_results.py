@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from minikafka.check.application_run import Position
-from minikafka.check.results import LOGS, LogResults, Result, ResultDecoder
+from minikafka.check.results import LOGS, AppResult, LogResults, ResultDecoder
 
 
 async def test_errors_are_no_results() -> None:
@@ -30,7 +30,7 @@ async def test_errors_are_no_results() -> None:
 )
 def test_dead_letters(topic: str, headers: str, is_dead: bool) -> None:
     """The name of the topic or of a header marks them."""
-    assert Result(Position(topic, 0, 0), None, "", headers).is_dead_letter == is_dead
+    assert AppResult(Position(topic, 0, 0), None, "", headers).is_dead_letter == is_dead
 
 
 @pytest.mark.parametrize(

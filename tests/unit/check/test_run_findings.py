@@ -12,7 +12,7 @@ from minikafka.check.application_run import Habits, Position, RunStep
 from minikafka.check.baseline_reading import baseline_of
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.results import Result
+from minikafka.check.results import AppResult
 from minikafka.check.run_findings import run_findings
 
 INPUTS = {f"order-{n}": Position("orders", 0, n) for n in range(4)}
@@ -23,7 +23,9 @@ KILLED = [*RECEIVED, COMMITTED, RunStep(4, "killed")]
 
 def run(values: Iterable[str], steps: list[RunStep], **more: Any) -> ObservedRun:
     """Return a run of a process whose results have one key."""
-    results = [Result(Position("totals", 0, n), "shop", each) for n, each in enumerate(values)]
+    results = [
+        AppResult(Position("totals", 0, n), "shop", each) for n, each in enumerate(values)
+    ]
     return ObservedRun(steps, INPUTS, results, Habits(sees_calls=False, commits=1), **more)
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from minikafka.base.errors import ErrorCode
 from minikafka.check.application_run import Habits, Position
-from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.broker_view import DELIVERIES_MAX, BrokerView
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.records.batch_builder import build_batch
 from minikafka.records.record_parser import DecodedRecord
@@ -117,3 +117,16 @@ def test_offsets_of_a_transaction_count_when_it_is_committed() -> None:
         end = SimpleNamespace(transactional_id="shop", committed=committed)
         answer(view, ApiKey.END_TXN, end, SimpleNamespace(error_code=0), ())
     assert steps.committed == {("orders", 0): 1}
+
+
+def test_program_that_retries_a_record_is_at_work() -> None:
+    """It may wait for a lock. A record that cannot be parsed is not awaited."""
+    steps, view = fresh()
+    for _ in range(DELIVERIES_MAX + 1):
+        view._delivered(("orders", 0), 0, 0)
+    assert len(steps.steps) == DELIVERIES_MAX
+    active_s = view.active_s
+    assert active_s > steps.steps[-1].at_s
+    view.awaits_retries = False
+    view._delivered(("orders", 0), 0, 0)
+    assert view.active_s == active_s

@@ -7,7 +7,7 @@ from typing import Any
 
 from minikafka.check.baseline import Baseline
 from minikafka.check.process.program_faults import _Script
-from minikafka.check.process.run_plan import PlannedFault, RunPlan
+from minikafka.check.process.run_plan import ProgramFault, RunPlan
 from minikafka.check.step_recorder import StepRecorder
 
 
@@ -17,7 +17,7 @@ def test_fault_comes_once_after_its_step() -> None:
     plan = RunPlan("1", baseline=Baseline(["orders"], ["invoices"]))
     run: Any = SimpleNamespace(plan=plan, recorder=steps, feed=SimpleNamespace(left=[]))
     seen: list[int] = []
-    script = _Script(run, PlannedFault("kill", "result"))
+    script = _Script(run, ProgramFault("kill", "result"))
     with script._at_step("sent", lambda: seen.append(len(steps.steps)), 2) as has_fired:
         for kind in ("sent", "committed", "sent", "sent"):
             assert has_fired() == bool(seen)

@@ -7,7 +7,7 @@ from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.fault_names import FAULTS
 from minikafka.check.input_records import input_of
-from minikafka.check.process.run_plan import FaultChoice, PlannedFault
+from minikafka.check.process.run_plan import FaultChoice, ProgramFault
 from minikafka.check.results import LOGS, RECEIVER
 
 
@@ -45,7 +45,7 @@ def test_fault_fits_the_program() -> None:
 
 def test_bad_input_must_be_survived_only_on_request() -> None:
     """Otherwise it gives a remark."""
-    assert choice("invoices").must_survive(PlannedFault("kill"))
+    assert choice("invoices").must_survive(ProgramFault("kill"))
     for name in ("bad-record", "abort-input"):
-        assert not choice("invoices").must_survive(PlannedFault(name))
-        assert choice("invoices", fault=(name,)).must_survive(PlannedFault(name))
+        assert not choice("invoices").must_survive(ProgramFault(name))
+        assert choice("invoices", fault=(name,)).must_survive(ProgramFault(name))

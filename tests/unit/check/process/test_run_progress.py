@@ -9,7 +9,7 @@ from minikafka.check.application_run import Habits, Position
 from minikafka.check.baseline import Baseline
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.process.run_progress import DONE_S, LONG_S, SETTLE_S, SHORT_S, RunProgress
-from minikafka.check.results import Result
+from minikafka.check.results import AppResult
 from minikafka.check.step_recorder import StepRecorder
 
 PLACE = ("orders", 0)
@@ -22,8 +22,8 @@ def progress(*done: str) -> tuple[StepRecorder, BrokerView, RunProgress]:
     steps.inputs |= INPUTS
     view = BrokerView(steps)
     view.positions[PLACE] = 2
-    found = [Result(Position("invoices", 0, n), None, name) for n, name in enumerate(done)]
-    audit = Result(Position("audit", 0, 0), None, "order-1")
+    found = [AppResult(Position("invoices", 0, n), None, name) for n, name in enumerate(done)]
+    audit = AppResult(Position("audit", 0, 0), None, "order-1")
     results: Any = SimpleNamespace(version=1, results=[audit, *found])
     counts = {name: {"invoices": (1, 1)} for name in INPUTS}
     baseline = Baseline(["orders"], ["invoices"], habits=Habits(located=[PLACE]), counts=counts)
