@@ -133,6 +133,30 @@ def test_results_outside_kafka(
     assert found(program, **{**SERVICE, **options}) == findings
 
 
+BATCH = """
+import os
+from confluent_kafka import Consumer, TopicPartition
+
+orders = Consumer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],
+    "group.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False})
+place = TopicPartition("orders", 0)
+end = orders.get_watermark_offsets(place)[1]
+offset = max(0, orders.committed([place])[0].offset)
+if offset < end:
+    orders.assign([place])
+for _ in range(offset, end):
+    order = orders.poll()
+    orders.commit(order, asynchronous=False)
+    print(order.key())
+"""
+
+
+def test_program_that_ends_without_input_is_checked() -> None:
+    """It works off the records that are there at its start."""
+    named = found([sys.executable, "-c", BATCH], topic="orders:1", fault="kill", records=30)
+    assert {anomaly for anomaly, _ in named} == {"lost"}
+
+
 @pytest.mark.parametrize(
     ("options", "complaint"),
     [

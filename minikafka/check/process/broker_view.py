@@ -55,6 +55,7 @@ class BrokerView(RequestJournal):
         members: the ids that its consumers had in their groups.
         produced: the number of its produce requests, by topic.
         located: the input partitions that the running process has begun to fetch.
+        ever_located: the input partitions that any of its processes has fetched.
         positions: the offset up to which the running process has got each input partition.
         received: how often the running process got each record of an input topic.
     """
@@ -87,6 +88,7 @@ class BrokerView(RequestJournal):
         self.members: set[str] = set()
         self.produced: Counter[str] = Counter()
         self.located: set[Place] = set()
+        self.ever_located: set[Place] = set()
         self.positions: dict[Place, int] = {}
         self.received: Counter[Position] = Counter()
 
@@ -98,6 +100,7 @@ class BrokerView(RequestJournal):
         """Prepare for a new process of the program, which is to fetch these partitions."""
         self._unanswered.clear()
         self._resumed.clear()
+        self.subscribed, self.fetched = {}, {}
         self.located, self.positions, self.received = set(), {}, Counter()
         for fault in self._watching:
             fault.remove()
@@ -108,6 +111,7 @@ class BrokerView(RequestJournal):
 
         def arrived() -> bool:
             self.located.add(place)
+            self.ever_located.add(place)
             self.note_activity()
             fault.remove()
             return False

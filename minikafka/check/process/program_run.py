@@ -112,6 +112,7 @@ class ProgramRun:
         self._deadline_s = around.start_timeout_s + around.timeout_s
         self._exits: list[object] = []
         self._hurried_s = 0.0
+        self._ends_when_idle = False
         self._has_committed: set[Position] = set()
         self.has_given_up = False
         self.before: list[AppResult] = []
@@ -199,7 +200,10 @@ class ProgramRun:
         baseline, view = self.plan.baseline, self.view
         wanted = set(self._places if baseline is None else baseline.habits.located)
         if wanted:
-            await self.until(lambda: not self.supervisor.is_ending and view.located)
+            await self.until(
+                lambda: self._ends_when_idle or (not self.supervisor.is_ending and view.located)
+            )
+        if wanted and not self._ends_when_idle:
             await self.until(
                 lambda: (
                     wanted <= view.located or self.recorder.now() - view.active_s > LOCATE_S
@@ -271,7 +275,7 @@ class ProgramRun:
                 "raise --timeout, or give it fewer records with --records",
                 supervisor.output(),
             )
-        if view.located or not self._places:
+        if view.located or self._ends_when_idle or not self._places:
             self.results.look()
         await self._hurry(now_s)
 
@@ -297,6 +301,11 @@ class ProgramRun:
             (len(recorder.inputs), len(self._has_committed), len(self.progress.lacking()))
         )
         is_loop = self._exits[-FRUITLESS_EXITS_MAX:] == self._exits[-1:] * FRUITLESS_EXITS_MAX
+        if self._places and not exits[-1] and self.view.connected_s is not None:
+            # It ends when it has no input left. It has finished if a whole start found none.
+            self._ends_when_idle = True
+            self.has_given_up = not self.feed.left and self._exits[-2:] == self._exits[-1:] * 2
+            return not self.has_given_up
         is_calm = self.plan.fault is None
         if is_calm and (sum(map(bool, exits)) > 1 or (self._places and not recorder.inputs)):
             raise crashed(
@@ -346,7 +355,7 @@ class ProgramRun:
 
     def _measure(self, habits: Habits) -> list[str]:
         """Add what the processes show to the habits; return the files and servers that they use."""
-        habits.located = sorted(self.view.located)
+        habits.located = sorted(self.view.ever_located)
         if not self.supervisor.instances:
             return []
         tree = self.supervisor.first

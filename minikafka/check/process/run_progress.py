@@ -67,7 +67,7 @@ class RunProgress:
     def _inputs(self) -> dict[str, Position]:
         """Return the records that need results, in the partitions that the program reads."""
         recorder, baseline = self._recorder, self._baseline
-        read = self._view.located if baseline is None else set(baseline.habits.located)
+        read = self._view.ever_located if baseline is None else set(baseline.habits.located)
         return {
             name: position
             for name, position in recorder.inputs.items()
