@@ -133,7 +133,8 @@ class _Known:
     def _went_past(self, position: Position) -> bool:
         """Return True if a program that never commits has a result for a later record."""
         habits = self._run.habits
-        return not (habits.sees_calls or habits.commits) and any(
+        has_group = habits.sees_calls and any(self._resumed.values())
+        return not (has_group or habits.commits) and any(
             other[:2] == position[:2]
             and other.offset > position.offset
             and self._run.outputs.get(name)

@@ -113,7 +113,9 @@ def test_error_that_nobody_looked_at() -> None:
 
 def test_record_without_a_commit_is_stuck() -> None:
     """It is not lost: a new process would receive it."""
-    run = ApplicationRun(steps(RECEIVED), INPUTS, {"order-2": [RESULT]})
+    run = ApplicationRun(
+        steps(RECEIVED), INPUTS, {"order-2": [RESULT]}, habits=Habits(commits=1)
+    )
     assert causes(run) == [("stuck", "order-1", AnomalyCause.NOT_REACHED)]
 
 
