@@ -49,7 +49,7 @@ def test_every_folder_has_a_layer() -> None:
     )
     assert engine == {"minikafka.sim.engine"}
     assert pure == core
-    above = {"minikafka.http", "minikafka.cli", "minikafka.schema_registry"}
+    above = {"minikafka.http", "minikafka.cli", "minikafka.schema_registry", "minikafka.check"}
     assert without_aiohttp == {f"minikafka.{name}" for name in packages(ROOT)} - above | {
         "minikafka.pytest_plugin"
     }
