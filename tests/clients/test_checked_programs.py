@@ -52,6 +52,7 @@ def test_mistake_is_named(mistake: str, monkeypatch: pytest.MonkeyPatch) -> None
     """The fault that shows a mistake shows its cause, too."""
     # However busy the machine is, a result without a leader does not arrive before the end.
     monkeypatch.setattr(program_faults, "HICCUP_S", 60.0)
+    monkeypatch.setattr(program_faults, "HOLD_S", 20.0)  # the commit ends this wait
     options, finding = MISTAKES[mistake]
     causes = {finding}
     if finding[0] == "lost":

@@ -33,8 +33,10 @@ FEED_S = 0.5
 FEED_STEPS = 50
 WORK_S = 0.25
 """The silence after which the program has worked off a portion, beside its time for a step."""
-HOLD_S = 0.4
-"""How long a result is held for the program to commit it, unless a timer commits."""
+HOLD_S = 1.5
+"""How long a result is held for the program to commit it, beside the interval of a known timer.
+A short run does not show a timer that commits each second.
+"""
 HICCUP_S = 1.5
 """How long results cannot be written while the program gets SIGTERM."""
 ZOMBIE_S = 5.0
