@@ -152,6 +152,14 @@ for _ in range(offset, end):
 """
 
 
+def test_crash_loop_behind_a_wrapper_ends_the_run() -> None:
+    """The wrapper hides the exit code of a program that fails at a record."""
+    program = ["sh", "-c", '"$@"; true', "sh", sys.executable, "-c", SINK, "{dir}/db"]
+    assert found(program, **SERVICE, fault="bad-record") == {
+        ("stuck", AnomalyCause.NOT_REACHED)
+    }
+
+
 def test_program_that_ends_without_input_is_checked() -> None:
     """It works off the records that are there at its start."""
     named = found([sys.executable, "-c", BATCH], topic="orders:1", fault="kill", records=30)

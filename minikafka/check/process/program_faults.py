@@ -236,7 +236,7 @@ class _Script:
                 progress.has_caught_up or progress.quiet_s > ZOMBIE_S
             )
 
-        await run.until(lambda: condition() or is_done())
+        await run.until(lambda: condition() or run.is_idle or is_done())
         return bool(condition())
 
     async def _meet(self, has_fired: Callable[[], object], *, waits_s: float = 0.0) -> bool:

@@ -110,7 +110,7 @@ class ProgramRun:
             recorder, self.view, self.results, plan.baseline, around.timeout_s
         )
         self._deadline_s = around.start_timeout_s + around.timeout_s
-        self._exits: list[object] = []
+        self._exits: list[tuple[int, int, int]] = []
         self._hurried_s = 0.0
         self._ends_when_idle = False
         self._has_committed: set[Position] = set()
@@ -165,6 +165,16 @@ class ProgramRun:
         self.view.note_activity()
 
     # --- for scripts ---------------------------------------------------------------------------
+
+    @property
+    def is_idle(self) -> bool:
+        """True if a whole start of the program has ended without progress on the input so far."""
+        exits = self._exits
+        return (
+            self._ends_when_idle
+            and exits[-2:] == exits[-1:] * 2
+            and exits[-1][0] == len(self.recorder.inputs)
+        )
 
     async def start(self) -> None:
         """Start the program, and wait until it fetches its input partitions.
@@ -304,7 +314,7 @@ class ProgramRun:
         if self._places and not exits[-1] and self.view.connected_s is not None:
             # It ends when it has no input left. It has finished if a whole start found none.
             self._ends_when_idle = True
-            self.has_given_up = not self.feed.left and self._exits[-2:] == self._exits[-1:] * 2
+            self.has_given_up = not self.feed.left and self.is_idle
             return not self.has_given_up
         is_calm = self.plan.fault is None
         if is_calm and (sum(map(bool, exits)) > 1 or (self._places and not recorder.inputs)):
