@@ -28,9 +28,9 @@ from rich.table import Table
 
 from benchmarks.report import write_json
 from benchmarks.systems import ALL, BenchmarkError, Running, run_client
-from minikafka.base.errors import ErrorCode
 from minikafka.cluster.client_connection import ClientConnection
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["main"]
 

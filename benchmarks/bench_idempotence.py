@@ -26,10 +26,10 @@ from rich.table import Table
 
 from benchmarks.report import write_json
 from benchmarks.systems import ALL, BenchmarkError, Running
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
-from minikafka.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.wire.produce_codec import encode_produce_request
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.wire.produce_codec import encode_produce_request
 
 __all__ = ["Sample", "main"]
 

@@ -85,7 +85,7 @@ def measure_idle() -> list[float]:
 
 def measure_trials(seeds: int, jobs: int) -> dict[str, Any]:
     """Run trials of 60 virtual seconds and return what they took."""
-    job = Job("minikafka.sim.trial:run_trial", {"seconds": 60.0})
+    job = Job("minikafka.selftest.trial:run_trial", {"seconds": 60.0})
     began = time.perf_counter()
     reports = list(run_seeds(job, range(seeds), jobs=jobs))
     elapsed = time.perf_counter() - began

@@ -6,20 +6,23 @@ pytest plugin or the version does not load the broker.
 
 from __future__ import annotations
 
+import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from minikafka.moved_modules import MovedModules
+
 if TYPE_CHECKING:
-    from minikafka.base.config import ConfigError
-    from minikafka.base.config_keys import ConfigWarning
-    from minikafka.base.errors import ErrorCode, KafkaError
+    from minikafka.broker.requests.fault_rule import FaultRule
     from minikafka.check.checking import run_check
     from minikafka.cluster.client import Client, FetchResult, ProduceResult
     from minikafka.cluster.cluster import AsyncCluster
     from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
     from minikafka.cluster.restoring import ClusterSnapshot
     from minikafka.cluster.sync import Cluster, SyncClient
-    from minikafka.requests.fault_rule import FaultRule
+    from minikafka.core.base.config import ConfigError
+    from minikafka.core.base.config_keys import ConfigWarning
+    from minikafka.core.base.errors import ErrorCode, KafkaError
 
 __all__ = [
     "AsyncCluster",
@@ -43,17 +46,19 @@ __all__ = [
 
 __version__ = "0.1.0"
 
+sys.meta_path.append(MovedModules())
+
 _HOMES = {
     "AsyncCluster": "minikafka.cluster.cluster",
     "Client": "minikafka.cluster.client",
     "Cluster": "minikafka.cluster.sync",
     "ClusterSnapshot": "minikafka.cluster.restoring",
-    "ConfigError": "minikafka.base.config",
-    "ConfigWarning": "minikafka.base.config_keys",
-    "ErrorCode": "minikafka.base.errors",
-    "FaultRule": "minikafka.requests.fault_rule",
+    "ConfigError": "minikafka.core.base.config",
+    "ConfigWarning": "minikafka.core.base.config_keys",
+    "ErrorCode": "minikafka.core.base.errors",
+    "FaultRule": "minikafka.broker.requests.fault_rule",
     "FetchResult": "minikafka.cluster.client",
-    "KafkaError": "minikafka.base.errors",
+    "KafkaError": "minikafka.core.base.errors",
     "PartitionState": "minikafka.cluster.partition_state",
     "ProduceResult": "minikafka.cluster.client",
     "Record": "minikafka.cluster.partition_state",

@@ -158,8 +158,8 @@ def _count(text: str) -> int:
 
 def _client_settings(text: str) -> dict[str, str]:
     """Read, validate and return the client settings in a properties file."""
-    from minikafka.base.properties import parse_properties
     from minikafka.cluster.remote.client_security import ClientSecurity
+    from minikafka.core.base.properties import parse_properties
 
     try:
         settings = parse_properties(Path(text).read_bytes())
@@ -279,7 +279,7 @@ def _create_topics(cluster: Any, topics: Mapping[str, int]) -> None:
 @contextmanager
 def _creating(topic: str) -> Iterator[None]:
     """Let a test fail without a traceback if the cluster refuses a topic of its marker."""
-    from minikafka.base.errors import KafkaError
+    from minikafka.core.base.errors import KafkaError
 
     try:
         yield
@@ -527,7 +527,7 @@ def pytest_runtest_makereport(
 
 
 def _described(cluster: Any) -> str:
-    from minikafka.cluster.watching.failure_report import failure_report
+    from minikafka.cluster.waits.failure_report import failure_report
 
     try:
         is_existing = hasattr(type(cluster), "cleaned")

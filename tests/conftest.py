@@ -151,10 +151,10 @@ def pytest_runtestloop(session: pytest.Session) -> bool | None:
 
 def prepare_simulator() -> None:
     """Import the simulator and build all schemas before the fork, so that no process repeats it."""
+    from minikafka.core.wire.codec import preload
     from minikafka.sim.runner.template import current_template
     from minikafka.sim.scenario import prepare
-    from minikafka.wire.codec import preload
-    from tests.unit.wire.entities import ALL_VERSIONS
+    from tests.unit.core.wire.entities import ALL_VERSIONS
 
     current_template()  # this process imports the simulator at the same time
     prepare()

@@ -6,9 +6,9 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-from minikafka.base.config_brokers import BROKER_KEYS
-from minikafka.base.config_unused import missing_part, unused_configs
-from minikafka.wire.releases import get_release
+from minikafka.core.base.config_brokers import BROKER_KEYS
+from minikafka.core.base.config_unused import missing_part, unused_configs
+from minikafka.core.wire.releases import get_release
 
 __all__ = ["coverage_document"]
 

@@ -14,12 +14,12 @@ import json
 import sys
 from pathlib import Path
 
-from minikafka.sim.matrix.matrix_page import page
-from minikafka.sim.matrix.matrix_results import results_from_text
-from minikafka.sim.mutations.all_mutations import MUTATIONS
-from minikafka.sim.runner.mutation_scores import Found, score_document
-from minikafka.wire.releases import get_release
-from minikafka.wire.versions import ApiKey
+from minikafka.bench.matrix.page import page
+from minikafka.bench.matrix.results import results_from_text
+from minikafka.core.wire.releases import get_release
+from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.mutations.all_mutations import MUTATIONS
+from minikafka.selftest.mutations.scores import Found, score_document
 from tools.coverage_page import coverage_document
 from tools.reference import cluster_reference, simulation_reference
 
@@ -36,7 +36,7 @@ The requests of Kafka's protocol that minikafka serves.
 - "Flexible from" is the first version with compact types and tagged fields (KIP-482).
 - Handlers are below `minikafka/`.
 
-`tools/gen_docs.py` makes this page from `minikafka/wire/versions.py` and `minikafka/wire/releases.py`.
+`tools/gen_docs.py` makes this page from `minikafka/core/wire/versions.py` and `minikafka/core/wire/releases.py`.
 """
 
 CLIENT_HEAD = """
@@ -61,7 +61,7 @@ def versions(low: int, high: int) -> str:
 
 def handler(row: ApiKey) -> str:
     """Return the file that an API's handler has, by rule."""
-    return f"`apis/k{row:02d}_{row.name.lower()}.py`"
+    return f"`broker/apis/k{row:02d}_{row.name.lower()}.py`"
 
 
 def flexible(row: ApiKey) -> str:

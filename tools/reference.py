@@ -8,7 +8,9 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from minikafka import sim
-from minikafka.base.errors import KafkaError
+from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.broker.requests.fault_rules import ActiveFault
+from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
 from minikafka.cluster.client import (
     Client,
     FetchResult,
@@ -22,9 +24,8 @@ from minikafka.cluster.partition_state import PartitionState, Record, ReplicaSta
 from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.sync import Cluster, SyncBroker, SyncClient, SyncNetwork
 from minikafka.cluster.timing.cluster_clock import ClusterClock
-from minikafka.requests.fault_rule import FaultRule
-from minikafka.requests.fault_rules import ActiveFault
-from minikafka.requests.request_log import RecordedRequest, RequestLog
+from minikafka.core.base.errors import KafkaError
+from minikafka.selftest.faults.all_kinds import KINDS
 from minikafka.sim.checks import (
     no_acked_lost,
     no_duplicates,
@@ -34,7 +35,6 @@ from minikafka.sim.checks import (
 from minikafka.sim.engine.disk import SimDisk
 from minikafka.sim.engine.sim_network import SimNetwork
 from minikafka.sim.engine.virtual_run import Outcome, simulate
-from minikafka.sim.faults.common_faults import KINDS
 from minikafka.sim.simulation import BrokerHost
 
 __all__ = ["cluster_reference", "simulation_reference"]

@@ -15,8 +15,8 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
-from minikafka.sim.mutations.all_mutations import MUTATIONS
-from minikafka.sim.runner.mutation_scores import Found, score
+from minikafka.selftest.mutations.all_mutations import MUTATIONS
+from minikafka.selftest.mutations.scores import Found, score
 
 ROOT = Path(__file__).resolve().parent.parent
 RESULTS = ROOT / "docs" / "mutations.json"

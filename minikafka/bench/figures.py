@@ -10,8 +10,8 @@ from typing import Any
 
 from minikafka.bench.send_log import TimedSend
 from minikafka.bench.settings import Setting
-from minikafka.histories.anomalies import find_anomalies
-from minikafka.histories.history import History
+from minikafka.core.histories.anomalies import find_anomalies
+from minikafka.core.histories.history import History
 
 __all__ = ["Figures", "Span", "figures_of", "percentile"]
 

@@ -10,12 +10,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import combinations
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.bench.settings import Setting, cluster_config
 from minikafka.cluster.sync import Cluster
-from minikafka.metadata.controller_commands import ElectionType
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.controller_commands import ElectionType
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["TOPIC", "ClusterState", "LocalCluster", "elect_shape"]
 

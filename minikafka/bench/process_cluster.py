@@ -18,15 +18,15 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER
 from minikafka.bench.local_cluster import TOPIC, ClusterState, elect_shape
 from minikafka.bench.settings import Setting, cluster_config
 from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
 from minikafka.cluster.remote.remote_cluster import RemoteCluster
 from minikafka.cluster.remote.remote_consumer import RemoteConsumer
-from minikafka.wire.shapes import Shape
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["PROCESS_FAULTS", "ProcessCluster"]
 

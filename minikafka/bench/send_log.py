@@ -6,7 +6,7 @@ import threading
 import time
 from dataclasses import dataclass, field
 
-from minikafka.histories.history import History, Send
+from minikafka.core.histories.history import History, Send
 
 __all__ = ["SendLog", "TimedSend"]
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from itertools import product
 from typing import Literal, TypeAlias
 
-from minikafka.base.seeds import Seeds
-from minikafka.histories.anomalies import Rules
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.histories.anomalies import Rules
 
 __all__ = [
     "CLIENT_METADATA_MAX_AGE_MS",

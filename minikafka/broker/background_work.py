@@ -6,11 +6,11 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
-from minikafka.base.clock import Timer, TimerSource
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import KafkaError
-from minikafka.base.steps import Steps
-from minikafka.net.channel import ChannelClosed
+from minikafka.broker.net.channel import ChannelClosed
+from minikafka.core.base.clock import Timer, TimerSource
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.steps import Steps
 
 __all__ = ["BackgroundWork"]
 

@@ -13,12 +13,6 @@ from collections.abc import Callable
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Protocol
 
-from minikafka.base.addresses import AdvertisedListener
-from minikafka.base.clock import Clock, TimerSource
-from minikafka.base.config import BrokerConfig
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import ZERO_ID, BrokerId
-from minikafka.base.seeds import Seeds, random_id
 from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
@@ -28,6 +22,7 @@ from minikafka.broker.coordinators.transaction_registry import TransactionCoordi
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
 from minikafka.broker.lifecycle import BrokerLifecycle
 from minikafka.broker.memory_limit import MemoryLimit
+from minikafka.broker.net.network import Network
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Purgatory
 from minikafka.broker.quorum.metadata_publisher import MetadataPublisher
@@ -37,18 +32,23 @@ from minikafka.broker.replicas.isr_changes import IsrChanges
 from minikafka.broker.replicas.log_cleaner import LogCleaner
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices, Channels, MetadataView
-from minikafka.log.clean_shutdown import write_clean_shutdown
-from minikafka.log.log_memory import UNREAD_BYTES_MAX, DamagedRecords, LogMemory
-from minikafka.log.log_observer import LogObserver
-from minikafka.log.storage import MemoryStorage, Storage
-from minikafka.log.stored_logs import StoredLogs
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import MetadataDelta
-from minikafka.net.network import Network
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.snapshots import SnapshotId
-from minikafka.quorum.voters import VoterSet
-from minikafka.replication.leader import IsrWish, PartitionLeader
+from minikafka.core.base.addresses import AdvertisedListener
+from minikafka.core.base.clock import Clock, TimerSource
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import ZERO_ID, BrokerId
+from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.log.clean_shutdown import write_clean_shutdown
+from minikafka.core.log.log_memory import UNREAD_BYTES_MAX, DamagedRecords, LogMemory
+from minikafka.core.log.log_observer import LogObserver
+from minikafka.core.log.storage import MemoryStorage, Storage
+from minikafka.core.log.stored_logs import StoredLogs
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import MetadataDelta
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.snapshots import SnapshotId
+from minikafka.core.quorum.voters import VoterSet
+from minikafka.core.replication.leader import IsrWish, PartitionLeader
 
 if TYPE_CHECKING:
     from minikafka.broker.client_telemetry import ClientTelemetry
@@ -59,9 +59,9 @@ if TYPE_CHECKING:
     from minikafka.broker.shares.persister import Persister
     from minikafka.broker.shares.share_group_state import ShareGroupState
     from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
-    from minikafka.quotas.quota_manager import QuotaManager
-    from minikafka.security.authorization import Authorizer
-    from minikafka.transactions.transaction_commands import EndTransaction
+    from minikafka.core.quotas.quota_manager import QuotaManager
+    from minikafka.core.security.authorization import Authorizer
+    from minikafka.core.transactions.transaction_commands import EndTransaction
 
 __all__ = ["Broker", "BrokerObserver", "incarnation_id"]
 
@@ -290,8 +290,8 @@ class Broker:
         """Decides what users may do; None if every user may do everything."""
         if not self.config.explicit.get("authorizer.class.name"):
             return None
-        from minikafka.security.acl_index import AclIndex
-        from minikafka.security.standard_authorizer import configured_authorizer
+        from minikafka.core.security.acl_index import AclIndex
+        from minikafka.core.security.standard_authorizer import configured_authorizer
 
         no_acls = AclIndex()
         return configured_authorizer(self.config.explicit, lambda: self.image.acls or no_acls)
@@ -420,7 +420,7 @@ class Broker:
     def _apply_quotas(self, image: MetadataImage) -> None:
         if self.quotas is None:
             # Imported here because few clusters have quotas.
-            from minikafka.quotas.quota_manager import QuotaManager
+            from minikafka.core.quotas.quota_manager import QuotaManager
 
             self.quotas = QuotaManager(self.config)
             if self.on_quotas is not None:

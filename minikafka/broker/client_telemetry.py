@@ -13,13 +13,13 @@ from collections.abc import Mapping
 
 from msgspec import Struct
 
-from minikafka.base.config_client_metrics import match_patterns, resolve_client_metrics
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import short_id
-from minikafka.base.seeds import random_id
-from minikafka.records.compressors import Codec, decompress
-from minikafka.records.crc import crc32c
-from minikafka.requests.client_metric import PushedMetrics
+from minikafka.broker.requests.client_metric import PushedMetrics
+from minikafka.core.base.config_client_metrics import match_patterns, resolve_client_metrics
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import short_id
+from minikafka.core.base.seeds import random_id
+from minikafka.core.records.compressors import Codec, decompress
+from minikafka.core.records.crc import crc32c
 
 __all__ = ["ClientIdentity", "ClientSubscription", "ClientTelemetry"]
 

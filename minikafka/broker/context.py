@@ -6,14 +6,14 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-from minikafka.base.principal import ANONYMOUS, Principal
 from minikafka.broker.forwarded_client import ForwardedClient
-from minikafka.security.session import OPEN_SESSION, Session
+from minikafka.core.base.principal import ANONYMOUS, Principal
+from minikafka.core.security.session import OPEN_SESSION, Session
 
 if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
-    from minikafka.quotas.quota_manager import QuotaManager
-    from minikafka.security.authorization import Authorizer, Operation, ResourceType
+    from minikafka.core.quotas.quota_manager import QuotaManager
+    from minikafka.core.security.authorization import Authorizer, Operation, ResourceType
 
 __all__ = ["RequestContext"]
 
@@ -75,7 +75,7 @@ class RequestContext(Struct):
     def require(self, operation: Operation, resource_type: ResourceType, name: str) -> None:
         """Raise KafkaError, with the code for the resource type, if the user may not do this."""
         if not self.may(operation, resource_type, name):
-            from minikafka.security.authorization import not_authorized
+            from minikafka.core.security.authorization import not_authorized
 
             raise not_authorized(resource_type)
 
@@ -88,7 +88,7 @@ class RequestContext(Struct):
 
     def authorized_operations(self, resource_type: ResourceType, name: str) -> int:
         """Return the bit field of all operations that the user may do (KIP-430)."""
-        from minikafka.security.authorization import (
+        from minikafka.core.security.authorization import (
             ALL_OPERATIONS,
             SUPPORTED_OPERATIONS,
             operation_bits,

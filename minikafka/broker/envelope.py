@@ -11,19 +11,19 @@ from typing import Any, NamedTuple
 
 from msgspec import msgpack
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.principal import Principal
 from minikafka.broker.forwarded_client import ForwardedClient
-from minikafka.wire.codec import (
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.principal import Principal
+from minikafka.core.wire.codec import (
     decode_header,
     decode_request,
     decode_response,
     encode_request,
     encode_response,
 )
-from minikafka.wire.framing import LENGTH_BYTES
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.framing import LENGTH_BYTES
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = [
     "ForwardedRequest",

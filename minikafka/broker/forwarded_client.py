@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import Struct
 
-from minikafka.base.principal import Principal
+from minikafka.core.base.principal import Principal
 
 __all__ = ["ForwardedClient"]
 

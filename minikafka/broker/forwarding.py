@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker.forwarded_client import ForwardedClient
+from minikafka.broker.net.channel import Channel, ChannelClosed
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices
-from minikafka.net.channel import Channel, ChannelClosed
-from minikafka.wire.answers import has_error
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.answers import has_error
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["forward"]
 

@@ -10,14 +10,14 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from minikafka.base.addresses import AdvertisedListener
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import ZERO_ID
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices
-from minikafka.net.channel import ChannelClosed
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.addresses import AdvertisedListener
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["BROKER_LISTENER", "CONTROLLED_SHUTDOWN_MS_MAX", "BrokerLifecycle"]
 

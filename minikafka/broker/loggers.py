@@ -11,9 +11,9 @@ import logging
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import BrokerId
-from minikafka.metadata.controller_commands import ConfigOp, OpType
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.metadata.controller_commands import ConfigOp, OpType
 
 __all__ = ["change_levels", "levels"]
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import logging
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.log.storage import MemoryStorage
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.log.storage import MemoryStorage
 
 __all__ = ["MemoryLimit"]
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from minikafka.base.ids import TopicId, TopicPartition
 from minikafka.broker.purgatory import Condition
-from minikafka.log.partition_log import PartitionLog
-from minikafka.replication.follower import PartitionFollower
-from minikafka.replication.leader import PartitionLeader
+from minikafka.core.base.ids import TopicId, TopicPartition
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.replication.follower import PartitionFollower
+from minikafka.core.replication.leader import PartitionLeader
 
 __all__ = ["Partition"]
 

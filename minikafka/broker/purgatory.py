@@ -13,9 +13,9 @@ from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import Any, TypeAlias, TypeVar
 
-from minikafka.base.clock import Clock, Timer, TimerSource
-from minikafka.base.deferred import Deferred
-from minikafka.net.turns import Turns
+from minikafka.broker.net.turns import Turns
+from minikafka.core.base.clock import Clock, Timer, TimerSource
+from minikafka.core.base.deferred import Deferred
 
 __all__ = ["Alarm", "Condition", "Delayed", "Purgatory", "Watcher", "settled"]
 

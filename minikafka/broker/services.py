@@ -11,18 +11,18 @@ from typing import Any
 
 from msgspec import Struct
 
-from minikafka.base.clock import Clock
-from minikafka.base.config import BrokerConfig
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import NO_LEADER, BrokerId
-from minikafka.base.seeds import Seeds
 from minikafka.broker.background_work import BackgroundWork
+from minikafka.broker.net.channel import Channel
+from minikafka.broker.net.network import Network
+from minikafka.broker.net.turns import Turns
 from minikafka.broker.purgatory import Condition, Purgatory, settled
-from minikafka.metadata.image import MetadataImage
-from minikafka.net.channel import Channel
-from minikafka.net.network import Network
-from minikafka.net.turns import Turns
-from minikafka.quorum.machine import QuorumMachine
+from minikafka.core.base.clock import Clock
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER, BrokerId
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.quorum.machine import QuorumMachine
 
 __all__ = ["BrokerServices", "Channels", "MetadataView"]
 

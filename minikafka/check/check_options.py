@@ -13,13 +13,13 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta, Struct
 
-from minikafka.base.config import config_text
-from minikafka.base.config_names import unknown_configs
+from minikafka.broker.requests.protocol_names import did_you_mean
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.fault_names import FAULTS, OF_SIMULATION
 from minikafka.check.placeholders import check_placeholders
 from minikafka.check.user_files import read_text
-from minikafka.requests.protocol_names import did_you_mean
+from minikafka.core.base.config import config_text
+from minikafka.core.base.config_names import unknown_configs
 
 __all__ = ["PARTITIONS", "RECORDS_MAX", "TOPIC", "CheckOptions", "read_options"]
 

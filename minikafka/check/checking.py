@@ -9,12 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any, TypeAlias
 
-from minikafka.base.arguments import checks_arguments
-from minikafka.base.config_keys import ConfigInput
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions, read_options
 from minikafka.check.verdict import ApplicationFailed, Verdict
 from minikafka.check.verdict_files import write_files
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.config_keys import ConfigInput
 
 __all__ = ["Progress", "check_application", "run_check", "verdict_for"]
 

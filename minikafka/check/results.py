@@ -15,10 +15,10 @@ from typing import Any, Protocol
 
 from msgspec import Struct
 
-from minikafka.base.errors import KafkaError
 from minikafka.check.application_run import Position
 from minikafka.check.registry_client import RegistryClient, schema_id
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.core.base.errors import KafkaError
 
 __all__ = [
     "COMMAND",

@@ -10,12 +10,12 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Any, Literal
 from uuid import UUID
 
-from minikafka.base.errors import ErrorCode
 from minikafka.check.application_run import Habits, Position, RunStep, StepKind
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import AppResult, ResultDecoder
-from minikafka.wire.shapes import optional
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.shapes import optional
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["OFFSET_APIS", "StepRecorder", "error_code"]
 

@@ -11,9 +11,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from minikafka.base.addresses import ClientListener, address_text, check_host
-from minikafka.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
-from minikafka.base.config_listeners import client_listeners, controller_listener, secured_link
 from minikafka.cli.broker_settings import (
     access_lines,
     broker_properties,
@@ -27,14 +24,21 @@ from minikafka.cli.running import collect_rarely, run_until_signal
 from minikafka.cluster.cluster_config import provided_config
 from minikafka.cluster.data_directory import DataDirectoryRefused
 from minikafka.cluster.importing.import_refused import ImportRefused
-from minikafka.cluster.listening.cluster_listeners import listeners_at, security_protocol
+from minikafka.cluster.listeners.cluster_listeners import listeners_at, security_protocol
 from minikafka.cluster.standalone import (
     Address,
     StandaloneBroker,
     StandaloneOptions,
     StandaloneSecurity,
 )
-from minikafka.wire.releases import release_name
+from minikafka.core.base.addresses import ClientListener, address_text, check_host
+from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
+from minikafka.core.base.config_listeners import (
+    client_listeners,
+    controller_listener,
+    secured_link,
+)
+from minikafka.core.wire.releases import release_name
 
 __all__ = ["BrokerArguments", "broker"]
 

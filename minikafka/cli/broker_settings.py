@@ -12,16 +12,16 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from minikafka.base.addresses import LISTENER_CONFIGS
-from minikafka.base.config_listeners import has_secured_listener
-from minikafka.base.config_names import unknown_configs
-from minikafka.base.config_unused import unused_configs
-from minikafka.base.properties import parse_properties
 from minikafka.cli.output import printable
 from minikafka.cluster.cluster_config import provided_config
+from minikafka.core.base.addresses import LISTENER_CONFIGS
+from minikafka.core.base.config_listeners import has_secured_listener
+from minikafka.core.base.config_names import unknown_configs
+from minikafka.core.base.config_unused import unused_configs
+from minikafka.core.base.properties import parse_properties
 
 if TYPE_CHECKING:
-    from minikafka.cluster.securing.client_settings import ClientAccess
+    from minikafka.cluster.security.client_settings import ClientAccess
 
 __all__ = [
     "access_lines",
@@ -66,7 +66,7 @@ def broker_properties(
     """
     config: dict[str, str] = {}
     if "KAFKA_OPTS" in os.environ:
-        from minikafka.cluster.securing.java_options import java_configs
+        from minikafka.cluster.security.java_options import java_configs
 
         config = java_configs(os.environ)
     config |= read_properties(path) if path else {}
@@ -96,7 +96,7 @@ def access_lines(command: str, access: ClientAccess) -> str:
 
     If a client needs more to log in, write a line about that.
     """
-    from minikafka.cluster.securing.client_settings import client_settings
+    from minikafka.cluster.security.client_settings import client_settings
 
     if access.lacks:
         show_warnings(command, [f"to log in, a client must add {' and '.join(access.lacks)}"])

@@ -29,8 +29,8 @@ from minikafka.cluster.partition_state import Record
 from minikafka.cluster.remote.remote_cluster import RemoteCluster, RemoteTopic, TopicConfig
 from minikafka.cluster.remote.remote_consumer import RemoteConsumer
 from minikafka.cluster.remote.remote_producer import Outgoing, RemoteProducer
+from minikafka.core.records.compressors import Codec
 from minikafka.http.media import bytes_in_json
-from minikafka.records.compressors import Codec
 
 __all__ = [
     "DEFAULT_SERVERS",
@@ -84,7 +84,7 @@ class Target(Struct, frozen=True):
             # run.
             from minikafka.cli.broker_settings import read_properties
             from minikafka.cluster.remote.client_security import ClientSecurity
-            from minikafka.security.extra import MissingExtra
+            from minikafka.core.security.extra import MissingExtra
 
             settings = read_properties(self.command_config, "--command-config")
             try:

@@ -27,7 +27,7 @@ class UsageFailed(CommandFailed):
 @contextmanager
 def failures_of(command: str) -> Iterator[None]:
     """Turn Kafka and socket errors into `CommandFailed`, `ValueError` into `UsageFailed`."""
-    from minikafka.base.errors import KafkaError
+    from minikafka.core.base.errors import KafkaError
 
     try:
         yield

@@ -25,8 +25,8 @@ from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
 if TYPE_CHECKING:
-    from minikafka.sim.matrix.all_tables import Cell
-    from minikafka.sim.matrix.matrix_results import CellResult
+    from minikafka.bench.matrix.all_tables import Cell
+    from minikafka.bench.matrix.results import CellResult
 
 __all__ = ["matrix"]
 
@@ -70,7 +70,7 @@ def matrix(
     elif as_json:
         _show(json.dumps({"cells": [result.as_dict() for result in results]}))
     elif explain or not on_terminal():
-        from minikafka.sim.matrix.matrix_results import sentence
+        from minikafka.bench.matrix.results import sentence
 
         show_lines(sentence(result) for result in results)
     else:
@@ -82,7 +82,7 @@ def matrix(
 
 
 def _cells(rows: Sequence[str], faults: Sequence[str], *, everything: bool) -> list[Cell]:
-    from minikafka.sim.matrix.all_tables import chosen_cells
+    from minikafka.bench.matrix.all_tables import chosen_cells
 
     try:
         cells = chosen_cells(rows, [name.strip().lower() for name in faults])
@@ -98,7 +98,7 @@ def _run(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
 
     Ctrl-C ends the runs early. Returns the cells that have run.
     """
-    from minikafka.sim.matrix.matrix_results import CellResult
+    from minikafka.bench.matrix.results import CellResult
 
     results = [CellResult(cell) for cell in cells]
     with interruptible():
@@ -120,7 +120,7 @@ def _reports(cells: Sequence[Cell], seeds: range) -> Iterator[tuple[int, int, Re
     if not cells or not seeds:
         return
     options = {"cells": [cell.key for cell in cells]}
-    job = Job("minikafka.sim.matrix.cell_run:run_numbered", options, imports=(CLIENTS,))
+    job = Job("minikafka.bench.matrix.cell_run:run_numbered", options, imports=(CLIENTS,))
     numbers = range(seeds.start * len(cells), seeds.stop * len(cells))
     try:
         with closing(run_seeds(job, numbers)) as reports:
@@ -139,7 +139,7 @@ def _show_run(cell: Cell, seed: int, *, as_json: bool) -> int:
     if as_json:
         _show(report.text)
         return 0
-    from minikafka.sim.matrix.matrix_results import run_text
+    from minikafka.bench.matrix.results import run_text
 
     show_lines(run_text(cell, json.loads(report.text)))
     return 0
@@ -147,8 +147,8 @@ def _show_run(cell: Cell, seed: int, *, as_json: bool) -> int:
 
 def _write(path: Path, results: Sequence[CellResult]) -> None:
     """Write the page, and the results beside it, from which `make docs` writes the page again."""
-    from minikafka.sim.matrix.matrix_page import page
-    from minikafka.sim.matrix.matrix_results import results_text
+    from minikafka.bench.matrix.page import page
+    from minikafka.bench.matrix.results import results_text
 
     path.write_text(page(results), encoding="utf-8")
     path.with_suffix(".json").write_text(results_text(results), encoding="utf-8")
@@ -170,7 +170,7 @@ def _show_tables(results: Sequence[CellResult]) -> None:
             f"{number:>3}  {row.title}" for number, row in zip(numbers, rows, strict=True)
         )
         _show("")
-    from minikafka.sim.matrix.matrix_table import LETTERS
+    from minikafka.bench.matrix.table import LETTERS
 
     least = min(result.runs for result in results)
     _show(

@@ -7,7 +7,7 @@ from os.path import dirname, isdir
 
 from msgspec import Struct
 
-from minikafka.base.addresses import check_host
+from minikafka.core.base.addresses import check_host
 
 __all__ = [
     "TopicSpec",

@@ -20,8 +20,8 @@ from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
 __all__ = ["trial", "trials"]
 
-TARGET = "minikafka.sim.trial:run_trial"
-CHECK = "minikafka.sim.trial:check_options"
+TARGET = "minikafka.selftest.trial:run_trial"
+CHECK = "minikafka.selftest.trial:check_options"
 CLIENTS = "aiokafka"
 TIMELINE_LINES = 80
 
@@ -155,7 +155,7 @@ def _shrink(job: Job, report: Report, seconds: float | None, write_to: str | Non
         if report.faults:
             show_text("For only the faults that it needs, add --shrink.")
         return
-    from minikafka.sim.reduction.shrunk_run import shrunk_trial
+    from minikafka.selftest.trial_test import shrunk_trial
 
     show_note(f"shrinking for up to {seconds:g} s; Ctrl-C ends it with what is found")
     show_text(f"\n{shrunk_trial(job, report, seconds=seconds, write_to=write_to)}\n")

@@ -10,12 +10,7 @@ import sys
 import warnings
 from collections.abc import Mapping, Sequence
 
-from minikafka.apis.registry import REGISTERED
-from minikafka.base.addresses import LISTENER_CONFIGS, check_host
-from minikafka.base.config import BROKER_KEYS, ConfigError
-from minikafka.base.config_keys import ConfigWarning
-from minikafka.base.config_unused import unused_configs
-from minikafka.base.errors import KafkaError
+from minikafka.broker.apis.registry import REGISTERED
 from minikafka.cli.failures import CommandFailed, UsageFailed
 from minikafka.cli.output import printable
 from minikafka.cli.parsing import TopicSpec, parse_pairs, parse_topic
@@ -23,9 +18,14 @@ from minikafka.cli.running import collect_rarely, run_until_signal
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.importing.import_refused import ImportRefused
+from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
+from minikafka.core.base.config import BROKER_KEYS, ConfigError
+from minikafka.core.base.config_keys import ConfigWarning
+from minikafka.core.base.config_unused import unused_configs
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.wire.codec import preload
+from minikafka.core.wire.versions import ApiKey
 from minikafka.http.server import HttpServer
-from minikafka.wire.codec import preload
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["up"]
 

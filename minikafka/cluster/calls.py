@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from minikafka.apis.dispatch import MANAGEMENT_CLIENT
-from minikafka.apis.registry import CloseConnection
-from minikafka.base.errors import ErrorCode, KafkaError
+from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
+from minikafka.broker.apis.registry import CloseConnection
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.cluster.observe import ClusterView
-from minikafka.net.channel import ChannelClosed
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["CLIENT_ID", "call", "call_controller"]
 

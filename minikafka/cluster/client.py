@@ -11,10 +11,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-from minikafka.base.arguments import checks_arguments
-from minikafka.base.clock import Clock
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.calls import CLIENT_ID, call
 from minikafka.cluster.fetched_records import (
     ISOLATION_LEVELS,
@@ -25,18 +21,22 @@ from minikafka.cluster.fetched_records import (
 )
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.partition_state import Record
-from minikafka.records.batch import Batch
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
-from minikafka.wire.fetch import FetchPartition, FetchRequest, FetchResponse, FetchTopic
-from minikafka.wire.produce import (
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.clock import Clock
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchResponse, FetchTopic
+from minikafka.core.wire.produce import (
     ProducePartition,
     ProduceRequest,
     ProduceResponse,
     ProduceTopic,
 )
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = [
     "CLIENT_ID",
@@ -273,10 +273,10 @@ class Client:
 
         Args:
             broker_id: the broker that gets the request.
-            key: the API, for example "Metadata" or `ApiKey.METADATA` from `minikafka.wire.versions`.
+            key: the API, for example "Metadata" or `ApiKey.METADATA` from `minikafka.core.wire.versions`.
             version: of the API; docs/apis.md lists the versions.
             request: the fields as a dict with Kafka's names in snake case, for example
-                {"topics": None}; or the result of `minikafka.wire.shapes.build_request`. Fields
+                {"topics": None}; or the result of `minikafka.core.wire.shapes.build_request`. Fields
                 that are missing have Kafka's defaults.
 
         Raises:
@@ -285,7 +285,7 @@ class Client:
             ValueError: there is no such API or version.
         """
         if not isinstance(key, ApiKey):
-            from minikafka.requests.protocol_names import api_named
+            from minikafka.broker.requests.protocol_names import api_named
 
             key = api_named(key)
         if not key.min <= version <= key.max:

@@ -1,6 +1,6 @@
 """A TCP connection to a broker of any Kafka cluster, for the command line.
 
-It sends one request at a time, in the version that ApiVersions allows (KIP-35). `net/channel.py`
+It sends one request at a time, in the version that ApiVersions allows (KIP-35). `broker/net/channel.py`
 has the connections between this project's own brokers. Counterpart: NetworkClient of the Java client.
 """
 
@@ -11,12 +11,12 @@ import os
 import struct
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.connection_lost import ConnectionClosed, ConnectionLost
-from minikafka.wire.codec import decode_response, encode_request
-from minikafka.wire.framing import FrameError
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import SERVED, ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.codec import decode_response, encode_request
+from minikafka.core.wire.framing import FrameError
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import SERVED, ApiKey
 
 __all__ = ["ClientConnection", "ConnectionLost", "open_streams"]
 

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.calls import call_controller
 from minikafka.cluster.observe import ClusterView
-from minikafka.metadata.image_parts import CLIENT_METRICS_RESOURCE
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.image_parts import CLIENT_METRICS_RESOURCE
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
+    from minikafka.broker.requests.client_metric import PushedMetrics
     from minikafka.cluster.loop_thread import LoopThread
-    from minikafka.requests.client_metric import PushedMetrics
 
 __all__ = ["MeasuredClients", "SyncMeasuredClients"]
 

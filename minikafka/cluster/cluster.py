@@ -16,13 +16,9 @@ from typing import TYPE_CHECKING, Self
 
 from msgspec.structs import replace
 
-from minikafka.base.addresses import ClientListener
-from minikafka.base.arguments import checks_arguments, one_of
-from minikafka.base.clock import Clock, LoopClock, TimeSource
-from minikafka.base.config import NEWEST_RELEASE, BrokerConfig
-from minikafka.base.config_keys import ConfigInput
-from minikafka.base.ids import short_id
-from minikafka.base.seeds import Seeds, random_id
+from minikafka.broker.net.network import Network, Transport
+from minikafka.broker.net.steady_time import SteadyTime
+from minikafka.broker.requests.client_traffic import ClientTraffic
 from minikafka.cluster import cluster_topics, moving
 from minikafka.cluster.calls import CLIENT_ID
 from minikafka.cluster.client_metrics import MeasuredClients
@@ -31,27 +27,31 @@ from minikafka.cluster.faults import Breakable, CheckedLinks
 from minikafka.cluster.hosting import Hosting, LocalHosting
 from minikafka.cluster.importing.importing_cluster import ImportingCluster, ImportSource
 from minikafka.cluster.limited_clients import LimitedClients
-from minikafka.cluster.listening.cluster_listeners import listeners_of
-from minikafka.cluster.listening.reserved_ports import ReservedPorts
+from minikafka.cluster.listeners.cluster_listeners import listeners_of
+from minikafka.cluster.listeners.reserved_ports import ReservedPorts
 from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.registry_beside import RegistryBeside
 from minikafka.cluster.request_faults import InterceptedRequests, RequestFaults
 from minikafka.cluster.restoring import RestorableCluster
-from minikafka.cluster.securing.secured_cluster import SecuredCluster
+from minikafka.cluster.security.secured_cluster import SecuredCluster
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
 from minikafka.cluster.timing.sooner import GROUPS_SOONER, sooner
 from minikafka.cluster.visible import VisibleCluster
 from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
 from minikafka.cluster.voters.voting import VotingCluster, first_voters
-from minikafka.cluster.watching.waiting import Changes
-from minikafka.cluster.watching.waits import WaitingCluster
-from minikafka.net.network import Network, Transport
-from minikafka.net.steady_time import SteadyTime
-from minikafka.quorum.voters import VoterSet
-from minikafka.requests.client_traffic import ClientTraffic
-from minikafka.wire.releases import get_release, release_name
+from minikafka.cluster.waits.waiting import Changes
+from minikafka.cluster.waits.waits import WaitingCluster
+from minikafka.core.base.addresses import ClientListener
+from minikafka.core.base.arguments import checks_arguments, one_of
+from minikafka.core.base.clock import Clock, LoopClock, TimeSource
+from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.ids import short_id
+from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.quorum.voters import VoterSet
+from minikafka.core.wire.releases import get_release, release_name
 
 if TYPE_CHECKING:
     from minikafka.cluster.client import Client

@@ -11,8 +11,8 @@ import sys
 import warnings
 from collections.abc import Iterable, Mapping
 
-from minikafka.base.config import BROKER_KEYS, config_text
-from minikafka.base.config_keys import ConfigInput, ConfigWarning
+from minikafka.core.base.config import BROKER_KEYS, config_text
+from minikafka.core.base.config_keys import ConfigInput, ConfigWarning
 
 __all__ = ["callers_level", "provided_config", "shared_config", "warn_about"]
 
@@ -31,7 +31,7 @@ def shared_config(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
     if any("${" in value for value in given.values() if isinstance(value, str)):
         given = provided_config({name: config_text(value) for name, value in given.items()})
     if any(name not in BROKER_KEYS for name in given):
-        from minikafka.base.config_names import unknown_configs
+        from minikafka.core.base.config_names import unknown_configs
 
         unknown = unknown_configs(given)
         if unknown:
@@ -48,8 +48,8 @@ def provided_config(given: Mapping[str, str]) -> dict[str, str]:
     """
     if not any("${" in text for text in given.values()):
         return dict(given)
-    from minikafka.base.config_names import is_broker_config
-    from minikafka.cluster.securing.config_providers import with_provided
+    from minikafka.cluster.security.config_providers import with_provided
+    from minikafka.core.base.config_names import is_broker_config
 
     return with_provided(given, os.environ, is_broker_config)
 

@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from uuid import UUID
 
-from minikafka.base.config import TOPIC_KEYS, config_text
-from minikafka.base.config_keys import ConfigInput
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.calls import call_controller
 from minikafka.cluster.observe import ClusterView, unknown_topic
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.config import TOPIC_KEYS, config_text
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["create_topic", "delete_topic", "topic_is_gone", "topic_is_ready"]
 
@@ -101,7 +101,7 @@ def topic_is_gone(view: ClusterView, name: str) -> Callable[[], bool]:
 
 def _with_hint(message: str, config: Iterable[str]) -> str:
     """Add the closest config name to Kafka's message about an unknown config."""
-    from minikafka.base.config_names import nearest_topic_config  # only for an error
+    from minikafka.core.base.config_names import nearest_topic_config  # only for an error
 
     for name in config:
         near = None if name in TOPIC_KEYS else nearest_topic_config(name)

@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import Self
 from uuid import UUID
 
-from minikafka.base.ids import parse_short_id, short_id
 from minikafka.cluster.file_storage import FileStorage, fsync_directory
-from minikafka.log.checkpoint import read_checkpoint, write_checkpoint
+from minikafka.core.base.ids import parse_short_id, short_id
+from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
 
 __all__ = ["DataDirectory", "DataDirectoryRefused"]
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Container, Iterable
 from typing import Literal, TypeAlias
 
-from minikafka.base.arguments import checks_arguments, one_of
+from minikafka.broker.net.links import Endpoint
 from minikafka.cluster.hosting import Hosting, Links, LocalHosting
 from minikafka.cluster.node import Node
-from minikafka.net.links import Endpoint
+from minikafka.core.base.arguments import checks_arguments, one_of
 
 __all__ = ["Breakable", "BrokerHandle", "CheckedLinks", "CrashMode", "Endpoints"]
 
@@ -281,7 +281,7 @@ def _listed(name: str, endpoints: Endpoints) -> list[Endpoint]:
 def _no_client(name: str, brokers: Collection[int], clients: Collection[str]) -> str:
     if name.isdecimal() and int(name) in brokers:
         return f"no client has the id {name!r}; for the broker, write {name} without quotes"
-    from minikafka.requests.protocol_names import did_you_mean
+    from minikafka.broker.requests.protocol_names import did_you_mean
 
     hint = did_you_mean(name, clients)
     return f"no client with the id {name!r} has sent a request yet{hint}"

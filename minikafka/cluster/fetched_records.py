@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Literal, TypeAlias
 
-from minikafka.base.arguments import one_of
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.partition_state import Record
-from minikafka.records.batch import PREFIX_BYTES, Batch, split_batches
-from minikafka.records.record_parser import decode_records
+from minikafka.core.base.arguments import one_of
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.batch import PREFIX_BYTES, Batch, split_batches
+from minikafka.core.records.record_parser import decode_records
 
 __all__ = [
     "ISOLATION_LEVELS",

@@ -14,8 +14,8 @@ from collections import OrderedDict
 from pathlib import Path
 from resource import RLIM_INFINITY, RLIMIT_NOFILE, getrlimit
 
-from minikafka.base.errors import BrokerBug
-from minikafka.log.storage import Buffer
+from minikafka.core.base.errors import BrokerBug
+from minikafka.core.log.storage import Buffer
 
 __all__ = ["FileStorage", "fsync_directory"]
 

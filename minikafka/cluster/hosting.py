@@ -15,17 +15,17 @@ from typing import Protocol
 
 from msgspec import Struct
 
-from minikafka.base.addresses import ClientListener
-from minikafka.base.clock import Clock, LoopClock, TimerSource, TimeSource
-from minikafka.base.ids import ZERO_ID
-from minikafka.base.seeds import Seeds, random_id
 from minikafka.broker.broker import BrokerObserver
-from minikafka.cluster.listening.cluster_listeners import ClusterListeners
-from minikafka.log.saved_log import SavedLog, SavedStorage
-from minikafka.log.storage import MemoryStorage, Storage
-from minikafka.net.links import Endpoint
-from minikafka.net.movable_timers import MovableTimers
-from minikafka.net.network import Network
+from minikafka.broker.net.links import Endpoint
+from minikafka.broker.net.movable_timers import MovableTimers
+from minikafka.broker.net.network import Network
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.core.base.addresses import ClientListener
+from minikafka.core.base.clock import Clock, LoopClock, TimerSource, TimeSource
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.log.saved_log import SavedLog, SavedStorage
+from minikafka.core.log.storage import MemoryStorage, Storage
 
 __all__ = ["Directories", "Disks", "Hosting", "Links", "LocalHosting", "Place", "memory_bytes"]
 

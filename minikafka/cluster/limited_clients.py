@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.calls import call_controller
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
-from minikafka.metadata.image_parts import QuotaEntity
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.image_parts import QuotaEntity
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.cluster.loop_thread import LoopThread

@@ -11,30 +11,30 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from msgspec.structs import replace
 
-from minikafka.apis.dispatch import Dispatcher
-from minikafka.base.addresses import (
+from minikafka.broker.apis.dispatch import Dispatcher
+from minikafka.broker.broker import Broker
+from minikafka.broker.net.channel import ChannelClosed
+from minikafka.broker.net.connection import Connection, FrameHandler, Slot
+from minikafka.broker.net.socket_server import Server
+from minikafka.broker.requests.client_traffic import ClientTraffic
+from minikafka.cluster.hosting import Place
+from minikafka.core.base.addresses import (
     AdvertisedListener,
     ClientListener,
     address_text,
     listener_configs,
     reachable_host,
 )
-from minikafka.base.config import BrokerConfig
-from minikafka.base.deferred import Deferred
-from minikafka.base.ids import BrokerId
-from minikafka.base.seeds import Seeds
-from minikafka.broker.broker import Broker
-from minikafka.cluster.hosting import Place
-from minikafka.net.channel import ChannelClosed
-from minikafka.net.connection import Connection, FrameHandler, Slot
-from minikafka.net.socket_server import Server
-from minikafka.quorum.voters import VoterSet
-from minikafka.requests.client_traffic import ClientTraffic
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.quorum.voters import VoterSet
 
 if TYPE_CHECKING:
-    from minikafka.cluster.listening.connection_gate import ConnectionGate
-    from minikafka.cluster.listening.secure_listener import SecureListener
-    from minikafka.metadata.image import MetadataImage
+    from minikafka.cluster.listeners.connection_gate import ConnectionGate
+    from minikafka.cluster.listeners.secure_listener import SecureListener
+    from minikafka.core.metadata.image import MetadataImage
 
 __all__ = ["Node"]
 
@@ -138,7 +138,7 @@ class Node:
         protection = None
         if listener is not None and listener.protocol != "PLAINTEXT":
             # Imported here because most clusters are plaintext.
-            from minikafka.cluster.listening.secure_listener import SecureListener
+            from minikafka.cluster.listeners.secure_listener import SecureListener
 
             chance = self._seeds.generator(f"sasl-{listener.name}")
             protection = SecureListener(listener, lambda: self.broker, handler, chance)
@@ -157,7 +157,7 @@ class Node:
     def _made(self, listener: str, connection: Connection) -> None:
         """Apply the limits for connections, if there are any."""
         if self._gate is None and _limits_connections(self.broker.image):
-            from minikafka.cluster.listening.connection_gate import ConnectionGate
+            from minikafka.cluster.listeners.connection_gate import ConnectionGate
 
             self._gate = ConnectionGate(
                 self.broker,
@@ -320,7 +320,9 @@ class Node:
         self._broker.work.spawn(self._let_clients_in()).on_done(self._let_in)
 
     def _apply_quotas(self) -> None:
-        from minikafka.apis.quota_dispatch import QuotaDispatcher  # few clusters have quotas
+        from minikafka.broker.apis.quota_dispatch import (
+            QuotaDispatcher,  # few clusters have quotas
+        )
 
         network = self._place.network
         self._client_dispatcher = QuotaDispatcher(

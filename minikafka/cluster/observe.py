@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import NO_LEADER, TopicPartition
 from minikafka.broker.partition import Partition
 from minikafka.cluster.node import Node
-from minikafka.log.partition_log import PartitionLog
-from minikafka.metadata.image import MetadataImage, PartitionImage
-from minikafka.quorum.voters import VoterSet
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER, TopicPartition
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.metadata.image import MetadataImage, PartitionImage
+from minikafka.core.quorum.voters import VoterSet
 
 if TYPE_CHECKING:
     from minikafka.cluster.fetched_records import Isolation

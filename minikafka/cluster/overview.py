@@ -11,12 +11,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
-from minikafka.base.steps import Steps, at_once
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.cluster.replica_reading import partition_state
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.names import is_internal_topic
+from minikafka.core.base.steps import Steps, at_once
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.names import is_internal_topic
 
 __all__ = [
     "BrokerCondition",

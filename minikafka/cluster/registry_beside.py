@@ -5,28 +5,15 @@ The registry's modules are imported when a cluster needs a registry.
 
 from __future__ import annotations
 
-from importlib import import_module
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from minikafka.cluster.loop_thread import LoopThread
+    from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
 __all__ = ["RegistryBeside", "SyncRegistryBeside"]
-
-
-class _Server(Protocol):
-    """The interface of `SchemaRegistryServer`, which is in a higher layer."""
-
-    @property
-    def url(self) -> str: ...
-
-    def set_users(self, users: Mapping[str, str] | None) -> None: ...
-
-    async def start(self) -> None: ...
-
-    async def stop(self) -> None: ...
 
 
 class RegistryBeside:
@@ -34,7 +21,7 @@ class RegistryBeside:
 
     _registry_host = "127.0.0.1"
     _registry_port: int | None = None  # None without a registry, 0 for any port
-    _registry: _Server | None = None
+    _registry: SchemaRegistryServer | None = None
 
     def _plan_registry(self, wanted: bool | int, host: str | None) -> None:
         """Validate and store the argument `schema_registry`.
@@ -91,7 +78,7 @@ class RegistryBeside:
         """
         self._running_registry().set_users(users)
 
-    def _running_registry(self) -> _Server:
+    def _running_registry(self) -> SchemaRegistryServer:
         if self._registry_port is None:
             raise RuntimeError("the cluster has no schema registry: pass schema_registry=True")
         if self._registry is None:
@@ -100,9 +87,12 @@ class RegistryBeside:
 
     async def _open_registry(self) -> None:
         if self._registry_port is not None:
-            module = import_module("minikafka.schema_registry.registry_server")
-            registry: _Server = module.SchemaRegistryServer(
-                self, host=self._registry_host, port=self._registry_port
+            from minikafka.schema_registry.registry_server import SchemaRegistryServer
+
+            registry = SchemaRegistryServer(
+                self,  # type: ignore[arg-type]
+                host=self._registry_host,
+                port=self._registry_port,
             )
             await registry.start()
             self._registry = registry

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from minikafka.base.ids import NO_LEADER, TopicPartition
 from minikafka.cluster.fetched_records import Isolation, committed, consumer_records
 from minikafka.cluster.partition_state import PartitionState, ReplicaState
-from minikafka.log.partition_log import PartitionLog
-from minikafka.metadata.image import PartitionImage
-from minikafka.records.batch import Batch
+from minikafka.core.base.ids import NO_LEADER, TopicPartition
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.metadata.image import PartitionImage
+from minikafka.core.records.batch import Batch
 
 __all__ = [
     "has_record_from",

@@ -8,17 +8,17 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from minikafka.base.errors import KafkaError
-from minikafka.base.seeds import Seeds
+from minikafka.broker.requests.client_traffic import ClientTraffic
 from minikafka.cluster.observe import ClusterView
-from minikafka.requests.client_traffic import ClientTraffic
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.seeds import Seeds
 
 if TYPE_CHECKING:
     from uuid import UUID
 
-    from minikafka.requests.fault_rule import FaultRule
-    from minikafka.requests.fault_rules import ActiveFault
-    from minikafka.requests.request_log import RequestLog
+    from minikafka.broker.requests.fault_rule import FaultRule
+    from minikafka.broker.requests.fault_rules import ActiveFault
+    from minikafka.broker.requests.request_log import RequestLog
 
 __all__ = ["InterceptedRequests", "RequestFaults"]
 
@@ -59,7 +59,7 @@ class RequestFaults:
         Raises:
             ValueError: the rule names a broker that does not exist.
         """
-        from minikafka.requests.fault_rule import FaultRule
+        from minikafka.broker.requests.fault_rule import FaultRule
 
         if not isinstance(rule, FaultRule):
             raise TypeError(f"rule must be a FaultRule, not {rule!r}")
@@ -71,7 +71,7 @@ class RequestFaults:
 
     def _add(self, rule: FaultRule) -> ActiveFault:
         # Imported with the first rule, because most clusters have none.
-        from minikafka.requests.fault_rules import FaultRules
+        from minikafka.broker.requests.fault_rules import FaultRules
 
         rules = self._traffic.rules
         if rules is None:
@@ -82,7 +82,7 @@ class RequestFaults:
 
     def request_log(self) -> RequestLog:
         """Return the requests of clients so far."""
-        from minikafka.requests.request_log import RequestLog
+        from minikafka.broker.requests.request_log import RequestLog
 
         return RequestLog(self._traffic.journal, self._topic_name)
 
@@ -151,7 +151,7 @@ class InterceptedRequests:
         Raises:
             ValueError: the API, the error or the broker does not exist.
         """
-        from minikafka.requests.fault_rule import FaultRule
+        from minikafka.broker.requests.fault_rule import FaultRule
 
         rule = FaultRule(
             api,
@@ -187,7 +187,7 @@ class InterceptedRequests:
         Raises:
             ValueError: the API or the broker does not exist.
         """
-        from minikafka.requests.fault_rule import FaultRule
+        from minikafka.broker.requests.fault_rule import FaultRule
 
         rule = FaultRule(
             api,

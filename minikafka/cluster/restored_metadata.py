@@ -17,19 +17,19 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
-from minikafka.base.ids import METADATA_PARTITION, BrokerId, Offset
-from minikafka.log.storage import Storage
-from minikafka.metadata.controller import PRODUCER_ID_BLOCK_COUNT
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import PartitionImage, TopicImage
-from minikafka.metadata.leadership import fence_changes
-from minikafka.metadata.metadata_records import BrokerFenced, encode_record
-from minikafka.metadata.snapshot import image_records
-from minikafka.quorum.control import kraft_version_record, voters_record
-from minikafka.quorum.snapshots import SnapshotId, SnapshotStore, snapshot_bytes
-from minikafka.quorum.state_store import ElectionState, QuorumStateStore
-from minikafka.quorum.voters import VoterSet
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.base.ids import METADATA_PARTITION, BrokerId, Offset
+from minikafka.core.log.storage import Storage
+from minikafka.core.metadata.controller import PRODUCER_ID_BLOCK_COUNT
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import PartitionImage, TopicImage
+from minikafka.core.metadata.leadership import fence_changes
+from minikafka.core.metadata.metadata_records import BrokerFenced, encode_record
+from minikafka.core.metadata.snapshot import image_records
+from minikafka.core.quorum.control import kraft_version_record, voters_record
+from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore, snapshot_bytes
+from minikafka.core.quorum.state_store import ElectionState, QuorumStateStore
+from minikafka.core.quorum.voters import VoterSet
+from minikafka.core.records.record_parser import DecodedRecord
 
 __all__ = ["fenced_except", "metadata_checkpoint", "raised_image", "store_metadata"]
 

@@ -21,21 +21,21 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-from minikafka.base.clock import Clock
-from minikafka.base.config import BrokerConfig
-from minikafka.base.seeds import Seeds
 from minikafka.broker.broker import incarnation_id
 from minikafka.broker.purgatory import settled
 from minikafka.broker.quorum.quorum_driver import open_quorum_machine
+from minikafka.broker.requests.client_traffic import ClientTraffic
 from minikafka.cluster.hosting import Disks, Hosting, LocalHosting
 from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.request_faults import RequestFaults
-from minikafka.log.saved_log import SavedLog
-from minikafka.metadata.image import MetadataImage
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.voters import VoterSet
-from minikafka.requests.client_traffic import ClientTraffic
+from minikafka.core.base.clock import Clock
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.saved_log import SavedLog
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.voters import VoterSet
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner

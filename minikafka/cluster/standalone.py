@@ -19,31 +19,31 @@ from uuid import UUID
 
 from msgspec.structs import replace
 
-from minikafka.base.addresses import EVERY_INTERFACE, ClientListener, address_text
-from minikafka.base.clock import LoopClock
-from minikafka.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
-from minikafka.base.config_listeners import secured_link
-from minikafka.base.config_unused import concerns_security
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import ZERO_ID, short_id
-from minikafka.base.seeds import Seeds, random_id
+from minikafka.broker.net.network import Network
 from minikafka.cluster.data_directory import DataDirectory, DataDirectoryRefused
 from minikafka.cluster.hosting import Place, memory_bytes
 from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
-from minikafka.log.checkpoint import DamagedFile
-from minikafka.log.fail_stop import FailStopStorage
-from minikafka.log.storage import MemoryStorage, Storage
-from minikafka.net.network import Network
-from minikafka.quorum.voters import static_voters
-from minikafka.wire.releases import get_release
+from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, address_text
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
+from minikafka.core.base.config_listeners import secured_link
+from minikafka.core.base.config_unused import concerns_security
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import ZERO_ID, short_id
+from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.log.checkpoint import DamagedFile
+from minikafka.core.log.fail_stop import FailStopStorage
+from minikafka.core.log.storage import MemoryStorage, Storage
+from minikafka.core.quorum.voters import static_voters
+from minikafka.core.wire.releases import get_release
 
 if TYPE_CHECKING:
-    from minikafka.cluster.securing.broker_links import LinkOpener
-    from minikafka.cluster.securing.client_settings import ClientAccess
-    from minikafka.cluster.securing.cluster_security import ClusterSecurity
-    from minikafka.cluster.securing.run_certificates import SharedCertificates
+    from minikafka.cluster.security.broker_links import LinkOpener
+    from minikafka.cluster.security.client_settings import ClientAccess
+    from minikafka.cluster.security.cluster_security import ClusterSecurity
+    from minikafka.cluster.security.run_certificates import SharedCertificates
 
 __all__ = [
     "Address",
@@ -148,9 +148,9 @@ class StandaloneSecurity:
             raise
 
     def _secure(self, options: StandaloneOptions, link: ClientListener | None) -> None:
-        from minikafka.cluster.securing.broker_links import LinkOpener
-        from minikafka.cluster.securing.cluster_security import ClusterSecurity
-        from minikafka.cluster.securing.run_certificates import SharedCertificates
+        from minikafka.cluster.security.broker_links import LinkOpener
+        from minikafka.cluster.security.cluster_security import ClusterSecurity
+        from minikafka.cluster.security.run_certificates import SharedCertificates
 
         # All brokers of a cluster have the same voters, and so the same authority.
         name = options.cluster_id or cluster_id_of(options.voters)
@@ -228,7 +228,7 @@ class StandaloneBroker:
             self._import(storage, config, cluster_id)
         new_node: Callable[..., Node] = Node
         if security is not None:
-            from minikafka.cluster.securing.secured_node import SecuredNode
+            from minikafka.cluster.security.secured_node import SecuredNode
 
             new_node = partial(SecuredNode, security)
         return new_node(
@@ -289,11 +289,11 @@ class StandaloneBroker:
     @property
     def access(self) -> ClientAccess:
         """How a client reaches the first listener; valid after `ready`."""
-        from minikafka.cluster.securing.client_settings import ClientAccess
+        from minikafka.cluster.security.client_settings import ClientAccess
 
         if self.security.cluster is None:
             return ClientAccess(self.address)
-        from minikafka.cluster.securing.scram_users import has_other_password
+        from minikafka.cluster.security.scram_users import has_other_password
 
         listener = next(each for each in self._node.listeners if each.is_advertised)
         access = self.security.cluster.access(listener, self.address)
@@ -362,7 +362,7 @@ class StandaloneBroker:
         users = {} if self.security.cluster is None else self.security.cluster.scram_users
         missing = {user: password for user, password in users.items() if user not in known}
         if missing:
-            from minikafka.cluster.securing.scram_users import create_scram_users
+            from minikafka.cluster.security.scram_users import create_scram_users
 
             view = ClusterView({self.options.node_id: self._node})
             await create_scram_users(view, missing, Seeds(fresh_seed()).generator("scram-salt"))

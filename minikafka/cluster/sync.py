@@ -11,8 +11,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Self
 
-from minikafka.base.arguments import checks_arguments
-from minikafka.base.config_keys import ConfigInput
+from minikafka.broker.net.links import Endpoint
+from minikafka.broker.net.network import Transport
 from minikafka.cluster.calls import CLIENT_ID
 from minikafka.cluster.client_metrics import SyncMeasuredClients
 from minikafka.cluster.cluster import AsyncCluster
@@ -23,10 +23,10 @@ from minikafka.cluster.loop_thread import LoopThread
 from minikafka.cluster.moving import MOVE_TIMEOUT_S
 from minikafka.cluster.registry_beside import SyncRegistryBeside
 from minikafka.cluster.request_faults import InterceptedRequests
-from minikafka.cluster.watching.sync_waits import SyncWaits
-from minikafka.net.links import Endpoint
-from minikafka.net.network import Transport
-from minikafka.wire.versions import ApiKey
+from minikafka.cluster.waits.sync_waits import SyncWaits
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.cluster.client import (
@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from minikafka.cluster.overview import Overview
     from minikafka.cluster.partition_state import MaybeNone, PartitionState, Record
     from minikafka.cluster.restoring import ClusterSnapshot
-    from minikafka.cluster.securing.client_settings import ClientLibrary
+    from minikafka.cluster.security.client_settings import ClientLibrary
 
 __all__ = ["Cluster", "SyncBroker", "SyncClient", "SyncClock", "SyncNetwork", "parts_of"]
 

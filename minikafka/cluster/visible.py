@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.base.clock import Clock
 from minikafka.cluster.observe import ClusterView
+from minikafka.core.base.clock import Clock
 
 if TYPE_CHECKING:
-    from minikafka.base.steps import Steps
     from minikafka.cluster.fetched_records import Isolation
     from minikafka.cluster.overview import Overview
     from minikafka.cluster.partition_state import MaybeNone, PartitionState, Record
+    from minikafka.core.base.steps import Steps
 
 __all__ = ["VisibleCluster"]
 

@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from minikafka.base.errors import ErrorCode
-from minikafka.http.call import Call
-from minikafka.http.http_errors import (
+from minikafka.broker.net.http.errors import (
     CONFLICT,
     GATEWAY_TIMEOUT,
     HttpError,
     bad_request,
     unknown_broker,
 )
+from minikafka.core.base.errors import ErrorCode
+from minikafka.http.call import Call
 from minikafka.http.views import get_broker, topic_shape
 
 __all__ = [

@@ -1,7 +1,7 @@
 """Answers aiohttp's requests: checks a request, calls its handler and writes the response.
 
 Only this module turns errors into responses. The headers of a response forbid browsers to cache
-it, to guess its type and to load anything from it. `apis/dispatch.py` is the counterpart for
+it, to guess its type and to load anything from it. `broker/apis/dispatch.py` is the counterpart for
 Kafka's protocol.
 """
 
@@ -15,12 +15,7 @@ from typing import Any
 
 from aiohttp import web
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.http.call import Call, ServerState
-from minikafka.http.changes import Event
-from minikafka.http.feed import Listener
-from minikafka.http.guard import Admission
-from minikafka.http.http_errors import (
+from minikafka.broker.net.http.errors import (
     GATEWAY_TIMEOUT,
     REQUEST_TIMEOUT,
     TOO_LARGE,
@@ -29,7 +24,12 @@ from minikafka.http.http_errors import (
     error_body,
     http_error_of,
 )
-from minikafka.http.http_limits import Limits
+from minikafka.broker.net.http.guard import Admission
+from minikafka.broker.net.http.limits import Limits
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.http.call import Call, ServerState
+from minikafka.http.changes import Event
+from minikafka.http.feed import Listener
 from minikafka.http.media import CONTENT_TYPES, Media, decode, encode, media_asked_for, media_of
 from minikafka.http.pages import PAGE_HEADERS, Page, pages
 from minikafka.http.routes import Route, find_route, read_parameters

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from minikafka.base.steps import Steps, at_once
 from minikafka.cluster.overview import Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState
+from minikafka.core.base.steps import Steps, at_once
 
 __all__ = ["Event", "change_steps", "changes", "high_watermark_of", "moved"]
 

@@ -13,8 +13,8 @@ from typing import Any
 
 from aiohttp import web
 
+from minikafka.broker.net.http.errors import bad_request
 from minikafka.http.app import error_response
-from minikafka.http.http_errors import bad_request
 
 __all__ = ["ConnectionFactory"]
 

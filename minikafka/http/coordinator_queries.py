@@ -10,13 +10,13 @@ from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from minikafka.apis.dispatch import MANAGEMENT_CLIENT
-from minikafka.base.errors import ErrorCode, KafkaError
+from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.overview import Overview
-from minikafka.cluster.watching.group_view import Group, GroupMember
-from minikafka.wire.shapes import Shape, build_request, to_ms
-from minikafka.wire.versions import ApiKey
+from minikafka.cluster.waits.group_view import Group, GroupMember
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import Shape, build_request, to_ms
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["groups_of", "transactions_of"]
 

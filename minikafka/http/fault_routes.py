@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.base.errors import ErrorCode
+from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request, unknown_broker
+from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.broker.requests.fault_rules import ActiveFault
+from minikafka.core.base.errors import ErrorCode
 from minikafka.http.call import Call
-from minikafka.http.http_errors import NOT_FOUND, HttpError, bad_request, unknown_broker
-from minikafka.requests.fault_rule import FaultRule
-from minikafka.requests.fault_rules import ActiveFault
 
 __all__ = ["add_fault", "list_faults", "list_requests", "remove_fault", "remove_faults"]
 

@@ -16,9 +16,9 @@ from collections import deque
 from collections.abc import Iterable
 from typing import TypeVar
 
-from minikafka.base.steps import Steps
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.overview import Overview
+from minikafka.core.base.steps import Steps
 from minikafka.http.changes import Event, change_steps, moved
 
 __all__ = ["Feed", "Listener"]

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from reprlib import Repr
 from typing import Any, Protocol
 
-from minikafka.http.http_errors import HttpError, bad_request
+from minikafka.broker.net.http.errors import HttpError, bad_request
 
 __all__ = [
     "Blob",

@@ -12,8 +12,8 @@ from typing import Any, Literal, NoReturn, TypeAlias
 
 from msgspec import DecodeError, msgpack
 
-from minikafka.base.errors import ErrorCode
-from minikafka.http.http_errors import HttpError, bad_request
+from minikafka.broker.net.http.errors import HttpError, bad_request
+from minikafka.core.base.errors import ErrorCode
 
 __all__ = [
     "CONTENT_TYPES",

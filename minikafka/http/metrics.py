@@ -12,7 +12,7 @@ from minikafka.cluster.overview import Overview
 from minikafka.cluster.partition_state import PartitionState
 
 if TYPE_CHECKING:
-    from minikafka.quotas.quota_manager import ClientRate
+    from minikafka.core.quotas.quota_manager import ClientRate
 
 __all__ = ["METRICS", "Metrics"]
 

@@ -15,6 +15,7 @@ __all__ = ["PAGE_HEADERS", "Page", "pages"]
 
 INDEX = "index.html"
 
+_PICTURE = ("picture.css", "picture.js")  # the console draws brokers as a simulated run does
 _TYPES: Mapping[str, str] = {
     "css": "text/css; charset=utf-8",
     "html": "text/html; charset=utf-8",
@@ -51,7 +52,8 @@ def pages() -> Mapping[str, Page]:
     """Return the files by request path; `/` is the page itself."""
     found = {}
     own = files("minikafka.http").joinpath("console").iterdir()
-    for entry in sorted([*own, *files("minikafka.picture").iterdir()], key=str):
+    picture = [files("minikafka").joinpath("sim", "picture", name) for name in _PICTURE]
+    for entry in sorted([*own, *picture], key=str):
         content_type = _TYPES.get(entry.name.rpartition(".")[2])
         if content_type is not None:
             path = "/" if entry.name == INDEX else f"/console/{entry.name}"

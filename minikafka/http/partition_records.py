@@ -6,11 +6,11 @@ import asyncio
 from collections.abc import Awaitable, Mapping
 from typing import Any, TypeVar
 
-from minikafka.base.errors import ErrorCode, KafkaError
+from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, HttpError
 from minikafka.cluster.client import ProduceResult
 from minikafka.cluster.partition_state import Record
+from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.call import Call
-from minikafka.http.http_errors import CONFLICT, GATEWAY_TIMEOUT, HttpError
 
 __all__ = ["append_records", "init_producer", "read_records"]
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.base.errors import ErrorCode
+from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError
+from minikafka.core.base.errors import ErrorCode
 from minikafka.http import (
     actions,
     fault_routes,
@@ -16,7 +17,6 @@ from minikafka.http import (
 from minikafka.http.call import Call
 from minikafka.http.feed import Listener
 from minikafka.http.fields import Flag, Property
-from minikafka.http.http_errors import UNAVAILABLE, HttpError
 from minikafka.http.openapi import describe_api
 from minikafka.http.routes import Route
 

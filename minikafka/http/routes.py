@@ -10,9 +10,9 @@ from dataclasses import dataclass, field
 from typing import Any, Literal, TypeAlias
 from urllib.parse import unquote
 
-from minikafka.base.errors import ErrorCode
+from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request
+from minikafka.core.base.errors import ErrorCode
 from minikafka.http.fields import Field, Property, Struct, Text, Whole
-from minikafka.http.http_errors import NOT_FOUND, HttpError, bad_request
 
 __all__ = ["Kind", "Route", "find_route", "read_parameters"]
 

@@ -13,11 +13,11 @@ from importlib import import_module
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
-from minikafka.base.addresses import address_text, reachable_host
+from minikafka.broker.net.http.limits import Limits, is_loopback
+from minikafka.broker.net.socket_server import accept_no_more, all_interfaces
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.loop_thread import LoopThread
-from minikafka.http.http_limits import Limits, is_loopback
-from minikafka.net.socket_server import accept_no_more, all_interfaces
+from minikafka.core.base.addresses import address_text, reachable_host
 
 if TYPE_CHECKING:
     from aiohttp import web
@@ -196,11 +196,11 @@ class HttpServer:
 
     def _serving(self) -> ConnectionFactory:
         if self._server is None:
+            from minikafka.broker.net.http.guard import Admission
             from minikafka.http.app import App
             from minikafka.http.call import ServerState
             from minikafka.http.connections import ConnectionFactory
             from minikafka.http.feed import Feed
-            from minikafka.http.guard import Admission
             from minikafka.http.route_table import ROUTES
 
             self._state = ServerState(

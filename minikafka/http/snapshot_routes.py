@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.base.errors import ErrorCode
+from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, NOT_FOUND, HttpError
+from minikafka.core.base.errors import ErrorCode
 from minikafka.http.call import Call
-from minikafka.http.http_errors import CONFLICT, GATEWAY_TIMEOUT, NOT_FOUND, HttpError
 
 __all__ = ["SNAPSHOTS_MAX", "restore_snapshot", "take_snapshot"]
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from minikafka.base.errors import ErrorCode
+from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, unknown_broker
 from minikafka.cluster.overview import Overview, TopicState, partition_states
 from minikafka.cluster.partition_state import PartitionState
+from minikafka.core.base.errors import ErrorCode
 from minikafka.http.call import Call
 from minikafka.http.coordinator_queries import groups_of, transactions_of
-from minikafka.http.http_errors import NOT_FOUND, UNAVAILABLE, HttpError, unknown_broker
 from minikafka.http.metrics import Metrics
 
 __all__ = [

@@ -9,7 +9,7 @@ from minikafka.schema_registry.schema_reading import limited_work
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema
-    from minikafka.schema_registry.registry_records import StoredSchema
+    from minikafka.schema_registry.records import StoredSchema
     from minikafka.schema_registry.schema_reading import SchemaReader
 
 __all__ = ["incompatibilities"]

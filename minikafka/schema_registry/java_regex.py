@@ -2,7 +2,7 @@
 
 Confluent Schema Registry compiles each pattern with Java, so Java decides which patterns are valid.
 A comparison of two schemas searches the patterns of `patternProperties` in names of properties. The
-machine of `groups/re2.py` does that in linear time; a lookahead starts a search of its own.
+machine of `core/groups/re2.py` does that in linear time; a lookahead starts a search of its own.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import unicodedata
 from collections.abc import Callable
 from typing import NoReturn, TypeAlias
 
-from minikafka.groups.re2 import PERL, POSIX, Part, Program, ProgramBuilder, RegexError
+from minikafka.core.groups.re2 import PERL, POSIX, Part, Program, ProgramBuilder, RegexError
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.schema_limits import spend
 

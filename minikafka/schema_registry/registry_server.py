@@ -6,12 +6,13 @@ from collections.abc import Mapping
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
-from minikafka.base.addresses import address_text, reachable_host
+from minikafka.core.base.addresses import address_text, reachable_host
 
 if TYPE_CHECKING:
     from aiohttp import web
 
-    from minikafka.cluster.cluster import AsyncCluster
+    from minikafka.schema_registry.schema_topic import SchemaCluster
+
 
 __all__ = ["SchemaRegistryServer"]
 
@@ -40,7 +41,7 @@ class SchemaRegistryServer:
 
     def __init__(
         self,
-        cluster: AsyncCluster,
+        cluster: SchemaCluster,
         *,
         host: str = "127.0.0.1",
         port: int = 0,
@@ -103,7 +104,7 @@ class SchemaRegistryServer:
             return
         from aiohttp import web
 
-        from minikafka.schema_registry.registry_app import registry_app
+        from minikafka.schema_registry.app import registry_app
         from minikafka.schema_registry.schema_topic import SchemaTopic
 
         app = registry_app(

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from minikafka.schema_registry.errors import RegistryError, invalid_schema
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.registry_errors import RegistryError, invalid_schema
 from minikafka.schema_registry.schema_limits import (
     LEVELS_MAX,
     REFERENCED_BYTES_MAX,
@@ -22,8 +22,8 @@ from minikafka.schema_registry.subject_names import SubjectName
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema, SchemaParser
-    from minikafka.schema_registry.registry_records import SchemaReference, StoredSchema
-    from minikafka.schema_registry.registry_state import RegistryState
+    from minikafka.schema_registry.records import SchemaReference, StoredSchema
+    from minikafka.schema_registry.state import RegistryState
 
 __all__ = ["SCHEMA_TYPES", "SchemaReader", "limited_work"]
 

@@ -6,28 +6,25 @@ Counterpart: io.confluent.kafka.schemaregistry.storage.KafkaStore.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import asynccontextmanager
 from itertools import cycle
-from typing import TYPE_CHECKING, TypeVar
+from typing import Any, Protocol, TypeVar
 
 import msgspec
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.schema_registry.registry_errors import RegistryError
-from minikafka.schema_registry.registry_records import (
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
+from minikafka.schema_registry.errors import RegistryError
+from minikafka.schema_registry.records import (
     RegistryRecord,
     decode_record,
     encode_record,
 )
-from minikafka.schema_registry.registry_state import RegistryState
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.schema_registry.state import RegistryState
 
-if TYPE_CHECKING:
-    from minikafka.cluster.cluster import AsyncCluster
-
-__all__ = ["SCHEMAS_TOPIC", "SchemaTopic"]
+__all__ = ["SCHEMAS_TOPIC", "SchemaCluster", "SchemaTopic"]
 
 SCHEMAS_TOPIC = "_schemas"
 WAIT_S = 10.0
@@ -39,6 +36,27 @@ _EARLIEST = -2
 T = TypeVar("T")
 
 
+class SchemaCluster(Protocol):
+    """The part of `AsyncCluster` that the registry uses. The cluster is in a higher layer."""
+
+    @property
+    def brokers(self) -> Sequence[int]:
+        """The ids of the brokers."""
+
+    @property
+    def listeners(self) -> Collection[str]:
+        """The names of the listeners."""
+
+    def addresses(self, listener: str, /) -> str:
+        """Return the addresses of a listener, comma separated."""
+
+    def client(self) -> Any:
+        """Return a `Client` of the cluster."""
+
+    async def create_topic(self, name: str, /, *, config: Mapping[str, str]) -> object:
+        """Create a topic."""
+
+
 class SchemaTopic:
     """Reads the topic into a state and appends to it.
 
@@ -47,7 +65,7 @@ class SchemaTopic:
             to a snapshot.
     """
 
-    def __init__(self, cluster: AsyncCluster) -> None:
+    def __init__(self, cluster: SchemaCluster) -> None:
         self._cluster = cluster
         self._position = 0
         self._reading = asyncio.Lock()

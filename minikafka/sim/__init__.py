@@ -7,9 +7,9 @@
         ...
 
 The names below are public, and each is imported on first use. The folders: `engine` runs
-coroutines in virtual time and is independent of Kafka; `faults` and `workloads` disturb and use
-a cluster; `rules` compares the brokers with `model`, which records what really happened;
-`mutations` are planted bugs that the rules must find; `runner` runs many seeds.
+coroutines in virtual time and is independent of Kafka; `chaos` has the kinds of random
+faults; `rules` compares the brokers with `model`, which records what really happened; `runner`
+runs many seeds.
 """
 
 from __future__ import annotations
@@ -20,16 +20,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from minikafka.check.checking import check_application
     from minikafka.check.verdict import ApplicationFailed
-    from minikafka.sim.checks import (
-        no_acked_lost,
-        no_duplicates,
-        offsets_monotonic,
-        replicas_agree,
-    )
-    from minikafka.sim.engine.hosts import Host
-    from minikafka.sim.engine.sim_errors import Deadlock, Leak, Livelock, SimError, TimeLimit
-    from minikafka.sim.engine.virtual_run import simulate
-    from minikafka.sim.faults.common_faults import (
+    from minikafka.sim.chaos import (
         ALL_KINDS,
         clock_skew,
         controlled_restart,
@@ -44,6 +35,15 @@ if TYPE_CHECKING:
         slow_disk,
         slow_link,
     )
+    from minikafka.sim.checks import (
+        no_acked_lost,
+        no_duplicates,
+        offsets_monotonic,
+        replicas_agree,
+    )
+    from minikafka.sim.engine.hosts import Host
+    from minikafka.sim.engine.sim_errors import Deadlock, Leak, Livelock, SimError, TimeLimit
+    from minikafka.sim.engine.virtual_run import simulate
     from minikafka.sim.rules.invariants import Violation
     from minikafka.sim.scenario import Result, run
     from minikafka.sim.simulation import Simulation
@@ -92,7 +92,7 @@ _CHAOS = (
 _CHECKS = ("no_acked_lost", "no_duplicates", "offsets_monotonic", "replicas_agree")
 _ERRORS = ("Deadlock", "Leak", "Livelock", "SimError", "TimeLimit")
 _HOMES = {
-    **dict.fromkeys(_CHAOS, "minikafka.sim.faults.common_faults"),
+    **dict.fromkeys(_CHAOS, "minikafka.sim.chaos"),
     **dict.fromkeys(_CHECKS, "minikafka.sim.checks"),
     **dict.fromkeys(_ERRORS, "minikafka.sim.engine.sim_errors"),
     "ApplicationFailed": "minikafka.check.verdict",

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeAlias
 
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.partition_state import PartitionState
-from minikafka.records.batch import split_batches
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.batch import split_batches
 from minikafka.sim.rules.subjects import Problem
 
 if TYPE_CHECKING:

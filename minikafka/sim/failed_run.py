@@ -6,10 +6,10 @@ import traceback
 from collections.abc import Iterator
 from types import TracebackType
 
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import BrokerId, Offset, TopicPartition
-from minikafka.log.partition_log import PartitionLog
-from minikafka.records.record_parser import decode_records
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.records.record_parser import decode_records
 from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.rules.invariants import Violation

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from minikafka.base.clock import Clock
-from minikafka.security.sasl.bearer_tokens import unsecured_token
+from minikafka.core.base.clock import Clock
+from minikafka.core.security.sasl.bearer_tokens import unsecured_token
 
 __all__ = ["SECURE_CONFIG", "Logins"]
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import BrokerId
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.simulation import Simulation
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["create_placed_topic"]
 

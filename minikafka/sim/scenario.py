@@ -6,6 +6,7 @@ import asyncio
 import platform
 import sys
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from functools import lru_cache
 from importlib import import_module
 from importlib.metadata import PackageNotFoundError, version
@@ -14,21 +15,20 @@ from pathlib import Path
 from pkgutil import walk_packages
 from typing import Any, cast
 
-from minikafka import apis, broker
-from minikafka.base.arguments import checks_arguments
-from minikafka.base.config_keys import ConfigInput
+from minikafka import broker
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.wire.codec import preload
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.trace import TraceEvent
 from minikafka.sim.engine.virtual_run import Outcome, simulate
 from minikafka.sim.failed_run import FailedRun, error_sentence
-from minikafka.sim.mutations.all_mutations import mutated
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.runner.job import Report, write_trace
 from minikafka.sim.runner.timeline import timeline
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
-from minikafka.wire.codec import preload
-from minikafka.wire.versions import ApiKey
 
 __all__ = [
     "FORBIDDEN",
@@ -170,15 +170,14 @@ def import_brokers() -> None:
     """Import every module that a cluster would import later."""
     for name in (
         "cluster.replica_reading",
-        "log.checking.mended_start",
-        "log.compaction",
-        "log.stored_segments",
-        "wire.produce_codec",
+        "core.log.checking.mended_start",
+        "core.log.compaction",
+        "core.log.stored_segments",
+        "core.wire.produce_codec",
     ):
         import_module(f"minikafka.{name}")
-    for package in (apis, broker):
-        for found in walk_packages(package.__path__, f"{package.__name__}."):
-            import_module(found.name)
+    for found in walk_packages(broker.__path__, f"{broker.__name__}."):
+        import_module(found.name)
 
 
 @lru_cache(maxsize=1)
@@ -250,7 +249,7 @@ def run(
         await simulation.end()
         return value
 
-    with mutated(mutate):
+    with _planted(mutate):
         outcome = simulate(
             main,
             seed=seed,
@@ -260,6 +259,15 @@ def run(
             on_error=lambda: made[0].look() if made else None,
         )
     return Result(outcome, made[0].simulation, made[0]) if made else Result(outcome, None)
+
+
+def _planted(bug: str | None) -> AbstractContextManager[None]:
+    """Return the context in which the brokers have a planted bug, if one is named."""
+    if bug is None:
+        return nullcontext()
+    from minikafka.selftest.mutations.all_mutations import mutated
+
+    return mutated(bug)
 
 
 def _begun(scenario: Scenario, simulation: Simulation) -> Awaitable[Any]:

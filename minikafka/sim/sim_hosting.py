@@ -6,17 +6,17 @@ import uuid
 from collections.abc import Callable, Collection, Iterable
 from itertools import count
 
-from minikafka.base.addresses import ClientListener
-from minikafka.base.clock import TimeSource
-from minikafka.base.seeds import Seeds
 from minikafka.broker.broker import BrokerObserver
+from minikafka.broker.net.links import Endpoint
+from minikafka.broker.net.movable_timers import MovableTimers
+from minikafka.broker.net.network import Network
 from minikafka.cluster.hosting import Directories, Place
-from minikafka.cluster.listening.cluster_listeners import ClusterListeners
-from minikafka.log.fail_stop import FailStopStorage
-from minikafka.log.storage import MemoryStorage
-from minikafka.net.links import Endpoint
-from minikafka.net.movable_timers import MovableTimers
-from minikafka.net.network import Network
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.core.base.addresses import ClientListener
+from minikafka.core.base.clock import TimeSource
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.fail_stop import FailStopStorage
+from minikafka.core.log.storage import MemoryStorage
 from minikafka.sim.engine.disk import SimDisk
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.engine.loop import SimLoop

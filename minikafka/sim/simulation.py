@@ -12,15 +12,16 @@ from collections.abc import Callable, Coroutine, Mapping, Sequence
 from inspect import isawaitable, iscoroutine
 from typing import Any
 
-from minikafka.base.arguments import checks_arguments
-from minikafka.base.config import BrokerConfig
-from minikafka.base.config_keys import ConfigInput
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.fetched_records import Isolation
 from minikafka.cluster.partition_state import Record
-from minikafka.cluster.watching.conditions import holds
-from minikafka.cluster.watching.waiting import Attempts
+from minikafka.cluster.waits.conditions import holds
+from minikafka.cluster.waits.waiting import Attempts
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.checks import UserCheck
 from minikafka.sim.engine.disk import SimDisk
 from minikafka.sim.engine.hosts import NS, CrashMode, Host
@@ -38,7 +39,6 @@ from minikafka.sim.rules.subjects import Problem, Subject
 from minikafka.sim.rules.wire_order import WireOrder
 from minikafka.sim.sim_hosting import SimHosting
 from minikafka.sim.stories.standstill import standstill
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["BrokerHost", "Simulation"]
 

@@ -16,8 +16,8 @@ from dataclasses import dataclass
 from operator import index
 from typing import Any, SupportsIndex
 
-from minikafka.base.arguments import checks_arguments
-from minikafka.base.config_keys import ConfigInput
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.config_keys import ConfigInput
 from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.replay import Replay, replay

@@ -21,7 +21,15 @@ from tests.house.tree import modules
 
 __all__ = ["ABLATIONS", "EXPLORED", "FOLDERS", "Schedule", "rule_id", "stated_rules"]
 
-FOLDERS = ("quorum", "replication", "metadata", "log", "broker", "transactions")
+FOLDERS = (
+    "core/quorum",
+    "core/replication",
+    "core/metadata",
+    "core/log",
+    "core/transactions",
+    "broker",
+)
+_EXEMPT = ("apis", "net", "requests")  # below broker/; unit tests hold their rules
 """Of the package: where the rules of the protocol are."""
 
 
@@ -147,7 +155,7 @@ def stated_rules(root: Path) -> dict[str, list[str]]:
     for path in modules(root, *(f"minikafka/{folder}" for folder in FOLDERS)):
         docstring = ast.get_docstring(ast.parse(path.read_text("utf-8"))) or ""
         block = docstring.partition(_HEADING)[2].lstrip(":\n").partition("\n\n")[0]
-        if block:
+        if block and not set(path.relative_to(root).parts) & set(_EXEMPT):
             sentences = re.split(r"(?<=\.)\s+", " ".join(block.split()))
             found[path.relative_to(root / "minikafka").as_posix()] = sentences
     return found

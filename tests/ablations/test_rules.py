@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from minikafka.sim.mutations.all_mutations import MUTATIONS
+from minikafka.selftest.mutations.all_mutations import MUTATIONS
 from tests.ablations.rules import ABLATIONS, EXPLORED
 from tests.support.ablation_runs import Case, Runs, recorded, search
 from tests.support.quorum_explorer import explore

@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 
 from minikafka import Cluster
-from minikafka.base.ids import TopicPartition
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.core.base.ids import TopicPartition
 from tests.support.group_members import Member, each_client, member
 from tests.support.patience import until
 

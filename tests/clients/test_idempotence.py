@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from minikafka import Cluster, FaultRule
-from minikafka.requests.fault_rules import ActiveFault
+from minikafka.broker.requests.fault_rules import ActiveFault
 from tests.support.external import BOOTSTRAP_VARIABLE, external_bootstrap
 
 pytestmark = [

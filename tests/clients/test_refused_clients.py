@@ -11,7 +11,7 @@ from typing import NamedTuple
 import pytest
 
 from minikafka import Cluster
-from minikafka.cluster.securing.client_settings import ClientAccess, client_settings
+from minikafka.cluster.security.client_settings import ClientAccess, client_settings
 from tests.support.patience import until
 from tests.support.tls_files import TlsFiles
 

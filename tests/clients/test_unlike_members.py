@@ -11,7 +11,11 @@ import pytest
 
 from minikafka import Cluster
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.groups.records.group_records import GroupMetadata, StoredGroup, decode_record
+from minikafka.core.groups.records.group_records import (
+    GroupMetadata,
+    StoredGroup,
+    decode_record,
+)
 from tests.support.group_members import Member, member
 from tests.support.patience import until
 

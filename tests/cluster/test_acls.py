@@ -8,11 +8,11 @@ from typing import Any, Literal
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.base.errors import ErrorCode
 from minikafka.cluster.client_connection import ClientConnection
 from minikafka.cluster.remote.remote_cluster import parse_bootstrap_servers
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 CLUSTER, LITERAL, ALTER, ALLOW = 4, 3, 7, 3

@@ -8,9 +8,9 @@ import socket
 import pytest
 
 from minikafka import AsyncCluster, ConfigError, ErrorCode, KafkaError, Record
-from minikafka.wire.codec import encode_request
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.codec import encode_request
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 
 async def test_record_produced_with_acks_all_is_on_every_replica() -> None:

@@ -12,10 +12,10 @@ import pytest
 from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cli.broker_settings import security_lines
-from minikafka.cluster.securing import secure_connection
-from minikafka.cluster.securing.secure_connection import ClientLogin, open_secure_connection
-from minikafka.security.sasl.client_tokens import ClientTokens, plain_tokens
-from minikafka.wire.versions import ApiKey
+from minikafka.cluster.security import secure_connection
+from minikafka.cluster.security.secure_connection import ClientLogin, open_secure_connection
+from minikafka.core.security.sasl.client_tokens import ClientTokens, plain_tokens
+from minikafka.core.wire.versions import ApiKey
 from tests.support.tls_files import TlsFiles
 
 PROTOCOLS = {

@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 from minikafka.cluster.client_connection import ClientConnection
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 from tests.support.processes import free_ports
 
 COMMON = """

@@ -10,7 +10,7 @@ import pytest
 
 from minikafka import AsyncCluster
 from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 
 
 async def connect(

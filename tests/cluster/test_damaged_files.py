@@ -21,9 +21,9 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from minikafka.base.errors import KafkaError
-from minikafka.log.damage.holes import is_placeholder
-from minikafka.records.batch import Batch, split_batches
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.log.damage.holes import is_placeholder
+from minikafka.core.records.batch import Batch, split_batches
 from tests.support.patience import until
 from tests.support.processes import HOST, BrokerProcess, free_ports
 

@@ -9,9 +9,9 @@ import pytest
 
 import minikafka
 from minikafka import AsyncCluster, ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
+from minikafka.broker.net.network import Transport
 from minikafka.cluster.faults import CrashMode
-from minikafka.net.network import Transport
+from minikafka.core.base.ids import TopicPartition
 
 CONFIG: dict[str, Any] = {
     "broker.heartbeat.interval.ms": 40,

@@ -7,9 +7,9 @@ from typing import Any
 import aiokafka
 import pytest
 
-from minikafka.base.errors import ErrorCode
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 from tests.cluster.test_http_api import fits
 from tests.support.http_api import Api, serving
 

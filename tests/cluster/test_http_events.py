@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
+from minikafka.broker.net.http.guard import Limits
 from minikafka.http import feed
 from minikafka.http.changes import Event
 from minikafka.http.feed import Listener
-from minikafka.http.guard import Limits
 from tests.support.http_api import serving
 
 FAST = {"broker.session.timeout.ms": 600, "broker.heartbeat.interval.ms": 100}

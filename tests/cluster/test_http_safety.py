@@ -14,7 +14,7 @@ import aiohttp
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.http.guard import Limits
+from minikafka.broker.net.http.guard import Limits
 from minikafka.http.server import HttpServer
 from tests.support.http_api import Api, api_of, serving
 from tests.support.process import live_tasks, needs_proc, socket_count

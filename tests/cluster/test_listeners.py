@@ -8,8 +8,8 @@ import pytest
 
 from minikafka import AsyncCluster
 from minikafka.cluster.client_connection import ClientConnection
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 from tests.support.processes import free_ports
 
 

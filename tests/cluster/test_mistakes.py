@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from minikafka import Cluster, ErrorCode, KafkaError, SyncClient
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import SERVED, ApiKey
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import SERVED, ApiKey
 
 
 @pytest.fixture(scope="module")

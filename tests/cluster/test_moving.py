@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, Cluster, ErrorCode, KafkaError
-from minikafka.net.network import Transport
+from minikafka.broker.net.network import Transport
 
 CONFIG: dict[str, Any] = {
     "broker.heartbeat.interval.ms": 40,

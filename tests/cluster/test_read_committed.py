@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from random import Random
 
 from minikafka import AsyncCluster
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.partition_state import Record
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.transactions.metadata import V2
 from minikafka.sim.clients.own_producer import OwnProducer
-from minikafka.transactions.metadata import V2
 
 PLACE = TopicPartition("t", 0)
 CONFIG = {"transaction.state.log.num.partitions": 1}

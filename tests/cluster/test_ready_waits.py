@@ -8,8 +8,8 @@ from collections.abc import Mapping
 import pytest
 
 from minikafka import AsyncCluster, Cluster
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 
 QUICK = {"broker.session.timeout.ms": 1_000, "broker.heartbeat.interval.ms": 200}
 

@@ -11,10 +11,10 @@ import pytest
 
 from minikafka import AsyncCluster, Cluster, ErrorCode, FaultRule, KafkaError
 from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
-from minikafka.wire.fetch import FetchPartition, FetchRequest, FetchTopic
-from minikafka.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.wire.shapes import Shape, to_ms
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
+from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.wire.shapes import Shape, to_ms
+from minikafka.core.wire.versions import ApiKey
 from tests.support.builders import batch_of
 
 WRONG = ErrorCode.NOT_LEADER_OR_FOLLOWER

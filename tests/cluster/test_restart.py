@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
-from minikafka.log.clean_shutdown import forget_clean_shutdown
-from minikafka.net.network import Transport
+from minikafka.broker.net.network import Transport
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.log.clean_shutdown import forget_clean_shutdown
 from tests.unit.broker.test_broker_observer import Watched
 
 ORDERS = TopicPartition("orders", 0)

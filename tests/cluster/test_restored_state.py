@@ -9,13 +9,13 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.partition_state import PartitionState
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.transactions.metadata import V2
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 from minikafka.http.coordinator_queries import groups_of, transactions_of
 from minikafka.sim.clients.own_producer import OwnProducer
-from minikafka.transactions.metadata import V2
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
 
 CONFIG = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2}
 OPERATIONS = 12

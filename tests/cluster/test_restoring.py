@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from minikafka import AsyncCluster, Cluster, ErrorCode, KafkaError
-from minikafka.net.network import Transport
+from minikafka.broker.net.network import Transport
 from minikafka.sim import Simulation, run
 
 WRITTEN = 30

@@ -11,7 +11,7 @@ from typing import Any, TypeAlias
 
 import pytest
 
-from minikafka.security.sasl.login_modules import PLAIN_MODULE, SCRAM_MODULE
+from minikafka.core.security.sasl.login_modules import PLAIN_MODULE, SCRAM_MODULE
 from tests.conformance.raw_client import ConnectionClosedError, RawClient
 from tests.support.processes import free_ports
 from tests.support.signed_tokens import accepts_password

@@ -12,12 +12,12 @@ from msgspec import Struct
 from minikafka import AsyncCluster, Cluster
 from minikafka.cluster.client_connection import ClientConnection
 from minikafka.cluster.remote.remote_cluster import parse_bootstrap_servers
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
-from minikafka.wire.fetch import FetchPartition, FetchRequest, FetchTopic
-from minikafka.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
+from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 CONFIG = {
     "listeners": "PLAINTEXT://127.0.0.1:0,EXTERNAL://127.0.0.1:0",

@@ -9,9 +9,9 @@ import pytest
 
 from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.forwarding import forward
-from minikafka.net.network import Transport
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.broker.net.network import Transport
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 both = pytest.mark.parametrize("transport", ["memory", "tcp"])
 

@@ -8,9 +8,9 @@ from collections.abc import Callable
 import pytest
 
 from minikafka import AsyncCluster, Cluster, KafkaError
-from minikafka.base.errors import ErrorCode
+from minikafka.broker.net.network import Transport
 from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
-from minikafka.net.network import Transport
+from minikafka.core.base.errors import ErrorCode
 
 both = pytest.mark.parametrize("transport", ["memory", "tcp"])
 SMALL = {

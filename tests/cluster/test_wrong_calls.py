@@ -10,7 +10,7 @@ import pytest
 from minikafka import Cluster, FaultRule, KafkaError
 from minikafka.cluster.remote.async_existing_cluster import AsyncExistingCluster
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 
 
 @pytest.fixture(scope="module")

@@ -24,7 +24,7 @@ from kio.schema.index import api_key_map, schema_name_map
 from kio.serial import entity_reader, entity_writer
 from kio.static.constants import EntityType
 
-from minikafka.wire.later import later_message
+from minikafka.core.wire.later import later_message
 
 __all__ = [
     "ConnectionClosedError",

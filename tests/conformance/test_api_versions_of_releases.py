@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka import Cluster
-from minikafka.wire.releases import RELEASES, get_release
+from minikafka.core.wire.releases import RELEASES, get_release
 from tests.conformance.kafka import KAFKA_VERSION, ApacheKafka, missing_tools
 from tests.conformance.oracle import FAST_START
 from tests.conformance.raw_client import RawClient

@@ -12,8 +12,8 @@ import pytest
 from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cli.broker_settings import security_lines
-from minikafka.cluster.securing.client_settings import ClientAccess, client_settings
-from minikafka.security.sasl.bearer_tokens import unsecured_token
+from minikafka.cluster.security.client_settings import ClientAccess, client_settings
+from minikafka.core.security.sasl.bearer_tokens import unsecured_token
 from tests.conformance.java_tools import Tools
 from tests.conformance.kafka import missing_tools
 from tests.conformance.raw_client import RawClient

@@ -9,7 +9,7 @@ import pytest
 from kio.index import load_response_schema
 from kio.schema.errors import ErrorCode
 
-from minikafka.records.batch import check_crc, split_batches
+from minikafka.core.records.batch import check_crc, split_batches
 from tests.conformance import compare
 from tests.conformance.batches import batch, describe, spoilt_crc
 from tests.conformance.compare import ABSENT, Difference, differences, explanation

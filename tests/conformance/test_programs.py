@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any, cast
 
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 from tests.conformance.case import API_NAMES
 from tests.conformance.compare import Difference
 from tests.conformance.drawn.draw import drawn_program

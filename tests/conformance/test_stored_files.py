@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from minikafka.cluster.standalone import StandaloneBroker, StandaloneOptions
-from minikafka.log.files.offset_checkpoints import (
+from minikafka.core.log.files.offset_checkpoints import (
     decode_offset_checkpoint,
     encode_offset_checkpoint,
 )

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.sim.mutations.all_mutations import MUTATIONS
+from minikafka.selftest.mutations.all_mutations import MUTATIONS
 from minikafka.sim.rules.invariants import REGISTERED
 from tests.ablations.rules import ABLATIONS, EXPLORED, FOLDERS, rule_id, stated_rules
 from tests.house.tree import ROOT, functions, modules, parsed, plant
@@ -35,7 +35,7 @@ def rules_without_ablation(root: Path) -> list[str]:
 def claims(root: Path) -> dict[str, list[str]]:
     """Return the test files that violate each invariant, by the names of their tests."""
     found: dict[str, list[str]] = {}
-    for path in modules(root, "tests/unit/sim"):
+    for path in modules(root, "tests/unit/sim", "tests/unit/selftest"):
         shown = [
             rule
             for function in functions(parsed(path))
@@ -114,8 +114,8 @@ def test_every_ablation_is_a_planted_bug() -> None:
 
 def test_every_folder_of_the_protocol_states_rules() -> None:
     """The checks above read the right folders."""
-    folders = {name.partition("/")[0] for name in stated_rules(ROOT)}
-    assert folders == set(FOLDERS)
+    stated = stated_rules(ROOT)
+    assert all(any(name.startswith(f"{folder}/") for name in stated) for folder in FOLDERS)
 
 
 @pytest.mark.parametrize(
@@ -132,30 +132,34 @@ def test_every_folder_of_the_protocol_states_rules() -> None:
 )
 def test_rules_are_read_a_sentence_each(text: str, rules: list[str], tmp_path: Path) -> None:
     """A rule may span lines, and the list ends at the next heading."""
-    plant(tmp_path, "minikafka/log/a.py", f'"""{text}"""\n')
-    assert stated_rules(tmp_path) == ({"log/a.py": rules} if rules else {})
+    plant(tmp_path, "minikafka/core/log/a.py", f'"""{text}"""\n')
+    assert stated_rules(tmp_path) == ({"core/log/a.py": rules} if rules else {})
 
 
 @pytest.mark.parametrize(
     ("rules", "complaint"),
     [
         ("leader-in-isr: B is c.", None),
-        ("B is c.", "log/a.py: no id before 'B is c.'"),
-        ("leader-in-isr: B is c. D is e.", "log/a.py: no id before 'D is e.'"),
-        ("b-is-c: B is c.", "log/a.py: no ablation of b-is-c"),
+        ("B is c.", "core/log/a.py: no id before 'B is c.'"),
+        ("leader-in-isr: B is c. D is e.", "core/log/a.py: no id before 'D is e.'"),
+        ("b-is-c: B is c.", "core/log/a.py: no ablation of b-is-c"),
         (
             "leader-in-isr: B is c.\n    leader-in-isr: D is e.",
-            "log/a.py: leader-in-isr is the id of something else, too",
+            "core/log/a.py: leader-in-isr is the id of something else, too",
         ),
-        ("second-vote: B is c.", "log/a.py: second-vote is the id of something else, too"),
+        ("second-vote: B is c.", "core/log/a.py: second-vote is the id of something else, too"),
     ],
 )
 def test_planted_rule_without_ablation_is_found(
     rules: str, complaint: str | None, tmp_path: Path
 ) -> None:
     """Rules without an id, or with an id that is used elsewhere, are found too."""
-    plant(tmp_path, "minikafka/log/a.py", f'"""A.\n\nRules of this file\n    {rules}\n"""\n')
-    found = [each for each in rules_without_ablation(tmp_path) if each.startswith("log/a.py")]
+    plant(
+        tmp_path, "minikafka/core/log/a.py", f'"""A.\n\nRules of this file\n    {rules}\n"""\n'
+    )
+    found = [
+        each for each in rules_without_ablation(tmp_path) if each.startswith("core/log/a.py")
+    ]
     assert found == ([complaint] if complaint else [])
 
 
@@ -163,7 +167,7 @@ def test_planted_ablation_without_rule_is_found(tmp_path: Path) -> None:
     """The table names only rules that some module states."""
     plant(
         tmp_path,
-        "minikafka/log/a.py",
+        "minikafka/core/log/a.py",
         '"""A.\n\nRules of this file\n    leader-in-isr: B.\n"""\n',
     )
     assert rules_without_ablation(tmp_path) == [

@@ -8,19 +8,18 @@ import pytest
 
 from tests.house.calls import banned_uses
 from tests.house.sets import set_iterations
-from tests.house.tree import CORE, ROOT, modules, parsed, plant
+from tests.house.tree import ROOT, modules, parsed, plant
 
-DRIVERS = ("net", "broker", "apis")
-DOOR = "minikafka/base/seeds.py"
+FOLDERS = ("minikafka/core", "minikafka/broker")
+DOOR = "minikafka/core/base/seeds.py"
 """The only module that may create random generators."""
 
 
 def clock_and_chance(root: Path) -> list[str]:
     """Return the banned calls in the core and in the folders that run it."""
-    folders = [f"minikafka/{name}" for name in (*CORE, *DRIVERS)]
     return [
         f"{path.relative_to(root)}:{line}: {name} is banned"
-        for path in modules(root, *folders)
+        for path in modules(root, *FOLDERS)
         if path != root / DOOR
         for line, name in banned_uses(parsed(path))
     ]
@@ -28,10 +27,9 @@ def clock_and_chance(root: Path) -> list[str]:
 
 def sets_in_order(root: Path) -> list[str]:
     """Return the places in the core and its drivers that depend on the order of a set."""
-    folders = [f"minikafka/{name}" for name in (*CORE, *DRIVERS)]
     return [
         f"{path.relative_to(root)}:{line}: iterates a set; sort it, or keep a dict"
-        for path in modules(root, *folders)
+        for path in modules(root, *FOLDERS)
         for line in set_iterations(parsed(path))
     ]
 
@@ -64,7 +62,7 @@ def test_core_never_shows_the_order_of_a_set() -> None:
 )
 def test_planted_clock_or_chance_is_found(text: str, tmp_path: Path) -> None:
     """A banned call is found under any name it is imported by."""
-    assert len(clock_and_chance(plant(tmp_path, "minikafka/log/a.py", text))) == 1
+    assert len(clock_and_chance(plant(tmp_path, "minikafka/core/log/a.py", text))) == 1
 
 
 @pytest.mark.parametrize(
@@ -79,7 +77,7 @@ def test_planted_clock_or_chance_is_found(text: str, tmp_path: Path) -> None:
 )
 def test_harmless_names_are_let_through(text: str, tmp_path: Path) -> None:
     """A parameter called `time` is not a clock."""
-    assert clock_and_chance(plant(tmp_path, "minikafka/log/a.py", text)) == []
+    assert clock_and_chance(plant(tmp_path, "minikafka/core/log/a.py", text)) == []
 
 
 @pytest.mark.parametrize(
@@ -100,7 +98,7 @@ def test_harmless_names_are_let_through(text: str, tmp_path: Path) -> None:
 )
 def test_planted_set_iteration_is_found(text: str, tmp_path: Path) -> None:
     """Iterating a set is found by literal, call, operator, annotation and attribute."""
-    assert len(sets_in_order(plant(tmp_path, "minikafka/quorum/a.py", text))) == 1
+    assert len(sets_in_order(plant(tmp_path, "minikafka/core/quorum/a.py", text))) == 1
 
 
 @pytest.mark.parametrize(
@@ -117,4 +115,4 @@ def test_planted_set_iteration_is_found(text: str, tmp_path: Path) -> None:
 )
 def test_asking_a_set_is_allowed(text: str, tmp_path: Path) -> None:
     """Sorting, counting and membership tests do not depend on the order."""
-    assert sets_in_order(plant(tmp_path, "minikafka/quorum/a.py", text)) == []
+    assert sets_in_order(plant(tmp_path, "minikafka/core/quorum/a.py", text)) == []

@@ -165,7 +165,7 @@ GOOD_NOTE = "# T\n\n## Context\n\n## Options\n\n## Decision\n\n## Cost\n"
     [
         (broken_links, "a.md", "see [b](b.md)"),
         (broken_links, "a.md", "# Top\n\nsee [b](#bottom)"),
-        (wrong_paths, "docs/a.md", "see `log/gone.py`"),
+        (wrong_paths, "docs/a.md", "see `core/log/gone.py`"),
         (wrong_paths, "docs/a.md", "see `gone/`"),
         (misshapen_design_notes, "docs/design/0001-a.md", "# T\n\n## Context\n"),
         (misshapen_design_notes, "docs/design/0002-a.md", GOOD_NOTE),
@@ -189,10 +189,8 @@ def test_planted_rot_is_found(rule: Rule, name: str, text: str, tmp_path: Path) 
 
 def test_sound_documents_pass(tmp_path: Path) -> None:
     """Links to headings and websites, and paths into the package, are not complaints."""
-    plant(tmp_path, "minikafka/log/a.py", "record = 1\n")
-    text = (
-        "# Top\n\n[a](#top) [b](docs/b.md#part-two) [c](https://kafka.apache.org) `log/a.py`\n"
-    )
+    plant(tmp_path, "minikafka/core/log/a.py", "record = 1\n")
+    text = "# Top\n\n[a](#top) [b](docs/b.md#part-two) [c](https://kafka.apache.org) `core/log/a.py`\n"
     plant(tmp_path, "a.md", text)
     plant(tmp_path, "docs/b.md", "## Part two\n")
     assert broken_links(tmp_path) + wrong_paths(tmp_path) == []

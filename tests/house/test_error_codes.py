@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import pytest
 from kio.schema.errors import ErrorCode as KioErrorCode
 
-from minikafka.base.errors import RETRIABLE, ErrorCode
+from minikafka.core.base.errors import RETRIABLE, ErrorCode
 
 # Codes of Kafka 4.4, which kio does not have yet.
 LATER = {

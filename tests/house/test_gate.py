@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from tests.house.tree import CORE, ROOT, packages
+from tests.house.tree import ROOT, packages
 from tests.support.shared_run import slow_first
 
 PYPROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))
@@ -43,17 +43,20 @@ def test_every_folder_has_a_layer() -> None:
         name.strip("() ") for layer in contracts[0]["layers"] for name in layer.split("|")
     }
     assert set(packages(ROOT)) <= placed
-    core = {f"minikafka.{name}" for name in CORE}
+    core = {
+        f"minikafka.core.{path.parent.name}"
+        for path in ROOT.glob("minikafka/core/*/__init__.py")
+    }
     engine, pure, without_aiohttp, without_kio = (
         set(c["source_modules"]) for c in contracts if c["type"] == "forbidden"
     )
     assert engine == {"minikafka.sim.engine"}
-    assert pure == core
+    assert pure == {"minikafka.core"}
     above = {"minikafka.http", "minikafka.cli", "minikafka.schema_registry", "minikafka.check"}
     assert without_aiohttp == {f"minikafka.{name}" for name in packages(ROOT)} - above | {
         "minikafka.pytest_plugin"
     }
-    assert without_kio == core - {"minikafka.wire"}
+    assert without_kio == core - {"minikafka.core.wire", "minikafka.core.histories"}
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from tests.house.tree import ROOT, modules, plant
 def stray_unit_tests(root: Path) -> list[str]:
     """Return the unit tests that belong to no module or folder of the package.
 
-    `tests/unit/log/test_segment_rolling.py` belongs to `minikafka/log/segment.py`.
+    `tests/unit/core/log/test_segment_rolling.py` belongs to `minikafka/core/log/segment.py`.
     """
     complaints = []
     for path in modules(root, "tests/unit"):
@@ -28,7 +28,7 @@ def stray_unit_tests(root: Path) -> list[str]:
 
 def untested_modules(root: Path) -> list[str]:
     """Return the folders of the package without a unit, cluster or client test."""
-    tested = {path.parent.name for path in modules(root, "tests")}
+    tested = {name for path in modules(root, "tests") for name in path.relative_to(root).parts}
     folders = {path.parent for path in modules(root, "minikafka")} - {root / "minikafka"}
     return sorted(
         f"{folder.name}/: no tests" for folder in folders if folder.name not in tested
@@ -46,18 +46,18 @@ def test_every_folder_has_tests() -> None:
 
 
 @pytest.mark.parametrize(
-    "name", ["tests/unit/log/test_gone.py", "tests/unit/gone/test_segment.py"]
+    "name", ["tests/unit/core/log/test_gone.py", "tests/unit/gone/test_segment.py"]
 )
 def test_planted_stray_test_is_found(name: str, tmp_path: Path) -> None:
     """A test of a missing module or in an unknown folder is a complaint."""
-    plant(tmp_path, "minikafka/log/segment.py", "")
+    plant(tmp_path, "minikafka/core/log/segment.py", "")
     assert len(stray_unit_tests(plant(tmp_path, name, ""))) == 1
 
 
 def test_planted_untested_folder_is_found(tmp_path: Path) -> None:
     """Only a folder without any test is a complaint."""
-    plant(tmp_path, "minikafka/log/segment.py", "")
-    plant(tmp_path, "minikafka/quorum/roles.py", "")
-    plant(tmp_path, "tests/unit/log/test_segment_rolling.py", "")
+    plant(tmp_path, "minikafka/core/log/segment.py", "")
+    plant(tmp_path, "minikafka/core/quorum/roles.py", "")
+    plant(tmp_path, "tests/unit/core/log/test_segment_rolling.py", "")
     assert untested_modules(tmp_path) == ["quorum/: no tests"]
     assert stray_unit_tests(tmp_path) == []

@@ -206,9 +206,9 @@ def test_passing_on_and_hiding_are_allowed(text: str, tmp_path: Path) -> None:
 
 def test_planted_import_past_the_offer_is_found(tmp_path: Path) -> None:
     """Importing a private name is a complaint; importing a module is not."""
-    plant(tmp_path, "minikafka/log/a.py", "__all__ = ['f']\nLIMIT = 3\ndef f(): ...")
-    plant(tmp_path, "minikafka/log/__init__.py", "")
-    text = "from minikafka.log import a\nfrom minikafka.log.a import LIMIT, f\n"
+    plant(tmp_path, "minikafka/core/log/a.py", "__all__ = ['f']\nLIMIT = 3\ndef f(): ...")
+    plant(tmp_path, "minikafka/core/log/__init__.py", "")
+    text = "from minikafka.core.log import a\nfrom minikafka.core.log.a import LIMIT, f\n"
     assert len(unoffered_imports(plant(tmp_path, "minikafka/b.py", text))) == 1
 
 

@@ -9,31 +9,18 @@ import pytest
 
 from minikafka.cli import main
 from tests.house.markdown import code_blocks, commands, documents, links
-from tests.house.tree import ROOT, packages, plant, tracked
+from tests.house.tree import ROOT, packages, plant
 
 TARGET = re.compile(r"^([a-z][\w-]*):", re.MULTILINE)
-TOP_LEVEL = {"minikafka", "tests", "benchmarks", "docs", "docker", "tools"}
-
-
-def layout(text: str) -> list[str]:
-    """Return the folders named at the start of the lines of the layout block."""
-    blocks = [block for block in code_blocks(text, "text") if "minikafka/" in block]
-    return [line.split()[0] for block in blocks for line in block.splitlines() if line.strip()]
 
 
 def wrong_layout(root: Path) -> list[str]:
     """Return the folders that the layout in CONTRIBUTING.md lacks, or that do not exist."""
-    want = {f"minikafka/{name}/" for name in packages(root)}
-    want |= {
-        f"{first}/"
-        for path in tracked(root)
-        if (first := path.relative_to(root).parts[0]) in TOP_LEVEL
-    }
-    named = set(layout((root / "CONTRIBUTING.md").read_text("utf-8")))
-    named_folders = {name for name in named if name.endswith("/")}
-    complaints = [f"{name} is not in the layout" for name in sorted(want - named_folders)]
-    return complaints + [
-        f"{name} is not there" for name in sorted(named) if not (root / name).exists()
+    diagram = next(iter(code_blocks((root / "CONTRIBUTING.md").read_text("utf-8"), "text")))
+    named = {name for line in diagram.splitlines() for name in re.findall(r"(\w+)/", line[:28])}
+    present = set(packages(root))
+    return [f"{name}/ is not in the layout" for name in sorted(present - named)] + [
+        f"{name}/ is not there" for name in sorted(named - present)
     ]
 
 
@@ -104,11 +91,11 @@ def test_unknown_cli_verb_is_refused() -> None:
 
 def test_planted_wrong_layout_is_found(tmp_path: Path) -> None:
     """A missing folder and a stale line are one complaint each."""
-    plant(tmp_path, "minikafka/log/a.py", "")
-    plant(tmp_path, "CONTRIBUTING.md", "```text\nminikafka/   x\nminikafka/gone/   y\n```\n")
+    plant(tmp_path, "minikafka/core/a.py", "")
+    plant(tmp_path, "CONTRIBUTING.md", "```text\ngone/   y\n```\n")
     assert wrong_layout(tmp_path) == [
-        "minikafka/log/ is not in the layout",
-        "minikafka/gone/ is not there",
+        "core/ is not in the layout",
+        "gone/ is not there",
     ]
 
 

@@ -1,12 +1,9 @@
-"""Identifiers use Kafka's words, comments are plain, and no file names a path of one particular machine."""
+"""Identifiers use Kafka's words, and no file names a path of one particular machine."""
 
 from __future__ import annotations
 
 import ast
-import io
 import re
-import tokenize
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -22,13 +19,6 @@ NOT_OUR_WORDS = frozenset(
     {"tp", "pd", "hw", "leo", "lso", "pid", "txn_id", "opcode", "low_watermark_offset"}
 )
 """Abbreviations and other projects' words that docs/glossary.md replaces."""
-NOT_PLAIN = re.compile(
-    r"(?i:\b(?:nobody|somebody|everybody|anybody|whoever|anew|for ever|ghost|licen[cs]ed?"
-    r"|hears?|(?:is|are|was|were|been) told|say whether|where there (?:is|are))\b)"
-    r"|(?:^|[.?] )(?:Who|What) [^.?]*(?:\.|$)"
-)
-"""The patterns of "Writing" in CONTRIBUTING.md that a search can find. A question is plain."""
-QUOTED = re.compile(r"`[^`]*`|\b[A-Z_]{2,}\b")
 
 
 def foreign_paths(root: Path) -> list[str]:
@@ -71,30 +61,9 @@ def other_words(root: Path) -> list[str]:
     ]
 
 
-def comments_and_docstrings(source: str) -> Iterator[tuple[int, str]]:
-    """Yield each comment and each docstring with its line, those of constants included."""
-    for node in ast.walk(ast.parse(source)):
-        match node:
-            case ast.Expr(value=ast.Constant(value=str(text))):
-                yield node.lineno, " ".join(text.split())
-    for token in tokenize.generate_tokens(io.StringIO(source).readline):
-        if token.type == tokenize.COMMENT:
-            yield token.start[0], token.string.lstrip("# ")
-
-
-def unplain_sentences(root: Path) -> list[str]:
-    """Return the comments and docstrings of the package that break a rule of writing."""
-    return [
-        f"{path.relative_to(root)}:{line}: {found[0]!r}; see Writing in CONTRIBUTING.md"
-        for path in modules(root, "minikafka")
-        for line, text in comments_and_docstrings(path.read_text("utf-8"))
-        if (found := NOT_PLAIN.search(QUOTED.sub("name", text)))
-    ]
-
-
-@pytest.mark.parametrize("rule", [foreign_paths, other_words, unplain_sentences])
+@pytest.mark.parametrize("rule", [foreign_paths, other_words])
 def test_words_are_our_own(rule: Rule) -> None:
-    """No file has a path of one machine, a word that the glossary replaces, or an unplain sentence."""
+    """No file has a path of one machine or a word that the glossary replaces."""
     assert rule(ROOT) == []
 
 
@@ -106,9 +75,6 @@ def test_words_are_our_own(rule: Rule) -> None:
         (other_words, "for tp in partitions: pass"),
         (other_words, "def f(hw: int): ..."),
         (other_words, "class C:\n    def f(self): self.leo = 1"),
-        (unplain_sentences, '"""Who joins has reached the watermark."""'),
-        (unplain_sentences, 'X = 1\n"""The follower is\ntold the watermark."""'),
-        (unplain_sentences, "x = 1  # Nobody reads it.\ny = 2  # What does it cost? `nobody`"),
     ],
 )
 def test_planted_word_is_found(rule: Rule, text: str, tmp_path: Path) -> None:

@@ -13,7 +13,6 @@ from functools import cache
 from pathlib import Path
 
 __all__ = [
-    "CORE",
     "ROOT",
     "Rule",
     "functions",
@@ -25,22 +24,6 @@ __all__ = [
 ]
 
 ROOT = Path(__file__).resolve().parents[2]
-CORE = (
-    "base",
-    "records",
-    "wire",
-    "log",
-    "replication",
-    "quorum",
-    "metadata",
-    "groups",
-    "shares",
-    "transactions",
-    "security",
-    "quotas",
-)
-"""The folders of the package without clocks, I/O and random numbers."""
-
 Rule = Callable[[Path], list[str]]
 
 

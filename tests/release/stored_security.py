@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from minikafka.wire.versions import ApiKey
+
 from tests.conformance.raw_client import RawClient
 from tests.support.patience import PATIENCE_S
 from tests.support.processes import HOST, BrokerProcess, free_ports

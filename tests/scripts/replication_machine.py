@@ -6,10 +6,10 @@ leader reads for the follower, and what that does to the follower's log.
 
 from __future__ import annotations
 
-from minikafka.base.errors import KafkaError
-from minikafka.log.partition_log import PartitionLog
-from minikafka.replication.follower import PartitionFollower
-from minikafka.replication.leader import PartitionLeader
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.replication.follower import PartitionFollower
+from minikafka.core.replication.leader import PartitionLeader
 from tests.support.builders import NOW_TIMESTAMP_MS, batch_of, open_log
 from tests.support.golden import Command
 

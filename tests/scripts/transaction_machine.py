@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from minikafka.base.decisions import Decision, Moment
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
-from minikafka.transactions.marker_queue import MarkersOwed
-from minikafka.transactions.transaction_commands import (
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.transactions.marker_queue import MarkersOwed
+from minikafka.core.transactions.transaction_commands import (
     AddPartitions,
     EndTransaction,
     InitProducerId,
@@ -21,8 +21,8 @@ from minikafka.transactions.transaction_commands import (
     ProducerIdNeeded,
     TransactionLimits,
 )
-from minikafka.transactions.transaction_coordinator import TransactionCoordinator
-from minikafka.transactions.transaction_records import (
+from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
+from minikafka.core.transactions.transaction_records import (
     TransactionRecord,
     decode_transaction,
     encode_transaction,

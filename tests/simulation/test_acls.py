@@ -10,12 +10,12 @@ from aiokafka.errors import KafkaError as ClientError
 from aiokafka.errors import TopicAuthorizationFailedError
 
 from minikafka import sim
-from minikafka.base.errors import KafkaError
-from minikafka.security.acl import Acl, PatternType, Permission
-from minikafka.security.authorization import Operation, ResourceType
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.security.acl import Acl, PatternType, Permission
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.invariants import Produced
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
 
 TOPICS = tuple(f"t{number}" for number in range(6))
 CONFIG = {

@@ -7,7 +7,7 @@ from aiokafka import AIOKafkaConsumer
 
 from minikafka import sim
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.groups.state.classic_group import ClassicGroup, GroupState
+from minikafka.core.groups.state.classic_group import ClassicGroup, GroupState
 
 CONFIG = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
 SESSION_S = 30

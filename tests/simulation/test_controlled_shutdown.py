@@ -8,18 +8,18 @@ from __future__ import annotations
 from collections.abc import Callable, Coroutine
 from typing import Any
 
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import NO_LEADER, TopicPartition
 from minikafka.broker.broker import Broker
-from minikafka.metadata.controller_commands import ElectionType
-from minikafka.metadata.elections import ElectionCounts
-from minikafka.metadata.image_parts import PartitionImage
-from minikafka.metadata.metadata_records import BrokerRegistered
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import NO_LEADER, TopicPartition
+from minikafka.core.metadata.controller_commands import ElectionType
+from minikafka.core.metadata.elections import ElectionCounts
+from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.core.metadata.metadata_records import BrokerRegistered
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.metadata_history import Recorded
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
 
 T = TopicPartition("t", 0)
 CONFIG = {

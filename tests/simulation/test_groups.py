@@ -19,7 +19,7 @@ from minikafka import KafkaError as MinikafkaError
 from minikafka import sim
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
-from minikafka.groups.state.classic_group import GroupState
+from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.sim.runner.seed_runner import run_seeds
 
 PARTITIONS = 4

@@ -6,14 +6,14 @@ from random import Random
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.transactions.metadata import V2
+from minikafka.selftest.workloads.transaction_ledger import committed_values
 from minikafka.sim.clients.own_producer import OwnProducer
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
-from minikafka.sim.workloads.transaction_ledger import committed_values
-from minikafka.transactions.metadata import V2
 
 CONFIG = {"transaction.state.log.num.partitions": 1}
 

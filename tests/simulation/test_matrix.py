@@ -6,9 +6,9 @@ import json
 
 import pytest
 
+from minikafka.bench.matrix.all_tables import chosen_cells
+from minikafka.bench.matrix.cell_run import run_cell
 from minikafka.cli.matrix_command import matrix
-from minikafka.sim.matrix.all_tables import chosen_cells
-from minikafka.sim.matrix.cell_run import run_cell
 
 
 def letters(settings: str, fault: str, seed: int = 0) -> str:

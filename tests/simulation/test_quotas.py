@@ -15,11 +15,11 @@ import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 
 from minikafka import sim
-from minikafka.base.errors import ErrorCode
-from minikafka.wire.codec import decode_response, encode_request
-from minikafka.wire.fetch import FetchPartition, FetchRequest, FetchTopic
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.codec import decode_response, encode_request
+from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 
 RATE = 20_000
 """Bytes per second."""

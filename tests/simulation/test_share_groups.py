@@ -11,8 +11,8 @@ from minikafka import sim
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.cluster.client_connection import ClientConnection
-from minikafka.metadata.image import GROUP_RESOURCE
-from minikafka.wire.versions import ApiKey
+from minikafka.core.metadata.image import GROUP_RESOURCE
+from minikafka.core.wire.versions import ApiKey
 from tests.support.share_member import ShareLedger, share_member
 
 RECORDS = 30

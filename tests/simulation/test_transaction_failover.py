@@ -8,18 +8,18 @@ from typing import Literal
 
 import pytest
 
-from minikafka.base.ids import TopicPartition
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
-from minikafka.records.record_parser import decode_records
-from minikafka.records.transaction_markers import decode_marker
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.record_parser import decode_records
+from minikafka.core.records.transaction_markers import decode_marker
+from minikafka.core.transactions.metadata import V2
+from minikafka.core.transactions.transaction_records import decode_transaction
+from minikafka.core.transactions.transaction_states import TransactionState
+from minikafka.selftest.workloads.transaction_ledger import committed_values
 from minikafka.sim.clients.own_producer import OwnProducer
 from minikafka.sim.rules.invariants import Replica, Transacted
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
-from minikafka.sim.workloads.transaction_ledger import committed_values
-from minikafka.transactions.metadata import V2
-from minikafka.transactions.transaction_records import decode_transaction
-from minikafka.transactions.transaction_states import TransactionState
 
 CONFIG = {
     "broker.session.timeout.ms": 2_000,

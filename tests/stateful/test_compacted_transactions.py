@@ -12,12 +12,12 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
-from minikafka.log.compaction import Compaction, backlog
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.storage import MemoryStorage
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord, decode_records
-from minikafka.records.transaction_markers import (
+from minikafka.core.log.compaction import Compaction, backlog
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.records.transaction_markers import (
     EndTransactionMarker,
     build_marker,
     decode_marker,

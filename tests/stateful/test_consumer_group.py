@@ -13,11 +13,11 @@ from typing import Any
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from minikafka.base.decisions import Moment
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicId
-from minikafka.groups.group_commands import ConsumerHeartbeatAnswer
-from tests.unit.groups.consumer_desk import REVOKE_MS, ConsumerDesk, Reader
+from minikafka.core.base.decisions import Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicId
+from minikafka.core.groups.group_commands import ConsumerHeartbeatAnswer
+from tests.unit.core.groups.consumer_desk import REVOKE_MS, ConsumerDesk, Reader
 
 NAMES = st.sampled_from(["a", "b", "static"])
 SESSION_MS = 45_000

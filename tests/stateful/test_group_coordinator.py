@@ -12,10 +12,10 @@ from typing import Any
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode
-from minikafka.groups.group_commands import JoinAnswer, LeavingMember, SyncAnswer
-from tests.unit.groups.desk import Desk
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.groups.group_commands import JoinAnswer, LeavingMember, SyncAnswer
+from tests.unit.core.groups.desk import Desk
 
 NAMES = st.sampled_from(["a", "b", "static"])
 # What a member may commit by, and what tells it to begin anew.

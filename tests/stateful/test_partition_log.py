@@ -7,12 +7,12 @@ from typing import Any, NamedTuple
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.saved_log import SavedStorage
-from minikafka.log.storage import MemoryStorage
-from minikafka.log.timestamps import offset_for_timestamp
-from minikafka.records.record_parser import decode_records
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.saved_log import SavedStorage
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.log.timestamps import offset_for_timestamp
+from minikafka.core.records.record_parser import decode_records
 from tests.support.builders import batch_of, follower_batch, open_log
 
 _times = st.lists(st.integers(0, 50), min_size=1, max_size=4)

@@ -8,16 +8,16 @@ import pytest
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from minikafka.base.errors import KafkaError
-from minikafka.shares.acquisition import AcquireMode
-from minikafka.shares.share_partition import (
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.shares.acquisition import AcquireMode
+from minikafka.core.shares.share_partition import (
     RENEW,
     AcknowledgementBatch,
     ShareLimits,
     SharePartition,
     Transition,
 )
-from minikafka.shares.state_batches import StateBatch, combine
+from minikafka.core.shares.state_batches import StateBatch, combine
 
 pytestmark = pytest.mark.time_limit(60)
 _LIMIT, _LOCK_MS = 3, 10

@@ -8,16 +8,16 @@ from collections.abc import Iterator
 from contextlib import closing
 from typing import NamedTuple
 
-from minikafka.sim.mutations.all_mutations import MUTATIONS
+from minikafka.selftest.mutations.all_mutations import MUTATIONS
+from minikafka.selftest.mutations.scores import SECONDS, Found, RecordedSeed, scored
+from minikafka.selftest.trial import run_trial
 from minikafka.sim.runner.job import Job, Report
-from minikafka.sim.runner.mutation_scores import SECONDS, Found, RecordedSeed, scored
 from minikafka.sim.runner.seed_runner import run_seeds
-from minikafka.sim.trial import run_trial
 from tests.house.tree import ROOT
 
 __all__ = ["Case", "Runs", "recorded", "run_case", "search"]
 
-_TRIAL = "minikafka.sim.trial:run_trial"
+_TRIAL = "minikafka.selftest.trial:run_trial"
 _LATER_S = 0.5
 """Virtual seconds that a replay may take longer than what was recorded."""
 _SEARCHED_S = 45.0

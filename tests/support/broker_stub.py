@@ -12,14 +12,7 @@ from collections.abc import Callable, Coroutine, Mapping, Sequence
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from minikafka.apis.registry import REGISTERED
-from minikafka.base.addresses import AdvertisedListener
-from minikafka.base.config import NEWEST_RELEASE, BrokerConfig
-from minikafka.base.decisions import Decision
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
-from minikafka.base.seeds import Seeds
+from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.client_telemetry import ClientTelemetry
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
@@ -33,31 +26,38 @@ from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_group_state import ShareGroupState
 from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
-from minikafka.log.storage import MemoryStorage
-from minikafka.metadata.controller import Controller
-from minikafka.metadata.controller_commands import (
+from minikafka.core.base.addresses import AdvertisedListener
+from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.metadata.controller import Controller
+from minikafka.core.metadata.controller_commands import (
     AllocateProducerIds,
     BrokerHeartbeat,
     RegisterBroker,
 )
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.metadata_records import MetadataRecord
-from minikafka.quorum.messages import VoteAnswer, VoteRequest
-from minikafka.quorum.voters import Voter, VoterSet
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
-from minikafka.security.acl_index import AclIndex
-from minikafka.security.session import OPEN_SESSION
-from minikafka.security.standard_authorizer import configured_authorizer
-from minikafka.wire.codec import (
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.metadata_records import MetadataRecord
+from minikafka.core.quorum.messages import VoteAnswer, VoteRequest
+from minikafka.core.quorum.voters import Voter, VoterSet
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.security.acl_index import AclIndex
+from minikafka.core.security.session import OPEN_SESSION
+from minikafka.core.security.standard_authorizer import configured_authorizer
+from minikafka.core.wire.codec import (
     decode_header,
     decode_request,
     decode_response,
     encode_request,
     encode_response,
 )
-from minikafka.wire.shapes import build_request, build_response
-from minikafka.wire.versions import SERVED
+from minikafka.core.wire.shapes import build_request, build_response
+from minikafka.core.wire.versions import SERVED
 from tests.support.builders import quorum_machine
 from tests.support.manual_clock import ManualClock
 

@@ -8,19 +8,25 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from minikafka.base.config import BrokerConfig, LogConfig
-from minikafka.base.ids import NO_LEADER_EPOCH, ZERO_ID, LeaderEpoch, Offset, TopicPartition
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.storage import MemoryStorage, Storage
-from minikafka.quorum.epochs import Timing
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.snapshots import SnapshotStore
-from minikafka.quorum.state_store import QuorumStateStore
-from minikafka.quorum.voters import VoterSet, static_voters
-from minikafka.records.batch import Batch
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.compressors import Codec
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.base.config import BrokerConfig, LogConfig
+from minikafka.core.base.ids import (
+    NO_LEADER_EPOCH,
+    ZERO_ID,
+    LeaderEpoch,
+    Offset,
+    TopicPartition,
+)
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.storage import MemoryStorage, Storage
+from minikafka.core.quorum.epochs import Timing
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.snapshots import SnapshotStore
+from minikafka.core.quorum.state_store import QuorumStateStore
+from minikafka.core.quorum.voters import VoterSet, static_voters
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.compressors import Codec
+from minikafka.core.records.record_parser import DecodedRecord
 
 __all__ = [
     "PARTITION",

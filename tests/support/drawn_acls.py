@@ -10,11 +10,14 @@ from collections.abc import Sequence
 from ipaddress import ip_address, ip_network
 from typing import NamedTuple
 
-from minikafka.base.principal import Principal
-from minikafka.security.acl import Acl, PatternType, Permission
-from minikafka.security.acl_index import AclIndex
-from minikafka.security.authorization import Operation, ResourceType
-from minikafka.security.standard_authorizer import StandardAuthorizer, configured_authorizer
+from minikafka.core.base.principal import Principal
+from minikafka.core.security.acl import Acl, PatternType, Permission
+from minikafka.core.security.acl_index import AclIndex
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.security.standard_authorizer import (
+    StandardAuthorizer,
+    configured_authorizer,
+)
 
 __all__ = [
     "CONFIG",

@@ -11,7 +11,7 @@ import aiohttp
 import msgpack
 
 from minikafka import AsyncCluster, Cluster
-from minikafka.base.errors import ErrorCode
+from minikafka.core.base.errors import ErrorCode
 from minikafka.http.server import HttpServer
 
 __all__ = ["Answer", "Api", "api_of", "serving"]

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import Any, cast
 
-from minikafka.net.turns import Turns
+from minikafka.broker.net.turns import Turns
 from tests.support.manual_clock import ManualClock
 
 __all__ = ["ManualLoop"]

@@ -10,9 +10,9 @@ import random
 import re
 from collections.abc import Iterable
 
-from minikafka.base.errors import BrokerBug, KafkaError
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.sim.mutations.all_mutations import mutated
+from minikafka.core.base.errors import BrokerBug, KafkaError
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.selftest.mutations.all_mutations import mutated
 from tests.support.quorum_net import QuorumNet
 
 __all__ = ["explore", "misfortune", "upheaval"]

@@ -10,23 +10,23 @@ import random
 import uuid
 from collections.abc import Callable, Iterable
 
-from minikafka.base.ids import ZERO_ID
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.storage import MemoryStorage
-from minikafka.quorum.control import voter_sets, voters_record
-from minikafka.quorum.effects import (
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.quorum.control import voter_sets, voters_record
+from minikafka.core.quorum.effects import (
     Effect,
     LeaderElected,
     SendBeginEpoch,
     SendEndEpoch,
     SendVote,
 )
-from minikafka.quorum.epochs import Timing
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.roles import Role
-from minikafka.quorum.snapshots import SnapshotId, snapshot_bytes
-from minikafka.quorum.voter_changes import added, removed
-from minikafka.quorum.voters import Voter, VoterSet
+from minikafka.core.quorum.epochs import Timing
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.roles import Role
+from minikafka.core.quorum.snapshots import SnapshotId, snapshot_bytes
+from minikafka.core.quorum.voter_changes import added, removed
+from minikafka.core.quorum.voters import Voter, VoterSet
 from tests.support.builders import open_log, quorum_machine
 
 TIMING = Timing(

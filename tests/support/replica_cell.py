@@ -10,22 +10,24 @@ import uuid
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, cast
 
-from minikafka.apis.registry import REGISTERED
-from minikafka.base.config import BrokerConfig
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import KafkaError
-from minikafka.base.seeds import Seeds
+from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
 from minikafka.broker.fetch.fetch_targets import read_target
+from minikafka.broker.net.channel import MemoryChannel
+from minikafka.broker.net.links import LinkTable
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Purgatory
 from minikafka.broker.replicas.fetcher_manager import FetcherManager
 from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.log.storage import MemoryStorage
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.metadata_records import (
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.metadata_records import (
     BrokerRegistered,
     MetadataRecord,
     PartitionChanged,
@@ -33,11 +35,9 @@ from minikafka.metadata.metadata_records import (
     TopicCreated,
     TopicRemoved,
 )
-from minikafka.net.channel import MemoryChannel
-from minikafka.net.links import LinkTable
-from minikafka.wire.fetch import FetchPartition, FetchRequest, FetchTopic
-from minikafka.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
+from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.wire.versions import ApiKey
 from tests.support.builders import batch_of
 from tests.support.manual_loop import ManualLoop
 

@@ -7,10 +7,10 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import short_id
 from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import short_id
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["ShareLedger", "share_member"]
 

@@ -6,7 +6,7 @@ import os
 from contextlib import suppress
 
 from minikafka import sim
-from minikafka.base.errors import KafkaError
+from minikafka.core.base.errors import KafkaError
 
 __all__ = [
     "commits_on_restart",

@@ -6,11 +6,11 @@ import uuid
 from random import Random
 from typing import Any
 
-from minikafka.base.ids import short_id
+from minikafka.core.base.ids import short_id
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.workloads.heartbeats import Heartbeats
 from minikafka.sim.clients.coordinator_link import CoordinatorLink
-from minikafka.sim.workloads.heartbeats import Heartbeats
-from minikafka.wire.shapes import Shape
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["TaskLedger", "streams_member"]
 

@@ -6,7 +6,7 @@ import time
 from datetime import timedelta
 from pathlib import Path
 
-from minikafka.security.tls.authority import CertificateAuthority
+from minikafka.core.security.tls.authority import CertificateAuthority
 
 __all__ = ["TlsFiles"]
 

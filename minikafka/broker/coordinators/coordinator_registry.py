@@ -11,13 +11,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Generic, TypeVar
 
-from minikafka.base.decisions import Decision, Moment
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import NO_LEADER, BrokerId, TopicPartition
-from minikafka.base.java_hash import java_hash
 from minikafka.broker.partition import Partition
 from minikafka.broker.services import BrokerServices
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition
+from minikafka.core.base.java_hash import java_hash
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.coordinator_runner import (

@@ -20,18 +20,18 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
-from minikafka.base.clock import Clock
-from minikafka.base.decisions import Decision, Moment
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import Offset, ProducerId
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Alarm, Condition, Delayed, Purgatory, Watcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.log.producer_state import AppendOrigin
-from minikafka.records.batch import Batch
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.base.clock import Clock
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import Offset, ProducerId
+from minikafka.core.log.producer_state import AppendOrigin
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord, decode_records
 
 __all__ = [
     "CoordinatorMachine",

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Protocol
 
-from minikafka.base.decisions import Decision, Moment
-from minikafka.base.deferred import Deferred
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.deferred import Deferred
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
-    from minikafka.groups.group_coordinator import GroupCoordinator
-    from minikafka.groups.streams.streams_commands import MemberCommand
+    from minikafka.core.groups.group_coordinator import GroupCoordinator
+    from minikafka.core.groups.streams.streams_commands import MemberCommand
 
 __all__ = ["GroupObserver"]
 

@@ -9,8 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, cast
 
-from minikafka.base.config import ConfigError
-from minikafka.base.ids import BrokerId
 from minikafka.broker.coordinators.connected_members import ConnectedMembers
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.coordinators.group_observer import GroupObserver
@@ -18,14 +16,21 @@ from minikafka.broker.coordinators.internal_topic_requests import InternalTopicR
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
-from minikafka.groups.assignable_topics import NO_TOPICS, Topic, Topics
-from minikafka.groups.state.group_limits import GroupLimits, GroupTimes
-from minikafka.metadata.image import GROUP_RESOURCE, MetadataDelta, MetadataImage, TopicImage
+from minikafka.core.base.config import ConfigError
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.groups.assignable_topics import NO_TOPICS, Topic, Topics
+from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimes
+from minikafka.core.metadata.image import (
+    GROUP_RESOURCE,
+    MetadataDelta,
+    MetadataImage,
+    TopicImage,
+)
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
-    from minikafka.groups.group_commands import ConsumerHeartbeat
-    from minikafka.groups.group_coordinator import GroupCoordinator  # noqa: F401 - in the base class
+    from minikafka.core.groups.group_commands import ConsumerHeartbeat
+    from minikafka.core.groups.group_coordinator import GroupCoordinator  # noqa: F401 - in the base class
 
 __all__ = ["OFFSETS_TOPIC", "GroupCoordinatorRegistry", "GroupTopics"]
 
@@ -114,7 +119,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
     def _coordinate(self, partition: Partition, leader_epoch: int) -> GroupCoordinatorRunner:
         # Groups are a quarter of what a broker would import, and many clusters have none.
         from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
-        from minikafka.groups.group_coordinator import GroupCoordinator
+        from minikafka.core.groups.group_coordinator import GroupCoordinator
 
         services, index = self._services, partition.topic_partition.partition
         seeds = services.seeds.child(f"groups:{index}:{leader_epoch}")
@@ -144,7 +149,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
 
     def check_heartbeat(self, command: ConsumerHeartbeat) -> None:
         """Refuse a heartbeat that every coordinator would refuse."""
-        from minikafka.groups.consumer.consumer_checks import check_heartbeat
+        from minikafka.core.groups.consumer.consumer_checks import check_heartbeat
 
         check_heartbeat(command, self._limits.consumer.assignors)
 

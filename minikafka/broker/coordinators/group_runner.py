@@ -9,14 +9,14 @@ from collections.abc import Container
 from functools import partial
 from typing import Any
 
-from minikafka.base.decisions import Decision
-from minikafka.base.deferred import Deferred
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, RecordFormat
 from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.groups.group_coordinator import GroupCoordinator
-from minikafka.groups.records.group_records import (
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.groups.group_coordinator import GroupCoordinator
+from minikafka.core.groups.records.group_records import (
     GroupRecord,
     OffsetCommitted,
     PendingOffset,
@@ -24,8 +24,8 @@ from minikafka.groups.records.group_records import (
     decode_record,
     encode_record,
 )
-from minikafka.records.batch import TRANSACTIONAL_BIT, Batch
-from minikafka.records.transaction_markers import decode_marker
+from minikafka.core.records.batch import TRANSACTIONAL_BIT, Batch
+from minikafka.core.records.transaction_markers import decode_marker
 
 __all__ = ["GroupCoordinatorRunner"]
 

@@ -11,22 +11,22 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import BrokerId, LeaderEpoch, TopicPartition
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices
-from minikafka.net.channel import ChannelClosed
-from minikafka.transactions.marker_queue import (
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId, LeaderEpoch, TopicPartition
+from minikafka.core.transactions.marker_queue import (
     MarkerOutcome,
     MarkersOwed,
     by_leader,
     outcome_of,
 )
-from minikafka.transactions.transaction_coordinator import TransactionCoordinator
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["MarkerSender"]
 

@@ -7,16 +7,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.base.ids import TopicId, TopicPartition
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
-from minikafka.metadata.image import MetadataDelta, MetadataImage
+from minikafka.core.base.ids import TopicId, TopicPartition
+from minikafka.core.metadata.image import MetadataDelta, MetadataImage
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
-    from minikafka.shares.share_coordinator import ShareCoordinator
+    from minikafka.core.shares.share_coordinator import ShareCoordinator
 
 __all__ = ["SHARE_STATE_TOPIC", "ShareCoordinatorRegistry"]
 
@@ -42,8 +42,8 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
             CoordinatorRunner,
             RecordFormat,
         )
-        from minikafka.shares.share_coordinator import ShareCoordinator
-        from minikafka.shares.share_state_records import (
+        from minikafka.core.shares.share_coordinator import ShareCoordinator
+        from minikafka.core.shares.share_state_records import (
             decode_share_record,
             encode_share_record,
         )

@@ -9,20 +9,20 @@ from collections.abc import Callable
 from functools import cached_property
 from typing import TYPE_CHECKING, TypeVar
 
-from minikafka.base.decisions import Decision, Moment
-from minikafka.base.ids import ProducerId
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.coordinators.producer_ids import ProducerIds
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import settled
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.ids import ProducerId
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.marker_sender import MarkerSender
     from minikafka.broker.coordinators.transaction_runner import TransactionCoordinatorRunner
-    from minikafka.transactions.transaction_commands import EndTransaction
-    from minikafka.transactions.transaction_coordinator import TransactionCoordinator
+    from minikafka.core.transactions.transaction_commands import EndTransaction
+    from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
 
 __all__ = [
     "TRANSACTIONS_TOPIC",
@@ -62,8 +62,8 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         from minikafka.broker.coordinators.transaction_runner import (
             TransactionCoordinatorRunner,
         )
-        from minikafka.transactions.transaction_commands import TransactionLimits
-        from minikafka.transactions.transaction_coordinator import TransactionCoordinator
+        from minikafka.core.transactions.transaction_commands import TransactionLimits
+        from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
 
         services = self._services
         limits = TransactionLimits.of(services.config)
@@ -91,7 +91,7 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         Raises:
             KafkaError: as `CoordinatorRunner.write` and `ProducerIds.next`.
         """
-        from minikafka.transactions.transaction_commands import ProducerIdNeeded
+        from minikafka.core.transactions.transaction_commands import ProducerIdNeeded
 
         try:
             answer = self.write(key, lambda machine, now: decide(machine, None, now))

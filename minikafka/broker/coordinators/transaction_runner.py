@@ -8,15 +8,18 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from minikafka.base.decisions import Decision
-from minikafka.base.deferred import Deferred
-from minikafka.base.ids import LeaderEpoch
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, RecordFormat
 from minikafka.broker.coordinators.marker_sender import MarkerSender
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.transactions.transaction_coordinator import TransactionCoordinator
-from minikafka.transactions.transaction_records import decode_transaction, encode_transaction
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.ids import LeaderEpoch
+from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
+from minikafka.core.transactions.transaction_records import (
+    decode_transaction,
+    encode_transaction,
+)
 
 __all__ = ["TransactionCoordinatorRunner"]
 

@@ -14,16 +14,16 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 from typing import NamedTuple
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import Offset, ProducerId, TopicPartition
 from minikafka.broker.coordinators.transaction_registry import TransactionCoordinatorRegistry
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import Channels
-from minikafka.net.channel import ChannelClosed
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = [
     "ADDS_FROM",

@@ -10,8 +10,6 @@ from collections.abc import Callable, Iterable
 
 from msgspec import Struct
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC
 from minikafka.broker.fetch.fetch_sessions import FetchSession, ParkedFetch, TargetKey
 from minikafka.broker.fetch.fetch_targets import (
     FetchTarget,
@@ -25,7 +23,9 @@ from minikafka.broker.fetch.fetch_targets import (
     watermark_response,
 )
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.wire.fetch import (
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC
+from minikafka.core.wire.fetch import (
     FetchPartitionResponse,
     FetchRequest,
     FetchResponse,

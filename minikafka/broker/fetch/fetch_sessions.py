@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, TypeAlias
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicId
 from minikafka.broker.fetch.fetch_targets import FetchTarget
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition, Delayed, Watcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.wire.fetch import FetchPartition, next_epoch
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicId
+from minikafka.core.wire.fetch import FetchPartition, next_epoch
 
 if TYPE_CHECKING:
     import random

@@ -19,16 +19,16 @@ import math
 from collections.abc import Mapping
 from types import MappingProxyType
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import Offset, ProducerId, TopicId
 from minikafka.broker.partition import Partition
 from minikafka.broker.quorum.metadata_leader import MetadataLeader
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.log.log_memory import DamagedRecords
-from minikafka.log.partition_log import PartitionLog, Slice
-from minikafka.replication.follower import COPY_EPOCH
-from minikafka.replication.leader import PartitionLeader
-from minikafka.wire.fetch import FetchPartition, FetchPartitionResponse
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import Offset, ProducerId, TopicId
+from minikafka.core.log.log_memory import DamagedRecords
+from minikafka.core.log.partition_log import PartitionLog, Slice
+from minikafka.core.replication.follower import COPY_EPOCH
+from minikafka.core.replication.leader import PartitionLeader
+from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse
 
 __all__ = [
     "FetchTarget",

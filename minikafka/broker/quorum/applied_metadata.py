@@ -12,18 +12,18 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from minikafka.base.clock import Clock, Timer
-from minikafka.base.config import BrokerConfig
-from minikafka.base.ids import NO_TIMESTAMP
 from minikafka.broker.services import BrokerServices
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import MetadataDelta
-from minikafka.metadata.metadata_records import decode_record, encode_record
-from minikafka.quorum.batches import committed_batches
-from minikafka.quorum.control import kraft_version_record, voters_record
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.snapshots import SnapshotId, snapshot_bytes, snapshot_payloads
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.base.clock import Clock, Timer
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.ids import NO_TIMESTAMP
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import MetadataDelta
+from minikafka.core.metadata.metadata_records import decode_record, encode_record
+from minikafka.core.quorum.batches import committed_batches
+from minikafka.core.quorum.control import kraft_version_record, voters_record
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.snapshots import SnapshotId, snapshot_bytes, snapshot_payloads
+from minikafka.core.records.record_parser import DecodedRecord
 
 __all__ = ["LARGE_CHANGE", "PARTITIONS_AT_ONCE", "AppliedMetadata", "SnapshotKeeper"]
 
@@ -123,7 +123,7 @@ class AppliedMetadata:
     def load(self, snapshot: SnapshotId) -> None:
         """Replace the image by the content of a snapshot."""
         # Imported with the first snapshot.
-        from minikafka.metadata.snapshot import difference
+        from minikafka.core.metadata.snapshot import difference
 
         self.close()
         while self._rest:
@@ -200,7 +200,7 @@ class SnapshotKeeper:
         self._since_ms = self._clock.monotonic_ms()
 
     def _write(self, image: MetadataImage, timestamp_ms: int) -> None:
-        from minikafka.metadata.snapshot import image_records
+        from minikafka.core.metadata.snapshot import image_records
 
         self.reset()
         machine = self._machine

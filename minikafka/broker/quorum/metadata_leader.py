@@ -8,15 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from minikafka.base.clock import Clock
-from minikafka.base.ids import BrokerId, Offset
 from minikafka.broker.purgatory import Condition
-from minikafka.log.partition_log import PartitionLog
-from minikafka.quorum.leading import ReplicaKey
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.snapshots import SnapshotId
-from minikafka.replication.leader import IsrWish, PartitionLeader
-from minikafka.wire.fetch import FetchPartitionResponse
+from minikafka.core.base.clock import Clock
+from minikafka.core.base.ids import BrokerId, Offset
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.quorum.leading import ReplicaKey
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.snapshots import SnapshotId
+from minikafka.core.replication.leader import IsrWish, PartitionLeader
+from minikafka.core.wire.fetch import FetchPartitionResponse
 
 __all__ = ["MetadataLeader"]
 

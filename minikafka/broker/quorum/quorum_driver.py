@@ -12,17 +12,6 @@ import uuid
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
-from minikafka.base.clock import Timer
-from minikafka.base.config import BrokerConfig, LogConfig
-from minikafka.base.decisions import Decision
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import (
-    CLUSTER_METADATA_TOPIC_ID,
-    METADATA_PARTITION,
-    BrokerId,
-    Offset,
-)
-from minikafka.base.seeds import Seeds
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition, settled
 from minikafka.broker.quorum.applied_metadata import AppliedMetadata
@@ -30,16 +19,31 @@ from minikafka.broker.quorum.metadata_leader import MetadataLeader
 from minikafka.broker.quorum.quorum_fetcher import QuorumFetcher
 from minikafka.broker.quorum.quorum_sender import QuorumSender
 from minikafka.broker.services import BrokerServices
-from minikafka.log.log_observer import LogObserver
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.storage import Storage
-from minikafka.log.stored_logs import StoredLogs
-from minikafka.metadata.controller import Controller
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import MetadataDelta
-from minikafka.metadata.metadata_records import MetadataRecord, decode_record, encode_record
-from minikafka.quorum.batches import committed_payloads
-from minikafka.quorum.effects import (
+from minikafka.core.base.clock import Timer
+from minikafka.core.base.config import BrokerConfig, LogConfig
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import (
+    CLUSTER_METADATA_TOPIC_ID,
+    METADATA_PARTITION,
+    BrokerId,
+    Offset,
+)
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.log_observer import LogObserver
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.storage import Storage
+from minikafka.core.log.stored_logs import StoredLogs
+from minikafka.core.metadata.controller import Controller
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import MetadataDelta
+from minikafka.core.metadata.metadata_records import (
+    MetadataRecord,
+    decode_record,
+    encode_record,
+)
+from minikafka.core.quorum.batches import committed_payloads
+from minikafka.core.quorum.effects import (
     Effect,
     HighWatermarkAdvanced,
     LeaderElected,
@@ -47,13 +51,13 @@ from minikafka.quorum.effects import (
     LeaderLost,
     SnapshotInstalled,
 )
-from minikafka.quorum.epochs import Timing
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.messages import VoteAnswer, VoteRequest
-from minikafka.quorum.snapshots import SnapshotId, SnapshotStore
-from minikafka.quorum.state_store import QuorumStateStore
-from minikafka.quorum.voters import VoterSet
-from minikafka.replication.follower import PartitionFollower
+from minikafka.core.quorum.epochs import Timing
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.messages import VoteAnswer, VoteRequest
+from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore
+from minikafka.core.quorum.state_store import QuorumStateStore
+from minikafka.core.quorum.voters import VoterSet
+from minikafka.core.replication.follower import PartitionFollower
 
 __all__ = ["QuorumDriver", "open_quorum_machine"]
 

@@ -13,10 +13,7 @@ import logging
 from collections.abc import Callable
 from typing import Any
 
-from minikafka.base.clock import Timer
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID, BrokerId
+from minikafka.broker.net.channel import Channel, ChannelClosed
 from minikafka.broker.quorum.quorum_messages import (
     FETCH_SNAPSHOT_VERSION,
     fetch_snapshot_request,
@@ -24,18 +21,21 @@ from minikafka.broker.quorum.quorum_messages import (
 )
 from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.broker.services import BrokerServices
-from minikafka.net.channel import Channel, ChannelClosed
-from minikafka.quorum.effects import Effect, LeaderFound
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.roles import Role
-from minikafka.quorum.snapshots import SnapshotId
-from minikafka.wire.fetch import (
+from minikafka.core.base.clock import Timer
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID, BrokerId
+from minikafka.core.quorum.effects import Effect, LeaderFound
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.roles import Role
+from minikafka.core.quorum.snapshots import SnapshotId
+from minikafka.core.wire.fetch import (
     FetchPartition,
     FetchPartitionResponse,
     FetchRequest,
     FetchTopic,
 )
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["QuorumFetcher"]
 

@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER, ZERO_ID, BrokerId
-from minikafka.quorum.epochs import EpochKeeper
-from minikafka.quorum.leading import ReplicaKey
-from minikafka.quorum.messages import LogEnd, VoteAnswer, VoteRequest
-from minikafka.quorum.snapshots import SnapshotId
-from minikafka.quorum.voters import Voter
-from minikafka.wire.shapes import Shape, build_request, optional
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER, ZERO_ID, BrokerId
+from minikafka.core.quorum.epochs import EpochKeeper
+from minikafka.core.quorum.leading import ReplicaKey
+from minikafka.core.quorum.messages import LogEnd, VoteAnswer, VoteRequest
+from minikafka.core.quorum.snapshots import SnapshotId
+from minikafka.core.quorum.voters import Voter
+from minikafka.core.wire.shapes import Shape, build_request, optional
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = [
     "BEGIN_EPOCH_VERSION",

@@ -9,17 +9,17 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import BrokerId
+from minikafka.broker.net.channel import Channel, ChannelClosed
 from minikafka.broker.purgatory import Condition
 from minikafka.broker.quorum import quorum_messages as messages
 from minikafka.broker.services import BrokerServices
-from minikafka.net.channel import Channel, ChannelClosed
-from minikafka.quorum.effects import Effect, SendBeginEpoch, SendEndEpoch, SendVote
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.voters import Voter
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.quorum.effects import Effect, SendBeginEpoch, SendEndEpoch, SendVote
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.voters import Voter
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["QuorumSender"]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from minikafka.broker.quorum.quorum_driver import QuorumDriver
 from minikafka.broker.services import BrokerServices
-from minikafka.metadata.delegation_tokens import remove_expired_tokens
+from minikafka.core.metadata.delegation_tokens import remove_expired_tokens
 
 __all__ = ["expire_tokens"]
 

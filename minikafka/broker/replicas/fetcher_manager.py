@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from minikafka.base.ids import BrokerId, TopicPartition
 from minikafka.broker.partition import Partition
-from minikafka.replication.follower import PartitionFollower
+from minikafka.core.base.ids import BrokerId, TopicPartition
+from minikafka.core.replication.follower import PartitionFollower
 
 if TYPE_CHECKING:
     from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher

@@ -8,25 +8,25 @@ from __future__ import annotations
 
 from itertools import chain, takewhile
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import BrokerId, Offset
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import settled
 from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.broker.replicas.replica_fetcher import FETCH_VERSION
 from minikafka.broker.services import BrokerServices
-from minikafka.log.damage.holes import Hole, placeholders
-from minikafka.log.file_batches import checked_batches
-from minikafka.log.storage import Storage
-from minikafka.records.batch import Batch
-from minikafka.replication.follower import COPY_EPOCH
-from minikafka.wire.fetch import (
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId, Offset
+from minikafka.core.log.damage.holes import Hole, placeholders
+from minikafka.core.log.file_batches import checked_batches
+from minikafka.core.log.storage import Storage
+from minikafka.core.records.batch import Batch
+from minikafka.core.replication.follower import COPY_EPOCH
+from minikafka.core.wire.fetch import (
     FetchPartition,
     FetchPartitionResponse,
     FetchRequest,
     FetchTopic,
 )
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["HoleCopy", "copy_file"]
 

@@ -17,15 +17,15 @@ import logging
 from collections.abc import Callable
 from typing import Any, TypeAlias
 
-from minikafka.base.clock import Clock, Timer
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
-from minikafka.net.channel import ChannelClosed
-from minikafka.replication.leader import IsrWish, PartitionLeader
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.clock import Clock, Timer
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.replication.leader import IsrWish, PartitionLeader
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["IsrChanges"]
 

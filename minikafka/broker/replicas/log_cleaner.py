@@ -12,18 +12,18 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import Offset, TopicPartition
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
-from minikafka.log.log_memory import DamagedRecords
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.retention import apply_retention
-from minikafka.metadata.image_parts import MetadataDelta
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import Offset, TopicPartition
+from minikafka.core.log.log_memory import DamagedRecords
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.retention import apply_retention
+from minikafka.core.metadata.image_parts import MetadataDelta
 
 if TYPE_CHECKING:
-    from minikafka.log.compaction import Backlog
+    from minikafka.core.log.compaction import Backlog
 
 __all__ = ["TURN_BYTES", "LogCleaner"]
 
@@ -150,7 +150,7 @@ class LogCleaner:
 
     async def _compact(self, log: PartitionLog, found: Backlog) -> bool:
         """Compact a log; return False if a truncation or retention interfered."""
-        from minikafka.log.compaction import Compaction
+        from minikafka.core.log.compaction import Compaction
 
         config = self._metadata.image.broker_config()
         expiry_ms = config.producer_id_expiration_ms
@@ -179,6 +179,6 @@ class LogCleaner:
 
 
 def _backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
-    from minikafka.log.compaction import backlog  # most clusters have no compacted topic
+    from minikafka.core.log.compaction import backlog  # most clusters have no compacted topic
 
     return backlog(log, now_timestamp_ms)

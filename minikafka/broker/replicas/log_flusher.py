@@ -5,10 +5,10 @@ Counterpart: LogManager.flushDirtyLogs.
 
 from __future__ import annotations
 
-from minikafka.base.ids import Offset
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
-from minikafka.log.partition_log import PartitionLog
+from minikafka.core.base.ids import Offset
+from minikafka.core.log.partition_log import PartitionLog
 
 __all__ = ["LogFlusher"]
 

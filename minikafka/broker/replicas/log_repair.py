@@ -14,18 +14,18 @@ import shlex
 from collections.abc import Awaitable, Callable
 from functools import partial
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import NO_LEADER, BrokerId, Offset
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.hole_copy import HoleCopy, copy_file
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
-from minikafka.log.checking.verification import verification
-from minikafka.log.damage.holes import Hole
-from minikafka.log.log_memory import DamagedRecords
-from minikafka.log.segment import Segment
-from minikafka.log.storage import Storage
-from minikafka.net.channel import ChannelClosed
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset
+from minikafka.core.log.checking.verification import verification
+from minikafka.core.log.damage.holes import Hole
+from minikafka.core.log.log_memory import DamagedRecords
+from minikafka.core.log.segment import Segment
+from minikafka.core.log.storage import Storage
 
 __all__ = ["LogRepair"]
 

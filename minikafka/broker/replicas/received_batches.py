@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from minikafka.records.batch import Batch, check_crc, split_batches
-from minikafka.wire.fetch import FetchPartitionResponse
+from minikafka.core.records.batch import Batch, check_crc, split_batches
+from minikafka.core.wire.fetch import FetchPartitionResponse
 
 __all__ = ["received_batches"]
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import Offset, TopicPartition
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import Offset, TopicPartition
 
 __all__ = ["delete_records"]
 

@@ -15,19 +15,19 @@ import logging
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
-from minikafka.base.clock import Timer, TimerSource
-from minikafka.base.config import BrokerConfig
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import Offset, TopicId, TopicPartition
+from minikafka.broker.net.channel import Channel, ChannelClosed
+from minikafka.broker.net.turns import Turns
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.received_batches import received_batches
-from minikafka.net.channel import Channel, ChannelClosed
-from minikafka.net.turns import Turns
-from minikafka.records.batch import Batch
-from minikafka.replication.follower import PartitionFollower
-from minikafka.replication.quota import ReplicationQuota
-from minikafka.wire.fetch import (
+from minikafka.core.base.clock import Timer, TimerSource
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import Offset, TopicId, TopicPartition
+from minikafka.core.records.batch import Batch
+from minikafka.core.replication.follower import PartitionFollower
+from minikafka.core.replication.quota import ReplicationQuota
+from minikafka.core.wire.fetch import (
     FetchPartition,
     FetchPartitionResponse,
     FetchRequest,
@@ -36,7 +36,7 @@ from minikafka.wire.fetch import (
     ForgottenTopic,
     next_epoch,
 )
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["FETCH_VERSION", "Followed", "ReplicaFetcher"]
 

@@ -12,34 +12,34 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 
-from minikafka.base.clock import Clock
-from minikafka.base.config import BrokerConfig
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import NO_LEADER, BrokerId, Offset, TopicId, TopicPartition
-from minikafka.base.steps import Steps
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition, Purgatory
 from minikafka.broker.replicas.throttles import Throttles
-from minikafka.log.checkpoint import DAMAGED_METADATA
-from minikafka.log.clean_shutdown import LogExtent
-from minikafka.log.damage.own_files import delete_log, log_names
-from minikafka.log.directory import claim_directory, claimed_by
-from minikafka.log.log_memory import LogMemory
-from minikafka.log.log_observer import LogObserver
-from minikafka.log.missing_records import has_missing_records, unmark_missing_records
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.storage import Storage
-from minikafka.log.stored_logs import StoredLogs
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import (
+from minikafka.core.base.clock import Clock
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset, TopicId, TopicPartition
+from minikafka.core.base.steps import Steps
+from minikafka.core.log.checkpoint import DAMAGED_METADATA
+from minikafka.core.log.clean_shutdown import LogExtent
+from minikafka.core.log.damage.own_files import delete_log, log_names
+from minikafka.core.log.directory import claim_directory, claimed_by
+from minikafka.core.log.log_memory import LogMemory
+from minikafka.core.log.log_observer import LogObserver
+from minikafka.core.log.missing_records import has_missing_records, unmark_missing_records
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.storage import Storage
+from minikafka.core.log.stored_logs import StoredLogs
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import (
     BROKER_RESOURCE,
     TOPIC_RESOURCE,
     MetadataDelta,
     PartitionImage,
 )
-from minikafka.replication.follower import PartitionFollower
-from minikafka.replication.leader import PartitionLeader
-from minikafka.replication.selector import preferred_replica, selector_of
+from minikafka.core.replication.follower import PartitionFollower
+from minikafka.core.replication.leader import PartitionLeader
+from minikafka.core.replication.selector import preferred_replica, selector_of
 
 __all__ = ["ReplicaManager", "delete_strays"]
 

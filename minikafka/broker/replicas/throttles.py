@@ -7,10 +7,10 @@ follower quotas of QuotaFactory. KIP-73.
 
 from __future__ import annotations
 
-from minikafka.base.config import BrokerConfig
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import TOPIC_RESOURCE, MetadataDelta
-from minikafka.replication.quota import ReplicationQuota, throttled_partitions
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import TOPIC_RESOURCE, MetadataDelta
+from minikafka.core.replication.quota import ReplicationQuota, throttled_partitions
 
 __all__ = ["FOLLOWER_RATE", "LEADER_RATE", "Throttles"]
 

@@ -9,24 +9,24 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import NO_LEADER, TopicPartition
 from minikafka.broker.forwarding import forward
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.share_group_config import share_group_config
-from minikafka.metadata.image import TOPIC_RESOURCE
-from minikafka.metadata.image_parts import TopicImage
-from minikafka.net.channel import ChannelClosed
-from minikafka.records.batch import HEADER_BYTES, Batch
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord, decode_records
-from minikafka.shares.share_partition import DeadRecords
-from minikafka.shares.share_state_records import ShareKey
-from minikafka.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER, TopicPartition
+from minikafka.core.metadata.image import TOPIC_RESOURCE
+from minikafka.core.metadata.image_parts import TopicImage
+from minikafka.core.records.batch import HEADER_BYTES, Batch
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.shares.share_partition import DeadRecords
+from minikafka.core.shares.share_state_records import ShareKey
+from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["DeadLetters"]
 

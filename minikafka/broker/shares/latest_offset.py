@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import NO_LEADER, Offset, TopicPartition
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices
-from minikafka.net.channel import ChannelClosed
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER, Offset, TopicPartition
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["latest_offset"]
 

@@ -11,16 +11,16 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import BrokerId, LeaderEpoch, Offset
 from minikafka.broker.coordinators.share_registry import ShareCoordinatorRegistry
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices
-from minikafka.net.channel import ChannelClosed
-from minikafka.shares.share_state_records import ShareKey, StoredShare
-from minikafka.shares.state_batches import StateBatch
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
+from minikafka.core.shares.share_state_records import ShareKey, StoredShare
+from minikafka.core.shares.state_batches import StateBatch
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["Persister", "ShareSummary"]
 

@@ -10,17 +10,17 @@ from collections.abc import Iterable, Sequence
 
 from msgspec import Struct
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import Offset, TopicId
 from minikafka.broker.fetch.fetch_targets import FetchTarget, read_target, waiting_bytes
 from minikafka.broker.purgatory import Condition, Delayed
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
-from minikafka.records.batch import Batch
-from minikafka.shares.acquisition import AcquiredRecords, AcquireMode
-from minikafka.shares.share_partition import SharePartition
-from minikafka.wire.fetch import FetchPartition, FetchPartitionResponse
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import Offset, TopicId
+from minikafka.core.records.batch import Batch
+from minikafka.core.shares.acquisition import AcquiredRecords, AcquireMode
+from minikafka.core.shares.share_partition import SharePartition
+from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse
 
 __all__ = ["ShareFetch", "ShareFetchLimits", "ShareFetchResult", "ShareFetchTarget"]
 

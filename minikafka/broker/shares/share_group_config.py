@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from minikafka.base.config_groups import resolve_group_config
-from minikafka.base.config_keys import ConfigValue
-from minikafka.metadata.image import GROUP_RESOURCE, MetadataImage
-from minikafka.shares.share_partition import ShareLimits
+from minikafka.core.base.config_groups import resolve_group_config
+from minikafka.core.base.config_keys import ConfigValue
+from minikafka.core.metadata.image import GROUP_RESOURCE, MetadataImage
+from minikafka.core.shares.share_partition import ShareLimits
 
 __all__ = ["record_lock_duration_ms", "share_group_config", "share_limits", "whole"]
 

@@ -9,25 +9,25 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Mapping, Sequence
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import Offset, TopicId
 from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
 from minikafka.broker.purgatory import settled
 from minikafka.broker.shares.persister import Persister
-from minikafka.groups.assignable_topics import NO_PARTITIONS, Partitions, partitions_of
-from minikafka.groups.group_commands import ShareHeartbeat, ShareHeartbeatAnswer
-from minikafka.groups.group_coordinator import GroupCoordinator
-from minikafka.groups.share.share_heartbeat import check_share_heartbeat
-from minikafka.groups.share.share_state import (
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import Offset, TopicId
+from minikafka.core.groups.assignable_topics import NO_PARTITIONS, Partitions, partitions_of
+from minikafka.core.groups.group_commands import ShareHeartbeat, ShareHeartbeatAnswer
+from minikafka.core.groups.group_coordinator import GroupCoordinator
+from minikafka.core.groups.share.share_heartbeat import check_share_heartbeat
+from minikafka.core.groups.share.share_state import (
     begin_altering,
     begin_deletion,
     end_deletion,
     share_state_begun,
     state_to_delete,
 )
-from minikafka.shares.share_state_records import ShareKey
+from minikafka.core.shares.share_state_records import ShareKey
 
 __all__ = ["ShareGroupState"]
 

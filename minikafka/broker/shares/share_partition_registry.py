@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
@@ -16,8 +14,10 @@ from minikafka.broker.shares.dead_letters import DeadLetters
 from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
 from minikafka.broker.shares.share_sessions import SessionKey, ShareSession, ShareSessions
-from minikafka.shares.share_partition import AcknowledgementBatch
-from minikafka.shares.share_state_records import ShareKey
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.shares.share_partition import AcknowledgementBatch
+from minikafka.core.shares.share_state_records import ShareKey
 
 __all__ = ["SharePartitionRegistry"]
 

@@ -12,27 +12,27 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import LeaderEpoch, Offset
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Alarm, Condition, settled
 from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.dead_letters import DeadLetters
 from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_group_config import share_group_config, share_limits
-from minikafka.log.timestamps import offset_for_timestamp
-from minikafka.metadata.image import MetadataImage
-from minikafka.shares.offset_reset import duration_ms
-from minikafka.shares.share_partition import (
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import LeaderEpoch, Offset
+from minikafka.core.log.timestamps import offset_for_timestamp
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.shares.offset_reset import duration_ms
+from minikafka.core.shares.share_partition import (
     AcknowledgementBatch,
     DeadRecords,
     ShareLimits,
     SharePartition,
     Transition,
 )
-from minikafka.shares.share_state_records import ShareKey, StoredShare
-from minikafka.shares.state_batches import StateBatch
+from minikafka.core.shares.share_state_records import ShareKey, StoredShare
+from minikafka.core.shares.state_batches import StateBatch
 
 __all__ = ["SharePartitionRunner"]
 

@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicId
-from minikafka.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH, next_epoch
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicId
+from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH, next_epoch
 
 __all__ = ["SessionKey", "ShareSession", "ShareSessions"]
 

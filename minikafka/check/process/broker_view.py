@@ -11,23 +11,23 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
+from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.broker.requests.fault_rules import ActiveFault
+from minikafka.broker.requests.request_journal import RequestJournal
 from minikafka.check.application_run import Position
 from minikafka.check.results import is_own_topic
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder, error_code
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.fetched_records import whole_batches
-from minikafka.records.batch import split_batches
-from minikafka.records.record_parser import DecodedRecord, decode_records
-from minikafka.requests.fault_rule import FaultRule
-from minikafka.requests.fault_rules import ActiveFault
-from minikafka.requests.request_journal import RequestJournal
-from minikafka.wire.codec import RequestHeader
-from minikafka.wire.fetch import FetchRequest, FetchResponse
-from minikafka.wire.primitives import Buffer
-from minikafka.wire.produce import ProducePartitionResult, ProduceRequest, ProduceResponse
-from minikafka.wire.shapes import optional
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.records.batch import split_batches
+from minikafka.core.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.wire.codec import RequestHeader
+from minikafka.core.wire.fetch import FetchRequest, FetchResponse
+from minikafka.core.wire.primitives import Buffer
+from minikafka.core.wire.produce import ProducePartitionResult, ProduceRequest, ProduceResponse
+from minikafka.core.wire.shapes import optional
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["BrokerView", "Place"]
 

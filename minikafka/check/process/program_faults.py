@@ -12,8 +12,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.seeds import Seeds
+from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.check.application_run import RunStep
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import CheckInput
@@ -24,7 +23,8 @@ from minikafka.check.process.run_surroundings import BROKERS, surroundings
 from minikafka.check.registry_client import with_schema_ids
 from minikafka.check.results import RECEIVER
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.requests.fault_rule import FaultRule
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.seeds import Seeds
 
 __all__ = ["run_program"]
 

@@ -6,7 +6,6 @@ import asyncio
 from collections import deque
 from collections.abc import Iterable
 
-from minikafka.base.errors import KafkaError
 from minikafka.check.application_run import Position
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.input_records import InputRecord
@@ -15,7 +14,8 @@ from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.partition_state import Record
 from minikafka.cluster.timing.seed_and_clock import wall_ms
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.records.record_parser import DecodedRecord
 
 __all__ = ["ProgramFeed"]
 

@@ -6,7 +6,6 @@ import asyncio
 from collections import deque
 from contextlib import suppress
 
-from minikafka.base.errors import KafkaError
 from minikafka.check.application_run import Habits
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, CheckOptions
@@ -21,6 +20,7 @@ from minikafka.check.results import is_dead_letter_topic, is_own_topic
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.partition_state import Record
+from minikafka.core.base.errors import KafkaError
 
 __all__ = ["fed_input", "input_topics"]
 

@@ -15,8 +15,6 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from minikafka.base.config import ConfigError
-from minikafka.base.config_keys import ConfigInput
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.placeholders import filled
@@ -24,6 +22,8 @@ from minikafka.check.process.program_process import LOOK_S, ProcessTree
 from minikafka.check.registry_client import RegistryClient
 from minikafka.check.user_files import read_text
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.core.base.config import ConfigError
+from minikafka.core.base.config_keys import ConfigInput
 
 __all__ = ["ADDRESS", "BROKERS", "OUTPUT_LINES", "Finished", "Surroundings", "surroundings"]
 

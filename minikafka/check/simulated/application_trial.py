@@ -18,8 +18,7 @@ from typing import Any
 import msgspec
 from msgspec import Struct
 
-from minikafka.apis.dispatch import as_object
-from minikafka.base.errors import ErrorCode
+from minikafka.broker.apis.dispatch import as_object
 from minikafka.check.application_run import Habits
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import CheckOptions
@@ -55,13 +54,14 @@ from minikafka.check.simulated.result_topics import (
 )
 from minikafka.check.simulated.vanished_results import why_vanished, with_broker_steps
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.rules.invariants import Answer
 from minikafka.sim.runner.job import Report
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["TrialSetup", "check_importable", "input_topics", "run_application"]
 

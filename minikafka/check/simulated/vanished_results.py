@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from minikafka.base.ids import TopicPartition
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_run import Position, RunStep
+from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 
 __all__ = ["why_vanished", "with_broker_steps"]

@@ -11,16 +11,16 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
-from minikafka.base.config import BrokerConfig
-from minikafka.base.ids import BrokerId, LeaderEpoch, ProducerId, TopicPartition
 from minikafka.cluster.importing.stored_topics import StoredTopic
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.saved_log import SavedStorage
-from minikafka.log.storage import MemoryStorage
-from minikafka.metadata.controller import PRODUCER_ID_BLOCK_COUNT
-from minikafka.metadata.image import TOPIC_RESOURCE, MetadataImage
-from minikafka.metadata.image_parts import BrokerImage, PartitionImage, TopicImage
-from minikafka.metadata.placement import place
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.ids import BrokerId, LeaderEpoch, ProducerId, TopicPartition
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.saved_log import SavedStorage
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.metadata.controller import PRODUCER_ID_BLOCK_COUNT
+from minikafka.core.metadata.image import TOPIC_RESOURCE, MetadataImage
+from minikafka.core.metadata.image_parts import BrokerImage, PartitionImage, TopicImage
+from minikafka.core.metadata.placement import place
 
 __all__ = ["imported_image", "imported_storages"]
 

@@ -8,28 +8,28 @@ from __future__ import annotations
 import logging
 from collections.abc import Iterable
 
-from minikafka.base.config import BrokerConfig, LogConfig
-from minikafka.base.ids import (
+from minikafka.cluster.importing.import_refused import ImportRefused
+from minikafka.cluster.importing.partition_directories import PartitionDirectory
+from minikafka.cluster.importing.segment_files import file_content, last_batch, segment_files
+from minikafka.cluster.importing.stored_topics import StoredTopic
+from minikafka.core.base.config import BrokerConfig, LogConfig
+from minikafka.core.base.ids import (
     NO_LEADER_EPOCH,
     NO_OFFSET,
     LeaderEpoch,
     Offset,
     TopicPartition,
 )
-from minikafka.cluster.importing.import_refused import ImportRefused
-from minikafka.cluster.importing.partition_directories import PartitionDirectory
-from minikafka.cluster.importing.segment_files import file_content, last_batch, segment_files
-from minikafka.cluster.importing.stored_topics import StoredTopic
-from minikafka.log.log_memory import LogMemory
-from minikafka.log.opening import loaded_segments
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.producer_state import AppendOrigin
-from minikafka.log.recovery import LostPart, write_compacted, write_log_start
-from minikafka.log.segment import segment_name
-from minikafka.log.segments import Segments
-from minikafka.log.storage import Storage
-from minikafka.records.batch import MAGIC_POSITION, MAGIC_V2
-from minikafka.records.transaction_markers import EndTransactionMarker, build_marker
+from minikafka.core.log.log_memory import LogMemory
+from minikafka.core.log.opening import loaded_segments
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.producer_state import AppendOrigin
+from minikafka.core.log.recovery import LostPart, write_compacted, write_log_start
+from minikafka.core.log.segment import segment_name
+from minikafka.core.log.segments import Segments
+from minikafka.core.log.storage import Storage
+from minikafka.core.records.batch import MAGIC_POSITION, MAGIC_V2
+from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
 
 __all__ = ["abort_open_transactions", "load_log", "newest_copies"]
 

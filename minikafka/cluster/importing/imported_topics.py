@@ -11,12 +11,12 @@ from collections.abc import Callable, Collection, Iterable
 from typing import cast
 from uuid import UUID
 
-from minikafka.apis.auto_topics import creatable_topic
-from minikafka.base.config import TOPIC_KEYS, BrokerConfig
-from minikafka.base.ids import TopicId
+from minikafka.broker.apis.auto_topics import creatable_topic
 from minikafka.cluster.importing.partition_directories import PartitionDirectory
 from minikafka.cluster.importing.stored_topics import StoredTopic, stored_topics
-from minikafka.metadata.names import is_internal_topic
+from minikafka.core.base.config import TOPIC_KEYS, BrokerConfig
+from minikafka.core.base.ids import TopicId
+from minikafka.core.metadata.names import is_internal_topic
 
 __all__ = ["imported_topics"]
 

@@ -11,9 +11,6 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from minikafka.base.config import BrokerConfig
-from minikafka.base.ids import NO_LEADER, ZERO_ID, BrokerId
-from minikafka.base.seeds import Seeds, random_id
 from minikafka.cluster.importing.import_refused import ImportRefused, reading_files
 from minikafka.cluster.importing.imported_disks import imported_image
 from minikafka.cluster.importing.imported_logs import (
@@ -24,12 +21,15 @@ from minikafka.cluster.importing.imported_logs import (
 from minikafka.cluster.importing.imported_topics import imported_topics
 from minikafka.cluster.importing.partition_directories import find_partitions
 from minikafka.cluster.restored_metadata import metadata_checkpoint, store_metadata
-from minikafka.log.clean_shutdown import write_clean_shutdown
-from minikafka.log.log_memory import LogMemory
-from minikafka.log.storage import Storage
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import BrokerImage, TopicImage
-from minikafka.quorum.voters import static_voters
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.ids import NO_LEADER, ZERO_ID, BrokerId
+from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.log.clean_shutdown import write_clean_shutdown
+from minikafka.core.log.log_memory import LogMemory
+from minikafka.core.log.storage import Storage
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import BrokerImage, TopicImage
+from minikafka.core.quorum.voters import static_voters
 
 __all__ = ["import_into"]
 

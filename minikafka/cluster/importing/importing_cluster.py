@@ -11,25 +11,25 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from msgspec.structs import replace
 
-from minikafka.base.clock import Clock
-from minikafka.base.config import BrokerConfig
-from minikafka.base.config_keys import ConfigInput
-from minikafka.base.seeds import Seeds, random_id
 from minikafka.broker.broker import incarnation_id
 from minikafka.cluster.cluster_topics import topic_is_ready
 from minikafka.cluster.hosting import Hosting, LocalHosting
 from minikafka.cluster.importing.import_refused import reading_files
-from minikafka.cluster.listening.cluster_listeners import ClusterListeners
-from minikafka.cluster.listening.reserved_ports import ReservedPorts
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.cluster.listeners.reserved_ports import ReservedPorts
 from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
-from minikafka.log.storage import MemoryStorage
-from minikafka.metadata.image_parts import BrokerImage
-from minikafka.quorum.voters import VoterSet
+from minikafka.core.base.clock import Clock
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.metadata.image_parts import BrokerImage
+from minikafka.core.quorum.voters import VoterSet
 
 if TYPE_CHECKING:
-    from minikafka.base.addresses import ClientListener
     from minikafka.cluster.importing.partition_directories import PartitionDirectory
+    from minikafka.core.base.addresses import ClientListener
 
 __all__ = ["ImportSource", "ImportingCluster"]
 

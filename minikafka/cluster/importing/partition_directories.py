@@ -12,11 +12,11 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC, Offset, TopicId, TopicPartition
 from minikafka.cluster.importing.import_refused import ImportRefused
-from minikafka.log.directory import read_topic_id
-from minikafka.log.files.offset_checkpoints import decode_offset_checkpoint
-from minikafka.log.files.unreadable_file import UnreadableFile
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, Offset, TopicId, TopicPartition
+from minikafka.core.log.directory import read_topic_id
+from minikafka.core.log.files.offset_checkpoints import decode_offset_checkpoint
+from minikafka.core.log.files.unreadable_file import UnreadableFile
 
 __all__ = ["PartitionDirectory", "find_partitions"]
 

@@ -11,9 +11,9 @@ from mmap import ACCESS_READ, mmap
 from pathlib import Path
 from typing import NamedTuple
 
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import Offset
-from minikafka.records.batch import Batch, batch_size
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import Offset
+from minikafka.core.records.batch import Batch, batch_size
 
 __all__ = ["SegmentFile", "file_content", "last_batch", "segment_files"]
 

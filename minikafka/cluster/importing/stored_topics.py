@@ -13,21 +13,21 @@ from pathlib import Path
 
 from msgspec import DecodeError, Struct
 
-from minikafka.base.errors import BrokerBug, KafkaError
-from minikafka.base.ids import METADATA_PARTITION, Offset, TopicId
 from minikafka.cluster.importing.segment_files import file_content, segment_files
-from minikafka.metadata.image_parts import TOPIC_RESOURCE
-from minikafka.metadata.metadata_records import (
+from minikafka.core.base.errors import BrokerBug, KafkaError
+from minikafka.core.base.ids import METADATA_PARTITION, Offset, TopicId
+from minikafka.core.metadata.image_parts import TOPIC_RESOURCE
+from minikafka.core.metadata.metadata_records import (
     ConfigChanged,
     PartitionCreated,
     TopicCreated,
     TopicRemoved,
     decode_record,
 )
-from minikafka.records.batch import Batch, batch_size, check_crc
-from minikafka.records.record_parser import decode_records
-from minikafka.wire.framing import FrameError
-from minikafka.wire.record_reader import RecordReader
+from minikafka.core.records.batch import Batch, batch_size, check_crc
+from minikafka.core.records.record_parser import decode_records
+from minikafka.core.wire.framing import FrameError
+from minikafka.core.wire.record_reader import RecordReader
 
 __all__ = ["StoredTopic", "stored_topics"]
 

@@ -6,10 +6,10 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
-from minikafka.base.arguments import checks_arguments
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
-from minikafka.cluster.watching.conditions import holds
-from minikafka.cluster.watching.waiting import Attempts
+from minikafka.cluster.waits.conditions import holds
+from minikafka.cluster.waits.waiting import Attempts
+from minikafka.core.base.arguments import checks_arguments
 
 __all__ = ["AsyncExistingCluster"]
 

@@ -15,21 +15,21 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from minikafka.base.config import ConfigError
-from minikafka.base.config_own import JAAS_FILE
 from minikafka.cluster.client_connection import ClientConnection
-from minikafka.cluster.securing.config_providers import with_provided
-from minikafka.cluster.securing.java_options import java_configs, read_jaas_file
-from minikafka.cluster.securing.secure_connection import (
+from minikafka.cluster.security.config_providers import with_provided
+from minikafka.cluster.security.java_options import java_configs, read_jaas_file
+from minikafka.cluster.security.secure_connection import (
     ClientLogin,
     open_secure_connection,
     password_login,
 )
 from minikafka.cluster.timing.seed_and_clock import wall_ms
-from minikafka.security.listener_configs import MECHANISMS, ListenerConfigs
-from minikafka.security.sasl.bearer_tokens import unsecured_token
-from minikafka.security.sasl.client_tokens import oauth_tokens
-from minikafka.security.sasl.login_modules import (
+from minikafka.core.base.config import ConfigError
+from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
+from minikafka.core.security.sasl.bearer_tokens import unsecured_token
+from minikafka.core.security.sasl.client_tokens import oauth_tokens
+from minikafka.core.security.sasl.login_modules import (
     SCRAM_MODULE,
     LoginModule,
     login_module,
@@ -79,7 +79,7 @@ class ClientSecurity:
         if protocol.startswith("SASL_"):
             self._login, self._user = _login(settings)
         if protocol.endswith("SSL"):
-            from minikafka.net.tls.client_context import client_context
+            from minikafka.broker.net.tls.client_context import client_context
 
             self._context = client_context(ListenerConfigs("CLIENT", (settings,)))
 
@@ -99,7 +99,7 @@ class ClientSecurity:
         """
         if client == "java":
             return {**self.settings, "bootstrap.servers": servers}
-        from minikafka.cluster.securing.client_settings import ClientAccess, client_settings
+        from minikafka.cluster.security.client_settings import ClientAccess, client_settings
 
         access = ClientAccess(servers, self._protocol)
         if self._context is not None:

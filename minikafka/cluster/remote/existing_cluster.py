@@ -13,36 +13,36 @@ from contextlib import contextmanager
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
-from minikafka.base.arguments import checks_arguments
-from minikafka.base.clock import LoopClock
-from minikafka.base.config import config_text
-from minikafka.base.config_keys import ConfigInput
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.fetched_records import Isolation
 from minikafka.cluster.loop_thread import LoopThread
 from minikafka.cluster.partition_state import MaybeNone, PartitionState, Record
 from minikafka.cluster.remote.remote_client import RemoteClient
 from minikafka.cluster.remote.remote_cluster import RemoteCluster
 from minikafka.cluster.remote.remote_reader import RemoteReader
-from minikafka.cluster.securing.client_settings import (
+from minikafka.cluster.security.client_settings import (
     ClientAccess,
     ClientLibrary,
     client_settings,
 )
 from minikafka.cluster.sync import Cluster, SyncClient
 from minikafka.cluster.timing.seed_and_clock import wall_ms
-from minikafka.cluster.watching.conditions import (
+from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
     group_has_members,
     holds,
     topic_has_records,
 )
-from minikafka.cluster.watching.group_view import Group
-from minikafka.cluster.watching.summary import summary
-from minikafka.cluster.watching.waiting import Attempts, Look, waited_in_loop
-from minikafka.wire.shapes import Shape
-from minikafka.wire.versions import ApiKey
+from minikafka.cluster.waits.group_view import Group
+from minikafka.cluster.waits.summary import summary
+from minikafka.cluster.waits.waiting import Attempts, Look, waited_in_loop
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.config import config_text
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.cluster.remote.client_security import ClientSecurity

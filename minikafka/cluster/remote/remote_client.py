@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.base.clock import Clock
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.client import Client
 from minikafka.cluster.fetched_records import Isolation, whole_batches
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.partition_state import Record
 from minikafka.cluster.remote.remote_cluster import RemoteCluster
-from minikafka.wire.fetch import FetchResponse
-from minikafka.wire.message_fields import changed
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.clock import Clock
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.fetch import FetchResponse
+from minikafka.core.wire.message_fields import changed
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["RemoteClient"]
 

@@ -11,12 +11,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from minikafka.base.addresses import check_host
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
 from minikafka.cluster.connection_lost import ConnectionClosed
-from minikafka.wire.shapes import Shape, optional
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.addresses import check_host
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.cluster.remote.client_security import ClientSecurity

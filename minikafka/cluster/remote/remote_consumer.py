@@ -11,8 +11,6 @@ import asyncio
 from collections.abc import AsyncGenerator, Sequence
 from typing import NamedTuple
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.connection_lost import ConnectionLost, TlsRefused
 from minikafka.cluster.fetched_records import (
     ISOLATION_LEVELS,
@@ -23,14 +21,16 @@ from minikafka.cluster.fetched_records import (
 )
 from minikafka.cluster.partition_state import Record
 from minikafka.cluster.remote.remote_cluster import RemoteCluster, check
-from minikafka.wire.fetch import (
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.fetch import (
     FetchPartition,
     FetchPartitionResponse,
     FetchRequest,
     FetchResponse,
     FetchTopic,
 )
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["RemoteConsumer"]
 

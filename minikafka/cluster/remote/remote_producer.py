@@ -11,15 +11,15 @@ import asyncio
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.client_connection import ConnectionLost
 from minikafka.cluster.remote.partitioner import partition_for_key
 from minikafka.cluster.remote.remote_cluster import RemoteCluster, RemoteTopic, check
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.compressors import Codec
-from minikafka.records.record_parser import DecodedRecord
-from minikafka.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.compressors import Codec
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["Outgoing", "RemoteProducer"]
 

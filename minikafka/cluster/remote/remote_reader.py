@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Coroutine, Iterable, Iterator, Sequence
 from typing import Any, Protocol, TypeVar
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
 from minikafka.cluster.remote.remote_client import RemoteClient
 from minikafka.cluster.remote.remote_cluster import RemoteCluster, RemoteTopic, check
-from minikafka.cluster.watching.group_view import Group, groups_at, read_group
-from minikafka.wire.shapes import Shape
-from minikafka.wire.versions import ApiKey
+from minikafka.cluster.waits.group_view import Group, groups_at, read_group
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["CallOnLoop", "RemoteReader"]
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from types import MappingProxyType
 
-from minikafka.base.config_keys import ConfigInput
+from minikafka.core.base.config_keys import ConfigInput
 
 __all__ = ["GROUPS_SOONER", "sooner"]
 

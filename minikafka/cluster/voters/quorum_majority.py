@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.observe import ClusterView
+from minikafka.core.base.errors import ErrorCode, KafkaError
 
 __all__ = ["explaining_lost_majority"]
 

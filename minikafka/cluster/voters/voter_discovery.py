@@ -10,11 +10,11 @@ import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC
 from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
-from minikafka.wire.shapes import Shape
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["find_voters"]
 

@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.calls import call_controller
 from minikafka.cluster.hosting import Hosting
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
-from minikafka.quorum.voters import Voter, VoterSet
-from minikafka.wire.shapes import Shape, build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.quorum.voters import Voter, VoterSet
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["VotingCluster", "first_voters"]
 

@@ -9,11 +9,11 @@ import asyncio
 from random import Random
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
 from minikafka.cluster.remote.remote_cluster import check, parse_bootstrap_servers
-from minikafka.wire.shapes import Shape
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["LOOK_ELSEWHERE", "TIMEOUT_S", "Backoff", "CoordinatorLink"]
 

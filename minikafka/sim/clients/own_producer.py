@@ -11,16 +11,20 @@ from collections.abc import Callable, Sequence
 from random import Random
 from typing import Any, NamedTuple
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import NO_TIMESTAMP, TopicPartition
 from minikafka.cluster.client_connection import ConnectionLost
 from minikafka.cluster.remote.remote_cluster import (
     RemoteCluster,
     check,
     parse_bootstrap_servers,
 )
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_TIMESTAMP, TopicPartition
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.transactions.metadata import V2
+from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.coordinator_link import (
     LOOK_ELSEWHERE,
     TIMEOUT_S,
@@ -28,10 +32,6 @@ from minikafka.sim.clients.coordinator_link import (
     CoordinatorLink,
 )
 from minikafka.sim.clients.topic_leaders import TopicLeaders
-from minikafka.transactions.metadata import V2
-from minikafka.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.wire.shapes import Shape
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["OwnProducer", "Sent", "committed_offsets"]
 

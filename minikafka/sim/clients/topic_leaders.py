@@ -6,10 +6,10 @@ import uuid
 from collections.abc import Iterable
 from random import Random
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.client_connection import ConnectionLost
 from minikafka.cluster.remote.remote_cluster import RemoteCluster, RemoteTopic, check
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.clients.coordinator_link import Backoff
 
 __all__ = ["TopicLeaders"]

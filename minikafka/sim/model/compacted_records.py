@@ -10,12 +10,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from minikafka.base.ids import Offset
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.segment import Segment
-from minikafka.records.batch import Batch
-from minikafka.records.record_parser import DecodedRecord, decode_records
-from minikafka.records.transaction_markers import decode_marker
+from minikafka.core.base.ids import Offset
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.segment import Segment
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.records.transaction_markers import decode_marker
 
 __all__ = ["gone", "misses", "newest_values"]
 

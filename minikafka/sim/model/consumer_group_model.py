@@ -11,17 +11,17 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
-from minikafka.base.ids import TopicId
-from minikafka.groups.assignable_topics import Partitions
-from minikafka.groups.group_commands import ConsumerHeartbeat
-from minikafka.groups.records.consumer_group_records import (
+from minikafka.core.base.ids import TopicId
+from minikafka.core.groups.assignable_topics import Partitions
+from minikafka.core.groups.group_commands import ConsumerHeartbeat
+from minikafka.core.groups.records.consumer_group_records import (
     ConsumerRecord,
     CurrentAssignment,
     GroupEpoch,
     MemberMetadata,
     StoredAssignment,
 )
-from minikafka.groups.records.streams_group_records import (
+from minikafka.core.groups.records.streams_group_records import (
     AssignedTasks,
     StoredStreamsAssignment,
     StreamsAssignment,
@@ -30,14 +30,18 @@ from minikafka.groups.records.streams_group_records import (
     StreamsRecord,
     TargetTasks,
 )
-from minikafka.groups.state.consumer_group import ConsumerGroup, ConsumerMember, MemberState
-from minikafka.groups.state.group_table import GroupTable
-from minikafka.groups.state.streams_group import (
+from minikafka.core.groups.state.consumer_group import (
+    ConsumerGroup,
+    ConsumerMember,
+    MemberState,
+)
+from minikafka.core.groups.state.group_table import GroupTable
+from minikafka.core.groups.state.streams_group import (
     StreamsGroup,
     StreamsMember,
     StreamsMemberState,
 )
-from minikafka.groups.streams.streams_commands import StreamsHeartbeat
+from minikafka.core.groups.streams.streams_commands import StreamsHeartbeat
 
 __all__ = [
     "ConsumerGroupModel",

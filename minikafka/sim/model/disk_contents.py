@@ -5,10 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Protocol
 
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import Offset
-from minikafka.log.damage.own_files import is_own_file
-from minikafka.records.batch import HEADER_BYTES, PREFIX_BYTES, Batch, check_crc, split_batches
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import Offset
+from minikafka.core.log.damage.own_files import is_own_file
+from minikafka.core.records.batch import (
+    HEADER_BYTES,
+    PREFIX_BYTES,
+    Batch,
+    check_crc,
+    split_batches,
+)
 
 __all__ = ["damaged_files", "sound_ends"]
 

@@ -11,31 +11,31 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, TypeAlias
 
-from minikafka.base.ids import LeaderEpoch, Offset, ProducerId, TopicPartition
-from minikafka.groups.group_commands import (
+from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId, TopicPartition
+from minikafka.core.groups.group_commands import (
     CommitOffsets,
     ConsumerHeartbeat,
     Heartbeat,
     JoinGroup,
     SyncGroup,
 )
-from minikafka.groups.records.consumer_group_records import CONSUMER_RECORDS
-from minikafka.groups.records.group_records import (
+from minikafka.core.groups.records.consumer_group_records import CONSUMER_RECORDS
+from minikafka.core.groups.records.group_records import (
     CommittedOffset,
     GroupMetadata,
     OffsetCommitted,
     decode_record,
 )
-from minikafka.groups.records.streams_group_records import STREAMS_RECORDS
-from minikafka.groups.state.classic_group import ClassicGroup, GroupState
-from minikafka.groups.streams.streams_commands import MemberCommand, StreamsHeartbeat
-from minikafka.records.batch import Batch
-from minikafka.records.record_parser import decode_records
-from minikafka.records.transaction_markers import decode_marker
+from minikafka.core.groups.records.streams_group_records import STREAMS_RECORDS
+from minikafka.core.groups.state.classic_group import ClassicGroup, GroupState
+from minikafka.core.groups.streams.streams_commands import MemberCommand, StreamsHeartbeat
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.record_parser import decode_records
+from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.sim.model.consumer_group_model import ConsumerGroupModel
 
 if TYPE_CHECKING:
-    from minikafka.log.partition_log import PartitionLog
+    from minikafka.core.log.partition_log import PartitionLog
 
 __all__ = [
     "GroupHistory",

@@ -10,12 +10,12 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from minikafka.base.ids import LeaderEpoch, Offset
-from minikafka.log.log_memory import DamagedRecords
-from minikafka.records.batch import Batch
+from minikafka.core.base.ids import LeaderEpoch, Offset
+from minikafka.core.log.log_memory import DamagedRecords
+from minikafka.core.records.batch import Batch
 
 if TYPE_CHECKING:
-    from minikafka.log.partition_log import PartitionLog
+    from minikafka.core.log.partition_log import PartitionLog
 
 __all__ = ["Chain", "Entry", "readable_batches"]
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from minikafka.base.ids import Offset, ProducerId
+from minikafka.core.base.ids import Offset, ProducerId
 
 if TYPE_CHECKING:
-    from minikafka.log.partition_log import PartitionLog
+    from minikafka.core.log.partition_log import PartitionLog
 
 __all__ = ["LogView", "SegmentView"]
 

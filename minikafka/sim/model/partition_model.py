@@ -11,15 +11,15 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 
-from minikafka.base.ids import (
+from minikafka.core.base.ids import (
     CLUSTER_METADATA_TOPIC_ID,
     BrokerId,
     LeaderEpoch,
     Offset,
     TopicId,
 )
-from minikafka.base.java_hash import java_hash
-from minikafka.records.batch import Batch
+from minikafka.core.base.java_hash import java_hash
+from minikafka.core.records.batch import Batch
 from minikafka.sim.model.group_model import GroupModel
 from minikafka.sim.model.log_chains import Chain, Entry
 from minikafka.sim.model.share_model import ShareModel
@@ -28,10 +28,10 @@ from minikafka.sim.model.transaction_model import TransactionModel
 if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
     from minikafka.broker.partition import Partition
-    from minikafka.log.partition_log import PartitionLog
-    from minikafka.metadata.image import MetadataImage
-    from minikafka.metadata.image_parts import PartitionImage
-    from minikafka.quorum.voters import VoterSet
+    from minikafka.core.log.partition_log import PartitionLog
+    from minikafka.core.metadata.image import MetadataImage
+    from minikafka.core.metadata.image_parts import PartitionImage
+    from minikafka.core.quorum.voters import VoterSet
 
 __all__ = ["LAST_KNOWN_LEADER", "ClusterModel", "Key", "Loss", "PartitionModel"]
 

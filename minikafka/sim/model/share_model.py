@@ -11,9 +11,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, NamedTuple
 
-from minikafka.base.ids import LeaderEpoch, Offset
-from minikafka.records.record_parser import decode_records
-from minikafka.shares.share_state_records import (
+from minikafka.core.base.ids import LeaderEpoch, Offset
+from minikafka.core.records.record_parser import decode_records
+from minikafka.core.shares.share_state_records import (
     ShareKey,
     ShareRecord,
     ShareSnapshot,
@@ -22,12 +22,12 @@ from minikafka.shares.share_state_records import (
     StoredUpdate,
     decode_share_record,
 )
-from minikafka.shares.state_batches import RecordState, StateBatch
+from minikafka.core.shares.state_batches import RecordState, StateBatch
 
 if TYPE_CHECKING:
     from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
     from minikafka.broker.shares.share_sessions import ShareSession
-    from minikafka.log.partition_log import PartitionLog
+    from minikafka.core.log.partition_log import PartitionLog
 
 __all__ = ["Hold", "ShareModel", "TrueShare"]
 

@@ -9,14 +9,17 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, NamedTuple
 
-from minikafka.base.ids import LeaderEpoch, Offset, ProducerId, TopicPartition
-from minikafka.records.record_parser import decode_records
-from minikafka.transactions.metadata import TransactionMetadata
-from minikafka.transactions.transaction_records import TransactionRecord, decode_transaction
-from minikafka.transactions.transaction_states import PREPARED, TransactionState
+from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId, TopicPartition
+from minikafka.core.records.record_parser import decode_records
+from minikafka.core.transactions.metadata import TransactionMetadata
+from minikafka.core.transactions.transaction_records import (
+    TransactionRecord,
+    decode_transaction,
+)
+from minikafka.core.transactions.transaction_states import PREPARED, TransactionState
 
 if TYPE_CHECKING:
-    from minikafka.log.partition_log import PartitionLog
+    from minikafka.core.log.partition_log import PartitionLog
 
 __all__ = ["Decided", "TransactionModel", "TransactionStep"]
 

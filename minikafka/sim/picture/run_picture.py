@@ -9,7 +9,7 @@ from html import escape
 from importlib.resources import files
 from typing import Any
 
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
 from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 from minikafka.sim.stories.step_words import step_words
@@ -52,8 +52,8 @@ def run_picture(
     page = files("minikafka.sim").joinpath("picture", "picture.html").read_text("utf-8")
     parts = {
         "title": escape(printable(title)),
-        "style": files("minikafka.picture").joinpath("picture.css").read_text("utf-8"),
-        "script": files("minikafka.picture").joinpath("picture.js").read_text("utf-8"),
+        "style": files("minikafka.sim.picture").joinpath("picture.css").read_text("utf-8"),
+        "script": files("minikafka.sim.picture").joinpath("picture.js").read_text("utf-8"),
         # "<" could end the element that holds the data.
         "data": json.dumps(model, separators=(",", ":")).replace("<", "\\u003c"),
     }

@@ -6,7 +6,7 @@ import tempfile
 from collections.abc import Sequence
 from contextlib import closing
 from dataclasses import asdict, replace
-from math import ceil
+from math import ceil, inf
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
@@ -14,12 +14,10 @@ from minikafka.sim.reduction.candidate_runs import Budget, CandidateRuns, Exhaus
 from minikafka.sim.reduction.delta_debugging import minimized
 from minikafka.sim.reduction.fault_words import fault_line
 from minikafka.sim.reduction.recorded_faults import Fault, FaultCall
-from minikafka.sim.reduction.trial_test import EDITS, Edit
 from minikafka.sim.reduction.worker_runs import read_faults
-from minikafka.sim.reduction.written_test import WrittenTest
+from minikafka.sim.reduction.written_test import Edit, WrittenTest
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
-from minikafka.sim.trial import CONVERGE_S
 
 __all__ = ["NotRepeated", "Shrunk", "shrink"]
 
@@ -76,6 +74,7 @@ def shrink(
     failed: Report,
     frame: WrittenTest,
     *,
+    edits: Sequence[Edit] = (),
     budget: Budget = DEFAULT_BUDGET,
     jobs: int | None = None,
 ) -> Shrunk:
@@ -86,6 +85,7 @@ def shrink(
     Args:
         failed: the report of the seed.
         frame: the test without faults.
+        edits: simplifications of the test to try, in this order.
         jobs: number of runs at a time; None for one per core.
 
     Raises:
@@ -106,7 +106,7 @@ def shrink(
                     f"seed {failed.seed} does not fail in the same way if only the calls of its "
                     "faults are repeated"
                 )
-            is_complete = search.run()
+            is_complete = search.run(edits)
             test = replace(search.best, why=search.report.sentence)
             cluster = {name: each for name, each in test.cluster.items() if name != "mutate"}
             if cluster != test.cluster and runs.passes(replace(test, cluster=cluster).source()):
@@ -140,13 +140,13 @@ class _Search:
         whole = replace(self.best, faults=faults)
         return self._first([*self._sooner(whole), whole]) is not None
 
-    def run(self) -> bool:
+    def run(self, edits: Sequence[Edit]) -> bool:
         """Look for smaller tests; return False if the budget or Ctrl-C has ended the search."""
         try:
             self._minimize(_kinds(self.best.faults), other_seeds=_OTHER_SEEDS)
             self._minimize([(fault,) for fault in self.best.faults])
             self._first([_rounded(self.best, digits) for digits in _DIGITS])
-            self._edit(EDITS if self.best.clients else ())
+            self._edit(edits)
             if self.best.clients:
                 self._minimize_config()
             self._minimize([(each,) for each in self.best.faults], other_seeds=_OTHER_SEEDS)
@@ -196,7 +196,7 @@ class _Search:
         # The checks at the end of the run found the failure, so it may have begun at any time.
         last_s = max((step.seconds for step in test.steps), default=0.0)
         ends = {ceil(seconds / part) for part in _PARTS} | {ceil(last_s + _END_S)}
-        if min(failed_s - seconds, test.clients.get("patience_s", CONVERGE_S)) > _PATIENCE_S:
+        if min(failed_s - seconds, test.clients.get("patience_s", inf)) > _PATIENCE_S:
             test = replace(test, clients={**test.clients, "patience_s": _PATIENCE_S})
         return [_ended(test, end) for end in sorted(ends) if end < seconds]
 

@@ -1,36 +1,21 @@
-"""Shrinks a failed trial or a failed `sim.test`, and describes the result as text."""
+"""Shrinks a failed run, and describes the result as text."""
 
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from minikafka.sim.reduction.candidate_runs import Budget
 from minikafka.sim.reduction.shrinking import NotRepeated, shrink
-from minikafka.sim.reduction.trial_test import trial_test
-from minikafka.sim.reduction.written_test import WrittenTest
+from minikafka.sim.reduction.written_test import Edit, WrittenTest
 from minikafka.sim.runner.job import Job, Report
 
-__all__ = ["shrunk_scenario", "shrunk_trial"]
+__all__ = ["shrunk_scenario", "shrunk_text"]
 
 _TIME_LIMIT_S = 3_600.0
 """The default of `sim.test`."""
-
-
-def shrunk_trial(
-    job: Job, failed: Report, *, seconds: float, write_to: str | None = None
-) -> str:
-    """Return the text about the few faults that a failed trial needs.
-
-    Args:
-        job: a job with the options of `run_trial`.
-        seconds: real time for the search.
-        write_to: file for the shrunk run as a test; None to write none.
-    """
-    frame = trial_test(failed.seed, **job.options)
-    return _shrunk(job, failed, frame, seconds=seconds, write_to=write_to)
 
 
 def shrunk_scenario(
@@ -56,14 +41,21 @@ def shrunk_scenario(
     cluster["random_faults"] = False
     place = scenario.__module__, scenario.__qualname__
     frame = WrittenTest(failed.seed, cluster, (), scenario=place)
-    return _shrunk(job, failed, frame, seconds=seconds, write_to=write_to)
+    return shrunk_text(job, failed, frame, (), seconds=seconds, write_to=write_to)
 
 
-def _shrunk(
-    job: Job, failed: Report, frame: WrittenTest, *, seconds: float, write_to: str | None
+def shrunk_text(
+    job: Job,
+    failed: Report,
+    frame: WrittenTest,
+    edits: Sequence[Edit],
+    *,
+    seconds: float,
+    write_to: str | None,
 ) -> str:
+    """Shrink a failed run, write its test if a file is given, and return the text about it."""
     try:
-        found = shrink(job, failed, frame, budget=Budget(seconds))
+        found = shrink(job, failed, frame, edits=edits, budget=Budget(seconds))
     except NotRepeated as problem:
         return f"not shrunk: {problem}"
     if write_to is None:

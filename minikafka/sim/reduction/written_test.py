@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from textwrap import wrap
-from typing import Any
+from typing import Any, TypeAlias
 
 from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.reduction.python_source import (
@@ -17,9 +17,12 @@ from minikafka.sim.reduction.python_source import (
 )
 from minikafka.sim.reduction.recorded_faults import Fault, FaultCall
 
-__all__ = ["WrittenTest"]
+__all__ = ["Edit", "WrittenTest"]
 
-_CLIENTS = "minikafka.sim.trial_clients"
+Edit: TypeAlias = Callable[["WrittenTest"], "WrittenTest | None"]
+"""Returns a simpler test, or None if there is nothing to simplify."""
+
+_CLIENTS = "minikafka.selftest.trial_clients"
 _ABOUT_LINES = 4
 """The most lines that describe the failure, so that a test file stays short."""
 

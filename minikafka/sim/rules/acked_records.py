@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from minikafka.base.ids import NO_LEADER_EPOCH, Offset, TopicId, TopicPartition
 from minikafka.cluster.fetched_records import consumer_records
 from minikafka.cluster.partition_state import Record
-from minikafka.records.batch import Batch, split_batches, stamp
+from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset, TopicId, TopicPartition
+from minikafka.core.records.batch import Batch, split_batches, stamp
 from minikafka.sim.rules.answer_rules import acknowledged
 from minikafka.sim.rules.invariants import Answer
 

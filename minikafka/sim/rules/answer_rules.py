@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import TopicPartition
 from minikafka.broker.partition import Partition
-from minikafka.records.batch import Batch
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.batch import Batch
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.log_chains import Chain, Entry
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.invariants import Answer, Failed, check
 from minikafka.sim.rules.subjects import Problem
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["acknowledged"]
 

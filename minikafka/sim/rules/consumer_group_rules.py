@@ -10,15 +10,24 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import TopicPartition
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.groups.assignable_topics import Partitions, partitions_of
-from minikafka.groups.group_commands import CommitOffsets, ConsumerHeartbeat, OffsetToCommit
-from minikafka.groups.records.group_records import OffsetCommitted
-from minikafka.groups.records.streams_group_records import AssignedTasks, TargetTasks, TaskId
-from minikafka.groups.state.streams_group import StreamsGroup
-from minikafka.groups.streams.streams_commands import StreamsHeartbeat
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.assignable_topics import Partitions, partitions_of
+from minikafka.core.groups.group_commands import (
+    CommitOffsets,
+    ConsumerHeartbeat,
+    OffsetToCommit,
+)
+from minikafka.core.groups.records.group_records import OffsetCommitted
+from minikafka.core.groups.records.streams_group_records import (
+    AssignedTasks,
+    TargetTasks,
+    TaskId,
+)
+from minikafka.core.groups.state.streams_group import StreamsGroup
+from minikafka.core.groups.streams.streams_commands import StreamsHeartbeat
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.consumer_group_model import (
     Group,
     Place,
@@ -32,7 +41,6 @@ from minikafka.sim.model.consumer_group_model import (
 from minikafka.sim.rules.group_rules import LATE_MS
 from minikafka.sim.rules.invariants import Answer, Commanded, Coordinated, check
 from minikafka.sim.rules.subjects import Problem
-from minikafka.wire.versions import ApiKey
 
 __all__: list[str] = []
 

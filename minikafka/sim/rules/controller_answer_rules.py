@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.base.ids import BrokerId
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import PartitionImage
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.controller_rules import memberships
 from minikafka.sim.rules.invariants import Answer, check
-from minikafka.wire.versions import ApiKey
 
 __all__: list[str] = []
 

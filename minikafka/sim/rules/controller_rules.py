@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from minikafka.base.ids import NO_LEADER, BrokerId
-from minikafka.log.directory import claimed_by
-from minikafka.metadata.metadata_records import (
+from minikafka.core.base.ids import NO_LEADER, BrokerId
+from minikafka.core.log.directory import claimed_by
+from minikafka.core.metadata.metadata_records import (
     BrokerRegistered,
     PartitionChanged,
     PartitionCreated,
@@ -21,8 +21,8 @@ from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
 from minikafka.sim.rules.invariants import Replica, check
 
 if TYPE_CHECKING:
-    from minikafka.metadata.image import MetadataImage
-    from minikafka.metadata.image_parts import PartitionImage
+    from minikafka.core.metadata.image import MetadataImage
+    from minikafka.core.metadata.image_parts import PartitionImage
     from minikafka.sim.model.metadata_history import Recorded
 
 __all__ = ["memberships"]

@@ -11,13 +11,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, TypeAlias
 
-from minikafka.base.ids import Offset, TopicPartition
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
-from minikafka.log.partition_log import PartitionLog
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import PartitionImage
-from minikafka.records.batch import Batch
+from minikafka.core.base.ids import Offset, TopicPartition
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.core.records.batch import Batch
 from minikafka.sim.model.compacted_records import newest_values
 from minikafka.sim.model.disk_contents import damaged_files
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel

@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC_ID, TopicId, TopicPartition
 from minikafka.broker.partition import Partition
-from minikafka.replication.follower import COPY_EPOCH
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC_ID, TopicId, TopicPartition
+from minikafka.core.replication.follower import COPY_EPOCH
+from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.invariants import Answer, check
-from minikafka.wire.fetch import FetchPartition, FetchPartitionResponse
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["Asked"]
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from minikafka.base.ids import TopicPartition
-from minikafka.groups.group_commands import CommitOffsets, Heartbeat, JoinGroup, LeaveGroup
-from minikafka.groups.records.group_records import OffsetCommitted
-from minikafka.groups.state.classic_group import ClassicGroup, GroupState
-from minikafka.groups.state.group_table import NEW_MEMBER_JOIN_TIMEOUT_MS
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.group_commands import CommitOffsets, Heartbeat, JoinGroup, LeaveGroup
+from minikafka.core.groups.records.group_records import OffsetCommitted
+from minikafka.core.groups.state.classic_group import ClassicGroup, GroupState
+from minikafka.core.groups.state.group_table import NEW_MEMBER_JOIN_TIMEOUT_MS
 from minikafka.sim.model.consumer_group_model import modern_group
 from minikafka.sim.model.group_model import SeenGroup, SeenMember
 from minikafka.sim.rules.invariants import Commanded, Coordinated, check

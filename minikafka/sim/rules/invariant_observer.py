@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.ids import BrokerId, Offset
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
-from minikafka.records.batch import Batch
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.ids import BrokerId, Offset
+from minikafka.core.records.batch import Batch
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.compacted_records import gone, misses
 from minikafka.sim.model.consumer_group_model import modern_groups
 from minikafka.sim.model.group_model import OffsetsModel
@@ -34,22 +35,21 @@ from minikafka.sim.rules.invariants import (
     Started,
     Transacted,
 )
-from minikafka.wire.versions import ApiKey
 
 if TYPE_CHECKING:
-    from minikafka.base.decisions import Decision, Moment
     from minikafka.broker.broker import Broker
     from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
     from minikafka.broker.partition import Partition
-    from minikafka.groups.group_coordinator import GroupCoordinator
-    from minikafka.groups.streams.streams_commands import MemberCommand
-    from minikafka.log.partition_log import PartitionLog
-    from minikafka.log.segment import Segment
-    from minikafka.metadata.image import MetadataImage
-    from minikafka.metadata.image_parts import MetadataDelta
-    from minikafka.quorum.snapshots import SnapshotId
-    from minikafka.replication.leader import IsrWish, PartitionLeader
-    from minikafka.transactions.transaction_commands import EndTransaction
+    from minikafka.core.base.decisions import Decision, Moment
+    from minikafka.core.groups.group_coordinator import GroupCoordinator
+    from minikafka.core.groups.streams.streams_commands import MemberCommand
+    from minikafka.core.log.partition_log import PartitionLog
+    from minikafka.core.log.segment import Segment
+    from minikafka.core.metadata.image import MetadataImage
+    from minikafka.core.metadata.image_parts import MetadataDelta
+    from minikafka.core.quorum.snapshots import SnapshotId
+    from minikafka.core.replication.leader import IsrWish, PartitionLeader
+    from minikafka.core.transactions.transaction_commands import EndTransaction
 
 __all__ = ["InvariantObserver"]
 

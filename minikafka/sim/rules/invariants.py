@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias, get_args
 
 import msgspec
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import BrokerId, LeaderEpoch, Offset
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.model.log_chains import Chain, Entry
@@ -26,21 +26,21 @@ from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules.subjects import Problem, Subject, subject_of
 
 if TYPE_CHECKING:
-    from minikafka.base.clock import Clock
-    from minikafka.base.decisions import Decision
     from minikafka.broker.broker import Broker
     from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
     from minikafka.broker.partition import Partition
-    from minikafka.groups.group_coordinator import GroupCoordinator
-    from minikafka.groups.streams.streams_commands import MemberCommand
-    from minikafka.log.partition_log import PartitionLog
-    from minikafka.log.segment import Segment
-    from minikafka.metadata.image import MetadataImage
-    from minikafka.metadata.image_parts import MetadataDelta
-    from minikafka.quorum.snapshots import SnapshotId
-    from minikafka.records.batch import Batch
-    from minikafka.replication.leader import IsrWish, PartitionLeader
-    from minikafka.transactions.metadata import TransactionMetadata
+    from minikafka.core.base.clock import Clock
+    from minikafka.core.base.decisions import Decision
+    from minikafka.core.groups.group_coordinator import GroupCoordinator
+    from minikafka.core.groups.streams.streams_commands import MemberCommand
+    from minikafka.core.log.partition_log import PartitionLog
+    from minikafka.core.log.segment import Segment
+    from minikafka.core.metadata.image import MetadataImage
+    from minikafka.core.metadata.image_parts import MetadataDelta
+    from minikafka.core.quorum.snapshots import SnapshotId
+    from minikafka.core.records.batch import Batch
+    from minikafka.core.replication.leader import IsrWish, PartitionLeader
+    from minikafka.core.transactions.metadata import TransactionMetadata
 
 __all__ = [
     "REGISTERED",

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from minikafka.base.errors import BrokerBug, KafkaError
-from minikafka.base.ids import BrokerId
-from minikafka.log.log_invariants import check_epochs
-from minikafka.log.partition_log import PartitionLog
-from minikafka.records.batch import check_crc
+from minikafka.core.base.errors import BrokerBug, KafkaError
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.log.log_invariants import check_epochs
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.records.batch import check_crc
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
 from minikafka.sim.rules.invariants import Opened, Replica, check

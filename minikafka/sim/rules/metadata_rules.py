@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from minikafka.base.ids import NO_LEADER, BrokerId, TopicPartition
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import PartitionImage
-from minikafka.metadata.metadata_records import PartitionChanged, PartitionCreated
+from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.core.metadata.metadata_records import PartitionChanged, PartitionCreated
 from minikafka.sim.rules.invariants import Applied, check
 
 if TYPE_CHECKING:

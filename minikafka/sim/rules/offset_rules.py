@@ -10,17 +10,17 @@ import struct
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import NO_OFFSET, LeaderEpoch, TopicPartition
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.groups.records.group_records import CommittedOffset
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_OFFSET, LeaderEpoch, TopicPartition
+from minikafka.core.groups.records.group_records import CommittedOffset
+from minikafka.core.wire.framing import FrameError
+from minikafka.core.wire.primitives import read_legacy_count, read_legacy_string
+from minikafka.core.wire.shapes import optional
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.rules.invariants import Answer, Coordinated, check
 from minikafka.sim.rules.subjects import Problem
-from minikafka.wire.framing import FrameError
-from minikafka.wire.primitives import read_legacy_count, read_legacy_string
-from minikafka.wire.shapes import optional
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["assigned_partitions"]
 

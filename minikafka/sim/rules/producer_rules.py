@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from minikafka.base.ids import BrokerId, Offset
-from minikafka.log.damage.holes import is_placeholder
-from minikafka.log.log_memory import DamagedRecords
-from minikafka.log.partition_log import PartitionLog
-from minikafka.records.batch import HEADER_BYTES, Batch
-from minikafka.records.transaction_markers import decode_marker
+from minikafka.core.base.ids import BrokerId, Offset
+from minikafka.core.log.damage.holes import is_placeholder
+from minikafka.core.log.log_memory import DamagedRecords
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.records.batch import HEADER_BYTES, Batch
+from minikafka.core.records.transaction_markers import decode_marker
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.answer_rules import acknowledged
 from minikafka.sim.rules.invariants import Answer, Opened, Replica, check
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["earlier_batches"]
 

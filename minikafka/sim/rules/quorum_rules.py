@@ -8,16 +8,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from minikafka.base.errors import KafkaError
-from minikafka.base.ids import Offset
-from minikafka.metadata.metadata_records import decode_record
-from minikafka.metadata.snapshot import image_records
-from minikafka.quorum.commit import majority_count
-from minikafka.quorum.control import voter_sets
-from minikafka.quorum.election import is_up_to_date
-from minikafka.quorum.roles import Role
-from minikafka.quorum.snapshots import SnapshotStore, snapshot_payloads
-from minikafka.quorum.voters import Voter, VoterSet
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import Offset
+from minikafka.core.metadata.metadata_records import decode_record
+from minikafka.core.metadata.snapshot import image_records
+from minikafka.core.quorum.commit import majority_count
+from minikafka.core.quorum.control import voter_sets
+from minikafka.core.quorum.election import is_up_to_date
+from minikafka.core.quorum.roles import Role
+from minikafka.core.quorum.snapshots import SnapshotStore, snapshot_payloads
+from minikafka.core.quorum.voters import Voter, VoterSet
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.invariants import (
     Answer,
     Applied,
@@ -27,7 +28,6 @@ from minikafka.sim.rules.invariants import (
     Started,
     check,
 )
-from minikafka.wire.versions import ApiKey
 
 __all__: list[str] = []
 

@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from minikafka.base.ids import Offset, ProducerId, TopicPartition
 from minikafka.broker.partition import Partition
-from minikafka.log.partition_log import PartitionLog
-from minikafka.records.batch import Batch
-from minikafka.records.transaction_markers import decode_marker
+from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.transaction_markers import decode_marker
+from minikafka.core.wire.fetch import FetchPartitionResponse
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.invariants import Answer, check
 from minikafka.sim.rules.subjects import Problem
-from minikafka.wire.fetch import FetchPartitionResponse
-from minikafka.wire.versions import ApiKey
 
 __all__ = ["ScannedTransactions", "scanned"]
 

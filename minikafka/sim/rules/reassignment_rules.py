@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from minikafka.base.ids import BrokerId, TopicPartition
-from minikafka.metadata.image_parts import PartitionImage
+from minikafka.core.base.ids import BrokerId, TopicPartition
+from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.invariants import Applied, check
 

@@ -6,9 +6,9 @@ that followers append.
 
 from __future__ import annotations
 
-from minikafka.base.ids import BrokerId
-from minikafka.metadata.image_parts import PartitionImage
-from minikafka.replication.leader import PartitionLeader
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.core.replication.leader import PartitionLeader
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules.invariants import Applied, IsrConsidered, Produced, Replica, check

@@ -11,17 +11,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import ZERO_ID, Offset, TopicPartition
 from minikafka.broker.shares.share_sessions import SessionKey, ShareSession
-from minikafka.metadata.image import GROUP_RESOURCE
-from minikafka.shares.share_partition import RENEW
-from minikafka.shares.share_state_records import ShareKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ZERO_ID, Offset, TopicPartition
+from minikafka.core.metadata.image import GROUP_RESOURCE
+from minikafka.core.shares.share_partition import RENEW
+from minikafka.core.shares.share_state_records import ShareKey
+from minikafka.core.wire.fetch import FINAL_EPOCH, next_epoch
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.share_model import Hold, TrueShare
 from minikafka.sim.rules.invariants import Answer, check
 from minikafka.sim.rules.subjects import Problem
-from minikafka.wire.fetch import FINAL_EPOCH, next_epoch
-from minikafka.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.broker.shares.share_partition_runner import SharePartitionRunner

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from minikafka.base.ids import BrokerId, Offset, TopicPartition
+from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
 
 __all__ = ["Problem", "Subject", "subject_of"]
 

@@ -6,18 +6,18 @@ markers. The checks compare the committed decisions with the batches that leader
 
 from __future__ import annotations
 
-from minikafka.base.ids import TopicPartition
-from minikafka.log.damage.holes import is_placeholder
-from minikafka.log.partition_log import PartitionLog
-from minikafka.records.batch import Batch
-from minikafka.records.transaction_markers import decode_marker
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.log.damage.holes import is_placeholder
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.transaction_markers import decode_marker
+from minikafka.core.transactions.metadata import TransactionMetadata
+from minikafka.core.transactions.transaction_states import PREPARED, TransactionState
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.model.transaction_model import Decided
 from minikafka.sim.rules.invariants import Answer, Replica, Transacted, check
 from minikafka.sim.rules.producer_rules import earlier_batches
-from minikafka.transactions.metadata import TransactionMetadata
-from minikafka.transactions.transaction_states import PREPARED, TransactionState
-from minikafka.wire.versions import ApiKey
 
 __all__: list[str] = []
 

@@ -10,9 +10,9 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from struct import Struct, error
 
-from minikafka.wire.framing import LENGTH_BYTES, FrameError
-from minikafka.wire.primitives import read_uvarint, skip_tagged_fields
-from minikafka.wire.versions import SERVED, ApiKey
+from minikafka.core.wire.framing import LENGTH_BYTES, FrameError
+from minikafka.core.wire.primitives import read_uvarint, skip_tagged_fields
+from minikafka.core.wire.versions import SERVED, ApiKey
 
 __all__ = ["WireOrder", "produce_acks"]
 

@@ -12,13 +12,13 @@ from collections.abc import Sequence
 from struct import Struct
 from typing import Any, NamedTuple, TypeAlias
 
-from minikafka.base.errors import KafkaError
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.wire.codec import decode_header, decode_request, decode_response
+from minikafka.core.wire.framing import FRAME_BYTES_MAX, LENGTH_BYTES, FrameError
+from minikafka.core.wire.versions import SERVED, ApiKey
 from minikafka.sim.engine.trace import TraceEvent
 from minikafka.sim.rules.wire_order import produce_acks
 from minikafka.sim.runner.timeline_words import answer_words, request_words
-from minikafka.wire.codec import decode_header, decode_request, decode_response
-from minikafka.wire.framing import FRAME_BYTES_MAX, LENGTH_BYTES, FrameError
-from minikafka.wire.versions import SERVED, ApiKey
 
 __all__ = ["timeline"]
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID
-from minikafka.records.batch import split_batches
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID
+from minikafka.core.records.batch import split_batches
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["answer_words", "request_words"]
 

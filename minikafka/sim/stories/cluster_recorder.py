@@ -22,9 +22,10 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
 
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
-from minikafka.records.batch import split_batches
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
+from minikafka.core.records.batch import split_batches
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.answer_rules import acknowledged
 from minikafka.sim.rules.invariants import (
     Answer,
@@ -36,10 +37,9 @@ from minikafka.sim.rules.invariants import (
     Transacted,
 )
 from minikafka.sim.rules.share_rules import ENDING_TYPES, share_acknowledgements
-from minikafka.wire.versions import ApiKey
 
 if TYPE_CHECKING:
-    from minikafka.metadata.image_parts import PartitionImage
+    from minikafka.core.metadata.image_parts import PartitionImage
     from minikafka.sim.engine.loop import SimLoop
 
 __all__ = ["PROCESS_KINDS", "ClusterRecorder", "ClusterStep", "StepKind"]

@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from minikafka.base.ids import NO_LEADER, BrokerId, TopicPartition
-from minikafka.quorum.commit import majority_count
+from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition
+from minikafka.core.quorum.commit import majority_count
 from minikafka.sim.stories.host_names import hosts_named, listed
 
 if TYPE_CHECKING:
-    from minikafka.metadata.image import MetadataImage
-    from minikafka.metadata.image_parts import PartitionImage
+    from minikafka.core.metadata.image import MetadataImage
+    from minikafka.core.metadata.image_parts import PartitionImage
     from minikafka.sim.model.partition_model import ClusterModel
 
 __all__ = ["NONE_WORKS", "WORKS", "standstill"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC, BrokerId
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 from minikafka.sim.stories.host_names import hosts_named, listed
 

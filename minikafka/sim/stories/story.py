@@ -11,7 +11,7 @@ import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, Offset, TopicPartition
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, Offset, TopicPartition
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterStep
 from minikafka.sim.stories.step_words import brokers_in, step_words

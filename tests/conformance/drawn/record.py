@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 from tests.conformance.drawn.search import Count, folded
 
 __all__ = ["append", "publish", "total"]

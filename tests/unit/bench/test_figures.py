@@ -7,7 +7,7 @@ import pytest
 from minikafka.bench.figures import Figures, Span, figures_of, percentile
 from minikafka.bench.send_log import TimedSend
 from minikafka.bench.settings import Setting
-from minikafka.histories.history import History
+from minikafka.core.histories.history import History
 
 PLACE = ("t", 0)
 KILL = Setting(-1, 2, False, "kill")

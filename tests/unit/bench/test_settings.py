@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.base.config import BrokerConfig
 from minikafka.bench.settings import (
     FAULTS,
     TARGETS,
@@ -13,6 +12,7 @@ from minikafka.bench.settings import (
     plan_faults,
     settings_of,
 )
+from minikafka.core.base.config import BrokerConfig
 
 
 def test_every_combination_is_a_row_in_the_order_given() -> None:

@@ -9,16 +9,16 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, ErrorCode, KafkaError
-from minikafka.base.decisions import Decision
-from minikafka.base.ids import METADATA_PARTITION
 from minikafka.broker.broker import Broker
 from minikafka.broker.forwarding import forward
+from minikafka.broker.net.network import Transport
 from minikafka.broker.purgatory import settled
-from minikafka.log.clean_shutdown import read_clean_shutdown
-from minikafka.metadata.metadata_records import ConfigChanged
-from minikafka.net.network import Transport
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.ids import METADATA_PARTITION
+from minikafka.core.log.clean_shutdown import read_clean_shutdown
+from minikafka.core.metadata.metadata_records import ConfigChanged
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 from tests.unit.broker.test_broker_observer import Watched
 
 both = pytest.mark.parametrize("transport", ["memory", "tcp"])

@@ -8,15 +8,15 @@ from typing import Any
 from msgspec.structs import replace
 
 from minikafka import AsyncCluster
-from minikafka.base.clock import LoopClock
-from minikafka.base.seeds import Seeds
 from minikafka.broker.broker import BrokerObserver
+from minikafka.broker.net.network import Network
 from minikafka.cluster.hosting import LocalHosting, Place
-from minikafka.cluster.listening.cluster_listeners import ClusterListeners
-from minikafka.net.network import Network
-from minikafka.wire.codec import encode_request
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.wire.codec import encode_request
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 
 HOST = "127.0.0.1"
 

@@ -7,15 +7,15 @@ import uuid
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker import client_telemetry
 from minikafka.broker.client_telemetry import (
     ClientIdentity,
     ClientSubscription,
     ClientTelemetry,
 )
-from minikafka.records.compressors import Codec, compress
-from minikafka.requests.client_metric import PushedMetrics
+from minikafka.broker.requests.client_metric import PushedMetrics
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.records.compressors import Codec, compress
 
 CLIENT = ClientIdentity(1, "app-1", "java", "4.4.0", "127.0.0.1", 5000)
 

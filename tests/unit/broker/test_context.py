@@ -6,14 +6,14 @@ from typing import TYPE_CHECKING, Any, cast
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.principal import Principal
 from minikafka.broker.context import RequestContext
-from minikafka.security.authorization import Operation, ResourceType
-from minikafka.security.session import Session
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.principal import Principal
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.security.session import Session
 
 if TYPE_CHECKING:
-    from minikafka.security.authorization import Authorizer
+    from minikafka.core.security.authorization import Authorizer
 
 ALICE = Principal("alice")
 

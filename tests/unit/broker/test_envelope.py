@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.principal import Principal
 from minikafka.broker.envelope import enclosed, enclosed_response, opened, opened_response
 from minikafka.broker.forwarded_client import ForwardedClient
-from minikafka.wire.shapes import build_request, build_response
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.principal import Principal
+from minikafka.core.wire.shapes import build_request, build_response
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 

@@ -9,16 +9,16 @@ from typing import Any
 
 import pytest
 
-from minikafka.base.addresses import AdvertisedListener
-from minikafka.base.clock import LoopClock
-from minikafka.base.deferred import Deferred
 from minikafka.broker import lifecycle
 from minikafka.broker.lifecycle import BrokerLifecycle
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.purgatory import Condition, Purgatory, settled
-from minikafka.metadata.controller_commands import RegisterBroker
-from minikafka.metadata.image import MetadataImage
-from minikafka.net.channel import ChannelClosed
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.addresses import AdvertisedListener
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.metadata.controller_commands import RegisterBroker
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub
 
 INCARNATION = uuid.UUID(int=77)

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker.loggers import change_levels, levels
-from minikafka.metadata.controller_commands import ConfigOp, OpType
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.controller_commands import ConfigOp, OpType
 
-NAME = "minikafka.apis.dispatch"
+NAME = "minikafka.broker.apis.dispatch"
 
 
 @pytest.fixture(autouse=True)

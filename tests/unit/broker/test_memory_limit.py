@@ -6,9 +6,9 @@ import logging
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker.memory_limit import MemoryLimit
-from minikafka.log.storage import MemoryStorage
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.log.storage import MemoryStorage
 
 
 def test_full_memory_is_announced_once_and_then_refused(

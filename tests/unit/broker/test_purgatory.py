@@ -6,8 +6,8 @@ import asyncio
 
 import pytest
 
-from minikafka.base.deferred import Deferred
 from minikafka.broker.purgatory import Condition, Delayed, Purgatory, Watcher, settled
+from minikafka.core.base.deferred import Deferred
 from tests.support.manual_loop import ManualLoop
 
 

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.base.properties import parse_properties
 from minikafka.cli.broker_settings import (
     note_without_effect,
     read_properties,
     security_lines,
 )
+from minikafka.core.base.properties import parse_properties
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ import pytest
 
 from minikafka import __version__
 from minikafka.cli import main
-from minikafka.sim.profiles import PROFILES
+from minikafka.selftest.profiles import PROFILES
 
 BROKER = ("broker", "--node-id", "1", "--voters")
 FAILOVER = ("bench", "failover")

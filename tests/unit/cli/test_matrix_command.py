@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
+from minikafka.bench.matrix.all_tables import cell_of
+from minikafka.bench.matrix.results import results_from_text
 from minikafka.cli import matrix_command
 from minikafka.cli.command_line import run
 from minikafka.cli.failures import UsageFailed
-from minikafka.sim.matrix.all_tables import cell_of
-from minikafka.sim.matrix.matrix_results import results_from_text
 from minikafka.sim.runner.job import Job, Report
 
 

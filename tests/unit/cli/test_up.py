@@ -11,7 +11,7 @@ import pytest
 from minikafka import AsyncCluster
 from minikafka.cli import up
 from minikafka.cli.up_options import UpOptions
-from minikafka.wire.versions import SERVED, ApiKey
+from minikafka.core.wire.versions import SERVED, ApiKey
 
 
 async def test_schemas_are_loaded_one_a_turn(monkeypatch: pytest.MonkeyPatch) -> None:

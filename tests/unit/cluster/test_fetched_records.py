@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from minikafka.base.ids import TopicPartition
 from minikafka.cluster.fetched_records import committed, consumer_records, whole_batches
-from minikafka.records.batch import Batch
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
 
 PLACE = TopicPartition("orders", 0)
 

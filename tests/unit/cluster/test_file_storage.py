@@ -1,4 +1,4 @@
-"""What a storage of files adds to what every storage does (tests/unit/log/test_storage.py)."""
+"""What a storage of files adds to what every storage does (tests/unit/core/log/test_storage.py)."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.base.errors import BrokerBug
 from minikafka.cluster import file_storage
 from minikafka.cluster.file_storage import FileStorage
-from minikafka.log.checkpoint import read_checkpoint, write_checkpoint
+from minikafka.core.base.errors import BrokerBug
+from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
 from tests.house.tree import ROOT
 from tests.support.builders import append, open_log
 

@@ -10,12 +10,12 @@ import pytest
 from msgspec.structs import replace
 
 from minikafka import AsyncCluster
-from minikafka.base.addresses import ClientListener
-from minikafka.base.clock import LoopClock
-from minikafka.base.seeds import Seeds
+from minikafka.broker.net.network import Network
 from minikafka.cluster.hosting import LocalHosting, Place
-from minikafka.cluster.listening.cluster_listeners import ClusterListeners
-from minikafka.net.network import Network
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.core.base.addresses import ClientListener
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.seeds import Seeds
 
 RUNS_ON: contextvars.ContextVar[str] = contextvars.ContextVar("RUNS_ON", default="elsewhere")
 

@@ -6,15 +6,15 @@ import asyncio
 
 import pytest
 
-from minikafka.base.addresses import ClientListener
-from minikafka.base.clock import LoopClock
-from minikafka.base.config import BrokerConfig
-from minikafka.base.seeds import Seeds
+from minikafka.broker.net.network import Network, Transport
 from minikafka.cluster.hosting import Place
 from minikafka.cluster.node import Node
-from minikafka.log.storage import MemoryStorage
-from minikafka.net.network import Network, Transport
-from minikafka.quorum.voters import static_voters
+from minikafka.core.base.addresses import ClientListener
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.quorum.voters import static_voters
 
 HOST = "127.0.0.1"
 API_VERSIONS_V0 = b"\0\x12\0\0\0\0\0\x07\xff\xff"

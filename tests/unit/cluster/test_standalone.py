@@ -11,12 +11,12 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.base.errors import ErrorCode
 from minikafka.cluster.data_directory import DataDirectoryRefused
 from minikafka.cluster.standalone import StandaloneBroker, StandaloneOptions, cluster_id_of
-from minikafka.metadata.controller_commands import CreateTopics, NewTopic
-from minikafka.wire.shapes import build_request
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.metadata.controller_commands import CreateTopics, NewTopic
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 from tests.support.processes import HOST, free_ports
 
 

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from minikafka.broker.net.http.errors import HttpError
 from minikafka.http.fields import (
     Blob,
     Choice,
@@ -20,7 +21,6 @@ from minikafka.http.fields import (
     Text,
     Whole,
 )
-from minikafka.http.http_errors import HttpError
 
 PAIR = Struct(
     "Pair", {"a": Property(Whole(0, 9), required=True), "b": Property(Text(), default="x")}

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from minikafka.broker.net.http.errors import HttpError
 from minikafka.http.fields import Blob
-from minikafka.http.http_errors import HttpError
 from minikafka.http.media import Media, decode, encode, media_asked_for, media_of
 
 BOTH: tuple[Media, Media] = ("json", "msgpack")

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, ReplicaState
+from minikafka.core.quotas.quota_manager import ClientRate
 from minikafka.http.metrics import METRICS, Metrics
-from minikafka.quotas.quota_manager import ClientRate
 
 LINE = re.compile(r'([a-z_]+)(?:\{(?:[a-z]+="(?:[^"\\\n]|\\["\\n])*",?)*\})? (-?\d+)')
 

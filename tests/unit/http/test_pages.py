@@ -11,15 +11,15 @@ import pytest
 from multidict import CIMultiDict
 from yarl import URL
 
+from minikafka.broker.net.http.guard import Admission, Limits
 from minikafka.http.app import App
-from minikafka.http.guard import Admission, Limits
 from minikafka.http.media import decode
 from minikafka.http.pages import PAGE_HEADERS, pages
 from tests.house.tree import ROOT
 
 FOLDER = ROOT / "minikafka" / "http" / "console"
 PAGES = pages()
-SHARED = ROOT / "minikafka" / "picture"
+SHARED = ROOT / "minikafka" / "sim" / "picture"
 SCRIPTS = sorted([*FOLDER.glob("*.js"), *SHARED.glob("*.js")])
 LOAD_BYTES_MAX = 150_000
 

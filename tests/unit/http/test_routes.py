@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from minikafka.broker.net.http.errors import HttpError
 from minikafka.http.fields import Property, Whole
-from minikafka.http.http_errors import HttpError
 from minikafka.http.routes import Route, find_route, read_parameters
 
 

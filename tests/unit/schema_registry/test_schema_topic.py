@@ -6,7 +6,7 @@ import asyncio
 from typing import Any
 
 from minikafka import AsyncCluster
-from minikafka.schema_registry.registry_records import RegistryRecord, SubjectKey
+from minikafka.schema_registry.records import RegistryRecord, SubjectKey
 from minikafka.schema_registry.schema_topic import SchemaTopic
 
 

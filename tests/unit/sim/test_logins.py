@@ -9,9 +9,9 @@ import aiokafka
 import pytest
 from aiokafka.errors import KafkaConnectionError
 
-from minikafka.base.principal import Principal
-from minikafka.metadata.delegation_tokens import NewToken, create_token
-from minikafka.sim.faults.security_faults import ended_certificate, expired_tokens
+from minikafka.core.base.principal import Principal
+from minikafka.core.metadata.delegation_tokens import NewToken, create_token
+from minikafka.selftest.faults.security import ended_certificate, expired_tokens
 from minikafka.sim.logins import SECURE_CONFIG
 from minikafka.sim.scenario import run_scenario
 from minikafka.sim.simulation import Simulation

@@ -8,8 +8,8 @@ import sys
 PROGRAM = """
 import sys
 from minikafka.sim.scenario import prepare
-from minikafka.sim.trial import run_trial
-from minikafka.wire.schemas import request_class, response_class
+from minikafka.selftest.trial import run_trial
+from minikafka.core.wire.schemas import request_class, response_class
 
 def schemas():
     return [loaded.cache_info().misses for loaded in (request_class, response_class)]

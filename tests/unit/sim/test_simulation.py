@@ -8,13 +8,13 @@ from typing import Any
 import pytest
 
 from minikafka.cluster.client_connection import ClientConnection
+from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.chaos import kill
 from minikafka.sim.checks import no_acked_lost, no_duplicates, offsets_monotonic
 from minikafka.sim.engine.sim_errors import Leak
-from minikafka.sim.faults.common_faults import kill
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.scenario import Result, run
 from minikafka.sim.simulation import Simulation
-from minikafka.wire.versions import ApiKey
 
 CONFIG = {
     "broker.heartbeat.interval.ms": 500,

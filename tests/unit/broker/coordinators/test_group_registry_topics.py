@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from minikafka.broker.coordinators.group_registry import GroupTopics
-from minikafka.metadata.controller_commands import DeleteTopics, TopicRef
-from minikafka.metadata.image_parts import MetadataDelta
+from minikafka.core.metadata.controller_commands import DeleteTopics, TopicRef
+from minikafka.core.metadata.image_parts import MetadataDelta
 from tests.support.broker_stub import BrokerStub
 
 

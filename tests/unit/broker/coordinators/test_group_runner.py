@@ -6,16 +6,16 @@ import asyncio
 
 import pytest
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker.coordinators.coordinator_runner import coordinator_error
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
 from minikafka.broker.partition import Partition
-from minikafka.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
-from minikafka.groups.group_coordinator import GroupCoordinator
-from minikafka.groups.state.group_limits import GroupLimits
-from minikafka.records.record_parser import decode_records
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
+from minikafka.core.groups.group_coordinator import GroupCoordinator
+from minikafka.core.groups.state.group_limits import GroupLimits
+from minikafka.core.records.record_parser import decode_records
 from tests.support.broker_stub import BrokerStub
 from tests.support.group_stub import coordinating, joining
 

@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, Any, cast
 
 import pytest
 
-from minikafka.base.config import BrokerConfig
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker.coordinators.producer_ids import ProducerIds
 from minikafka.broker.purgatory import Purgatory
-from minikafka.wire.shapes import build_response
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.versions import ApiKey
 from tests.support.manual_clock import ManualClock
 
 if TYPE_CHECKING:

@@ -7,20 +7,20 @@ from typing import Any, cast
 
 import pytest
 
-from minikafka.apis.k00_produce import produce
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import TopicPartition
+from minikafka.broker.apis.k00_produce import produce
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.transaction_verification import unverified
-from minikafka.metadata.metadata_records import PartitionChanged
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.transaction_markers import EndTransactionMarker, build_marker
-from minikafka.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.metadata.metadata_records import PartitionChanged
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
+from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
 from tests.support.broker_stub import BrokerStub
 from tests.support.builders import batch_of, record
-from tests.unit.apis.transacting import add, end, init, marks, transacting
-from tests.unit.transactions.desk import refusal
+from tests.unit.broker.apis.transacting import add, end, init, marks, transacting
+from tests.unit.core.transactions.desk import refusal
 
 T0 = TopicPartition("t", 0)
 

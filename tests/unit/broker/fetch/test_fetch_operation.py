@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
-from minikafka.apis import k01_fetch
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import TopicPartition
+from minikafka.broker.apis import k01_fetch
 from minikafka.broker.replicas.record_deletion import delete_records
-from minikafka.wire.fetch import FetchPartition, FetchPartitionResponse, FetchResponse
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse, FetchResponse
 from tests.support.replica_cell import BROKER_EPOCH, Cell, asked, by_id
 
 WAIT_MS = 500

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from minikafka.base.errors import ErrorCode
 from minikafka.broker.fetch import fetch_operation
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
-from minikafka.wire.fetch import FetchResponse, FetchTopic, ForgottenTopic, next_epoch
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.fetch import FetchResponse, FetchTopic, ForgottenTopic, next_epoch
 from tests.support.replica_cell import Cell, asked, by_id, topic_id, watch_reads
 
 PARTITIONS = 5

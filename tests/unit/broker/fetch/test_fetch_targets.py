@@ -8,7 +8,6 @@ from typing import Any
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker.fetch.fetch_targets import (
     FetchTarget,
     find_partition,
@@ -19,7 +18,8 @@ from minikafka.broker.fetch.fetch_targets import (
     read_target,
     watermark_response,
 )
-from minikafka.wire.fetch import FetchPartitionResponse
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.fetch import FetchPartitionResponse
 from tests.support.replica_cell import BROKER_EPOCH, Cell, asked, topic_id
 
 

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode
-from minikafka.replication.selector import RACK_AWARE
-from minikafka.wire.fetch import FetchPartition, FetchPartitionResponse, FetchTopic
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.replication.selector import RACK_AWARE
+from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse, FetchTopic
 from tests.support.replica_cell import Cell, asked
 
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from minikafka.base.ids import ZERO_ID
 from minikafka.broker.quorum.metadata_leader import MetadataLeader
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.storage import MemoryStorage
-from minikafka.quorum.machine import QuorumMachine
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.quorum.machine import QuorumMachine
 from tests.support.builders import open_log, quorum_machine
 from tests.support.manual_clock import ManualClock
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from minikafka.base.config import BrokerConfig
 from minikafka.broker.quorum.metadata_publisher import MetadataPublisher
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import MetadataDelta
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import MetadataDelta
 
 
 class Host:

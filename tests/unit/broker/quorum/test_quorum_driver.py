@@ -8,31 +8,35 @@ from typing import TYPE_CHECKING, Any, cast
 
 import pytest
 
-from minikafka.base.clock import LoopClock
-from minikafka.base.config import BrokerConfig
-from minikafka.base.decisions import Decision
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import CLUSTER_METADATA_TOPIC_ID, ZERO_ID
-from minikafka.base.seeds import Seeds
 from minikafka.broker.background_work import BackgroundWork
+from minikafka.broker.net.turns import Turns
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Purgatory, settled
 from minikafka.broker.quorum.applied_metadata import LARGE_CHANGE, PARTITIONS_AT_ONCE
 from minikafka.broker.quorum.quorum_driver import QuorumDriver, open_quorum_machine
 from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, quorum_response
 from minikafka.broker.services import BrokerServices, MetadataView
-from minikafka.log.storage import MemoryStorage
-from minikafka.metadata.controller_commands import BrokerHeartbeat, RegisterBroker
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import MetadataDelta
-from minikafka.metadata.metadata_records import ConfigChanged, PartitionCreated, TopicCreated
-from minikafka.net.turns import Turns
-from minikafka.quorum.effects import HighWatermarkAdvanced
-from minikafka.quorum.voters import static_voters
-from minikafka.wire.fetch import FetchPartitionResponse, FetchResponse, FetchTopicResponse
-from minikafka.wire.shapes import build_response
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC_ID, ZERO_ID
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.metadata.controller_commands import BrokerHeartbeat, RegisterBroker
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import MetadataDelta
+from minikafka.core.metadata.metadata_records import (
+    ConfigChanged,
+    PartitionCreated,
+    TopicCreated,
+)
+from minikafka.core.quorum.effects import HighWatermarkAdvanced
+from minikafka.core.quorum.voters import static_voters
+from minikafka.core.wire.fetch import FetchPartitionResponse, FetchResponse, FetchTopicResponse
+from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import CLUSTER_ID
 
 if TYPE_CHECKING:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, quorum_response, vote_answer
-from minikafka.quorum.messages import VoteAnswer
-from minikafka.wire.shapes import build_response
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.quorum.messages import VoteAnswer
+from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.versions import ApiKey
 
 
 def answered(error: ErrorCode) -> VoteAnswer:

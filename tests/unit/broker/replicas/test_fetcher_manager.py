@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.fetcher_manager import FetcherManager
-from minikafka.replication.follower import PartitionFollower
+from minikafka.core.replication.follower import PartitionFollower
 from tests.support.builders import open_log
 from tests.support.replica_cell import topic_id
 

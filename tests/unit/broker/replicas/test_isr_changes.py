@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, ErrorCode, KafkaError
-from minikafka.base.deferred import Deferred
+from minikafka.broker.net.channel import ChannelClosed
+from minikafka.broker.net.network import Transport
 from minikafka.broker.replicas.isr_changes import IsrChanges
-from minikafka.net.channel import ChannelClosed
-from minikafka.net.network import Transport
-from minikafka.wire.shapes import build_response
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.versions import ApiKey
 from tests.support.replica_cell import BROKER_EPOCH, Cell, topic_id
 
 # Seeds with which the one partition is led by the controller, broker 1, or by broker 2.

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Any, cast
 
 import pytest
 
-from minikafka.base.config import BrokerConfig
 from minikafka.broker.replicas import log_cleaner
 from minikafka.broker.replicas.log_cleaner import LogCleaner
-from minikafka.metadata.image_parts import MetadataDelta
-from minikafka.metadata.metadata_records import ConfigChanged
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.metadata.image_parts import MetadataDelta
+from minikafka.core.metadata.metadata_records import ConfigChanged
 from tests.support.builders import producer_batch
 from tests.support.replica_cell import Cell
 

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 from minikafka.broker.replicas.log_flusher import LogFlusher
-from minikafka.metadata.metadata_records import ConfigChanged
+from minikafka.core.metadata.metadata_records import ConfigChanged
 from tests.support.replica_cell import Cell
 
 TOPIC = 2  # config resource type

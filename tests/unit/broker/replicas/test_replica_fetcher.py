@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from minikafka.base.errors import ErrorCode
-from minikafka.wire.fetch import (
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.fetch import (
     FetchRequest,
 )
 from tests.support.replica_cell import Cell, Member, topic_id

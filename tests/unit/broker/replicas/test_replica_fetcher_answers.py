@@ -6,15 +6,15 @@ from typing import Any
 
 import pytest
 
-from minikafka.base.config import BrokerConfig
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import TopicPartition
+from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher
-from minikafka.net.channel import ChannelClosed
-from minikafka.replication.follower import PartitionFollower
-from minikafka.wire.fetch import (
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.replication.follower import PartitionFollower
+from minikafka.core.wire.fetch import (
     FetchPartitionResponse,
     FetchRequest,
     FetchResponse,

@@ -11,8 +11,8 @@ import hypothesis
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
-from minikafka.base.ids import TopicPartition
-from minikafka.metadata.image_parts import PartitionImage
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.metadata.image_parts import PartitionImage
 from tests.support.replica_cell import Cell
 
 BROKERS = (1, 2, 3)

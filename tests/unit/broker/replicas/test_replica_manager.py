@@ -6,13 +6,13 @@ from collections.abc import Iterator
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.steps import at_once
 from minikafka.broker.replicas.record_deletion import delete_records
-from minikafka.metadata.metadata_records import BrokerFenced, BrokerUnfenced, ConfigChanged
-from minikafka.wire.fetch import FetchPartition, FetchRequest, FetchTopic
-from minikafka.wire.produce import ProduceResponse
-from minikafka.wire.versions import ApiKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.steps import at_once
+from minikafka.core.metadata.metadata_records import BrokerFenced, BrokerUnfenced, ConfigChanged
+from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
+from minikafka.core.wire.produce import ProduceResponse
+from minikafka.core.wire.versions import ApiKey
 from tests.support.replica_cell import BROKER_EPOCH, Cell, Member
 
 TOPIC, BROKER = 2, 4  # config resource types

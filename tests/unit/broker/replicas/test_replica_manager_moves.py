@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from minikafka.base.errors import ErrorCode
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.metadata.metadata_records import PartitionChanged
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.metadata.metadata_records import PartitionChanged
 from tests.support.replica_cell import Cell, topic_id
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import uuid
 
 from minikafka.broker.replicas.replica_manager import delete_strays
-from minikafka.log.directory import claim_directory
-from minikafka.log.storage import MemoryStorage
+from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.storage import MemoryStorage
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 

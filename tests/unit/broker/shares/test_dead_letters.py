@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.metadata.image import GROUP_RESOURCE, TOPIC_RESOURCE
-from minikafka.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.metadata.image import GROUP_RESOURCE, TOPIC_RESOURCE
+from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from tests.support.broker_stub import BrokerStub
 from tests.support.share_stub import acknowledge, fetch, join, sharing
 

@@ -8,9 +8,9 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
 from minikafka.broker.shares.persister import Persister
-from minikafka.shares.share_state_records import ShareKey
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.shares.share_state_records import ShareKey
 
 KEY = ShareKey("g", UUID(int=7), 0)
 

@@ -6,14 +6,14 @@ from itertools import count
 from types import SimpleNamespace
 from typing import Any
 
-from minikafka.base.errors import ErrorCode
+from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.check.application_run import Habits, Position
 from minikafka.check.process.broker_view import DELIVERIES_MAX, BrokerView
 from minikafka.check.step_recorder import StepRecorder
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
-from minikafka.requests.fault_rule import FaultRule
-from minikafka.wire.produce import (
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.wire.produce import (
     ProducePartition,
     ProducePartitionResult,
     ProduceRequest,
@@ -21,7 +21,7 @@ from minikafka.wire.produce import (
     ProduceTopic,
     ProduceTopicResult,
 )
-from minikafka.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
 
 LOST: Any = [SimpleNamespace(rule=FaultRule("Produce", drop=True, after=True))]
 

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from minikafka.base.ids import TopicPartition
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_run import Position, RunStep
 from minikafka.check.simulated.vanished_results import why_vanished, with_broker_steps
+from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 
 INVOICES = TopicPartition("invoices", 0)

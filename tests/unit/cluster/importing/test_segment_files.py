@@ -8,8 +8,8 @@ import pytest
 
 from minikafka.cluster.importing import segment_files as module
 from minikafka.cluster.importing.segment_files import file_content, segment_files
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
 
 
 def write(folder: Path, name: str, *offsets: int) -> None:

@@ -14,8 +14,8 @@ from cryptography.hazmat.primitives.serialization import (
     pkcs12,
 )
 
-from minikafka.base.config import ConfigError
 from minikafka.cluster.remote.client_security import ClientSecurity
+from minikafka.core.base.config import ConfigError
 from tests.support.tls_files import TlsFiles
 
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule"

@@ -10,7 +10,7 @@ from typing import Any, cast
 
 import pytest
 
-from minikafka.log.storage import MemoryStorage
+from minikafka.core.log.storage import MemoryStorage
 from minikafka.sim.engine.disk import SimDisk
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.virtual_run import simulate

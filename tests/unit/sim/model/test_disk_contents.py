@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from minikafka.log.storage import MemoryStorage
-from minikafka.records.batch import Batch, stamp
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.records.batch import Batch, stamp
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.sim.model.disk_contents import sound_ends
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.metadata.metadata_records import BrokerRegistered, TopicCreated
+from minikafka.core.metadata.metadata_records import BrokerRegistered, TopicCreated
 from minikafka.sim.model.metadata_history import Recorded
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation

@@ -6,9 +6,9 @@ from typing import Any, cast
 
 import pytest
 
-from minikafka.records.batch import Batch, stamp
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.records.batch import Batch, stamp
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import PartitionModel
 

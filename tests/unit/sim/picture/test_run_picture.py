@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from minikafka.base.ids import TopicPartition
 from minikafka.cli import main
+from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.picture.run_picture import run_picture
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 from tests.support import sim_scenarios

@@ -49,7 +49,7 @@ from minikafka.sim.reduction.recorded_faults import FaultCall
             {"timeout": 1},
             "orders-0 is reassigned to brokers 1 and 2",
         ),
-        ("minikafka.sim.faults.quorum_faults", "changed_voters", (1,), {}, "changed voters"),
+        ("minikafka.selftest.faults.quorum", "changed_voters", (1,), {}, "changed voters"),
     ],
 )
 def test_call_is_told_in_words(

@@ -6,7 +6,7 @@ import ast
 
 import pytest
 
-from minikafka.sim.profiles import GroupPlan, TransactionPlan
+from minikafka.selftest.profiles import GroupPlan, TransactionPlan
 from minikafka.sim.reduction.python_source import SourceCall, SourceName, laid_out, named_types
 
 LONG = {f"some.config.of.a.broker.{number}": number for number in range(4)}

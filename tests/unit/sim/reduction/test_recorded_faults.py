@@ -7,7 +7,7 @@ from random import Random
 from typing import Any
 
 from minikafka import sim
-from minikafka.sim.faults.quorum_faults import changed_voters
+from minikafka.selftest.faults.quorum import changed_voters
 from minikafka.sim.reduction.recorded_faults import Fault, FaultCall, recording
 from minikafka.sim.scenario import Result, run
 

@@ -50,7 +50,7 @@ def test_long_reason_is_wrapped_and_cut() -> None:
     assert lines[0].startswith('"""Seed 1 fails: word')
     assert lines[4:7] == ["", "More.", '"""']
     assert max(map(len, lines)) <= 88
-    assert "from minikafka.sim.trial_clients import run_clients" in lines
+    assert "from minikafka.selftest.trial_clients import run_clients" in lines
     assert lines[-1] == "    await run_clients(s, seconds=3)"
 
 

@@ -5,20 +5,20 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any, cast
 
-from minikafka.base.decisions import Decision, Moment
-from minikafka.base.deferred import Deferred
-from minikafka.base.ids import TopicPartition
-from minikafka.groups.group_commands import JoinAnswer
-from minikafka.groups.records.consumer_group_records import CONSUMER_RECORDS
-from minikafka.groups.records.streams_group_records import STREAMS_RECORDS
-from minikafka.groups.streams.streams_commands import MemberCommand
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.group_commands import JoinAnswer
+from minikafka.core.groups.records.consumer_group_records import CONSUMER_RECORDS
+from minikafka.core.groups.records.streams_group_records import STREAMS_RECORDS
+from minikafka.core.groups.streams.streams_commands import MemberCommand
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.consumer_group_model import modern_groups
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules.invariants import REGISTERED, Answer, Commanded, Coordinated
 from minikafka.sim.simulation import Simulation
-from minikafka.wire.versions import ApiKey
-from tests.unit.groups.desk import Desk
+from tests.unit.core.groups.desk import Desk
 
 __all__ = ["GroupCell"]
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.mutations.all_mutations import mutated
 from minikafka.sim.model.partition_model import PartitionModel
-from minikafka.sim.mutations.all_mutations import mutated
 from minikafka.sim.rules.invariants import Answer
 from minikafka.sim.simulation import Simulation
-from minikafka.wire.versions import ApiKey
 from tests.support.rule_runs import broken
 
 

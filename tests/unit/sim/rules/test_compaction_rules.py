@@ -5,13 +5,13 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any, cast
 
-from minikafka.log.partition_log import PartitionLog
-from minikafka.records.batch_builder import keep_records
-from minikafka.records.record_parser import decode_records
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.records.batch_builder import keep_records
+from minikafka.core.records.record_parser import decode_records
 from minikafka.sim.model.compacted_records import gone, misses, newest_values
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.rules.invariants import REGISTERED, CompactedLog
-from tests.unit.log.test_compaction import compacted_log, put
+from tests.unit.core.log.test_compaction import compacted_log, put
 
 
 def wrong(log: PartitionLog, now_ms: int = 0) -> list[str]:

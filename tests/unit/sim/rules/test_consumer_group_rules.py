@@ -6,16 +6,16 @@ from typing import Any, cast
 
 from msgspec.structs import replace
 
-from minikafka.base.decisions import Decision
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import TopicPartition
-from minikafka.groups.group_commands import CommitOffsets, OffsetToCommit
-from minikafka.groups.records.consumer_group_records import StoredAssignment
-from minikafka.groups.records.group_records import OffsetCommitted
-from minikafka.groups.state.consumer_group import MemberState
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit
+from minikafka.core.groups.records.consumer_group_records import StoredAssignment
+from minikafka.core.groups.records.group_records import OffsetCommitted
+from minikafka.core.groups.state.consumer_group import MemberState
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.group_rules import LATE_MS
-from minikafka.wire.versions import ApiKey
-from tests.unit.groups.consumer_desk import REVOKE_MS, ConsumerDesk, Reader, topic_id
+from tests.unit.core.groups.consumer_desk import REVOKE_MS, ConsumerDesk, Reader, topic_id
 from tests.unit.sim.rules.group_cell import GroupCell
 
 SESSION_MS = 45_000

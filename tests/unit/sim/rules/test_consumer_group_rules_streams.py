@@ -6,19 +6,19 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from minikafka.base.decisions import Decision
-from minikafka.base.errors import ErrorCode
-from minikafka.groups.group_commands import CommitOffsets, OffsetToCommit
-from minikafka.groups.records.group_records import OffsetCommitted
-from minikafka.groups.records.streams_group_records import (
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit
+from minikafka.core.groups.records.group_records import OffsetCommitted
+from minikafka.core.groups.records.streams_group_records import (
     NO_TASKS,
     AssignedTasks,
     TargetTasks,
 )
-from minikafka.groups.state.streams_group import StreamsMemberState
+from minikafka.core.groups.state.streams_group import StreamsMemberState
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.group_rules import LATE_MS
-from minikafka.wire.versions import ApiKey
-from tests.unit.groups.streams_desk import StreamsDesk, StreamsThread, tasks
+from tests.unit.core.groups.streams_desk import StreamsDesk, StreamsThread, tasks
 from tests.unit.sim.rules.group_cell import GroupCell
 
 SESSION_MS = 45_000

@@ -8,13 +8,13 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import PartitionImage
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.metadata_history import MetadataHistory
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules import controller_answer_rules
 from minikafka.sim.rules.invariants import REGISTERED, Answer
-from minikafka.wire.versions import ApiKey
 from tests.unit.sim.rules.test_controller_rules import ID, image, state
 
 

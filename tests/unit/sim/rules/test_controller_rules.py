@@ -10,13 +10,13 @@ from uuid import UUID
 import pytest
 from msgspec import structs
 
-from minikafka.base.config import BrokerConfig
-from minikafka.base.ids import NO_LEADER
-from minikafka.log.directory import claim_directory
-from minikafka.log.storage import MemoryStorage
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import BrokerImage, PartitionImage, TopicImage
-from minikafka.metadata.metadata_records import (
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.ids import NO_LEADER
+from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import BrokerImage, PartitionImage, TopicImage
+from minikafka.core.metadata.metadata_records import (
     BrokerRegistered,
     MetadataRecord,
     PartitionChanged,

@@ -12,10 +12,11 @@ import pytest
 from msgspec.structs import replace
 
 from minikafka.broker.partition import Partition
-from minikafka.log.log_memory import DamagedRecords
-from minikafka.sim.faults.disk_faults import changed_log
+from minikafka.core.log.log_memory import DamagedRecords
+from minikafka.selftest.faults.disk import changed_log
+from minikafka.selftest.profiles import PROFILES
+from minikafka.selftest.trial import Trial, drawn_trial
 from minikafka.sim.model.log_chains import Entry
-from minikafka.sim.profiles import PROFILES
 from minikafka.sim.rules.convergence import (
     STEPS_PER_S_MAX,
     storm,
@@ -25,7 +26,6 @@ from minikafka.sim.rules.convergence import (
 )
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
-from minikafka.sim.trial import Trial, drawn_trial
 
 CONFIG = {"broker.session.timeout.ms": 2_000, "broker.heartbeat.interval.ms": 500}
 

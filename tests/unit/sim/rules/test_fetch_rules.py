@@ -8,10 +8,10 @@ import pytest
 
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.record_deletion import delete_records
+from minikafka.core.wire.fetch import FetchPartition
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.invariants import Answer
 from minikafka.sim.simulation import Simulation
-from minikafka.wire.fetch import FetchPartition
-from minikafka.wire.versions import ApiKey
 from tests.support.rule_runs import broken, led
 
 

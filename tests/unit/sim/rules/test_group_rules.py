@@ -5,18 +5,18 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any, cast
 
-from minikafka.base.decisions import Decision
-from minikafka.base.errors import ErrorCode
-from minikafka.base.ids import TopicPartition
-from minikafka.groups.group_commands import (
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.group_commands import (
     CommitOffsets,
     Heartbeat,
     LeavingMember,
     OffsetToCommit,
 )
-from minikafka.groups.records.group_records import CommittedOffset, OffsetCommitted
-from minikafka.groups.state.classic_group import GroupState
-from tests.unit.groups.desk import REBALANCE_MS, SESSION_MS
+from minikafka.core.groups.records.group_records import CommittedOffset, OffsetCommitted
+from minikafka.core.groups.state.classic_group import GroupState
+from tests.unit.core.groups.desk import REBALANCE_MS, SESSION_MS
 from tests.unit.sim.rules.group_cell import GroupCell
 
 

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim import simulation
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer, Check, Invariants
-from minikafka.wire.versions import ApiKey
 
 assert simulation.Simulation, "importing it registers the rules"
 NARROW = [(name, rule) for name, rule in REGISTERED["answered"] if rule in ABOUT]

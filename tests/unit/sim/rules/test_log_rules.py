@@ -7,10 +7,10 @@ from typing import Any, cast
 
 import pytest
 
-from minikafka.log.epoch_cache import EpochCache
-from minikafka.records.batch import Batch, stamp
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.records.batch import Batch, stamp
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import (
     LAST_KNOWN_LEADER,

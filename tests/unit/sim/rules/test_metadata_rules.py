@@ -6,16 +6,16 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.base.config import BrokerConfig
-from minikafka.base.ids import TopicPartition
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import (
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import (
     BrokerImage,
     MetadataDelta,
     PartitionImage,
     TopicImage,
 )
-from minikafka.metadata.metadata_records import PartitionChanged
+from minikafka.core.metadata.metadata_records import PartitionChanged
 from minikafka.sim.model.metadata_history import Recorded
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules import metadata_rules

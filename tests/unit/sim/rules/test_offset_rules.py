@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from minikafka.base.decisions import Decision
-from minikafka.base.deferred import Deferred
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.base.ids import TopicPartition
-from minikafka.groups.records.group_records import CommittedOffset, OffsetCommitted
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.records.group_records import CommittedOffset, OffsetCommitted
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.offset_rules import assigned_partitions
-from minikafka.wire.versions import ApiKey
 from tests.unit.sim.rules.group_cell import GroupCell
 
 LABEL = ("g", TopicPartition("t", 0))

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.log.producer_state import ProducerStates
+from minikafka.core.log.producer_state import ProducerStates
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.invariants import Answer
 from minikafka.sim.simulation import Simulation
-from minikafka.wire.versions import ApiKey
 from tests.support.builders import producer_batch
 from tests.support.rule_runs import broken, led
 

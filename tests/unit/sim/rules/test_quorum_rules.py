@@ -7,17 +7,17 @@ from typing import Any
 
 import pytest
 
-from minikafka.log.storage import MemoryStorage
-from minikafka.quorum.machine import QuorumMachine
-from minikafka.quorum.messages import LogEnd, VoteRequest
-from minikafka.quorum.snapshots import SnapshotId, SnapshotStore, snapshot_bytes
-from minikafka.quorum.state_store import ElectionState
-from minikafka.quorum.voters import static_voters
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.messages import LogEnd, VoteRequest
+from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore, snapshot_bytes
+from minikafka.core.quorum.state_store import ElectionState
+from minikafka.core.quorum.voters import static_voters
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules import quorum_rules
 from minikafka.sim.rules.invariants import REGISTERED, Hook, Opened
-from minikafka.wire.versions import ApiKey
 from tests.support.builders import append, open_log, quorum_machine
 
 VOTERS = (1, 2, 3)

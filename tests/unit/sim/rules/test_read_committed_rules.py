@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from minikafka.base.ids import TopicPartition
-from minikafka.log.partition_log import PartitionLog
-from minikafka.log.producer_state import AppendOrigin
-from minikafka.log.txn_index import NEVER
-from minikafka.records.transaction_markers import EndTransactionMarker, build_marker
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.producer_state import AppendOrigin
+from minikafka.core.log.txn_index import NEVER
+from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
+from minikafka.core.transactions.metadata import TransactionMetadata
+from minikafka.core.transactions.transaction_states import TransactionState
 from minikafka.sim.model.transaction_model import Decided
 from minikafka.sim.rules.read_committed_rules import scanned
 from minikafka.sim.simulation import Simulation
-from minikafka.transactions.metadata import TransactionMetadata
-from minikafka.transactions.transaction_states import TransactionState
 from tests.support.builders import producer_batch
 from tests.support.rule_runs import broken
 

@@ -8,13 +8,13 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.base.config import BrokerConfig
-from minikafka.base.ids import TopicPartition
-from minikafka.metadata.image import MetadataImage
-from minikafka.metadata.image_parts import MetadataDelta, PartitionImage, TopicImage
-from minikafka.records.batch import stamp
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import MetadataDelta, PartitionImage, TopicImage
+from minikafka.core.records.batch import stamp
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import ClusterModel, Loss, PartitionModel
 from minikafka.sim.rules import reassignment_rules

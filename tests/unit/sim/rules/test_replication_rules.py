@@ -6,12 +6,12 @@ import uuid
 from types import SimpleNamespace
 from typing import Any, cast
 
-from minikafka.base.ids import TopicPartition
-from minikafka.metadata.image_parts import MetadataDelta, PartitionImage
-from minikafka.records.batch import Batch, stamp
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
-from minikafka.replication.leader import IsrWish
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.metadata.image_parts import MetadataDelta, PartitionImage
+from minikafka.core.records.batch import Batch, stamp
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.replication.leader import IsrWish
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import ClusterModel, Loss, PartitionModel
 from minikafka.sim.rules import replication_rules

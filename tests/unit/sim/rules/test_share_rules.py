@@ -9,10 +9,14 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.base.errors import ErrorCode, KafkaError
-from minikafka.metadata.image import GROUP_RESOURCE
-from minikafka.shares.share_partition import AcknowledgementBatch, ShareLimits, SharePartition
-from minikafka.shares.share_state_records import (
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.image import GROUP_RESOURCE
+from minikafka.core.shares.share_partition import (
+    AcknowledgementBatch,
+    ShareLimits,
+    SharePartition,
+)
+from minikafka.core.shares.share_state_records import (
     ShareKey,
     ShareRecord,
     ShareSnapshot,
@@ -20,12 +24,12 @@ from minikafka.shares.share_state_records import (
     StoredShare,
     StoredUpdate,
 )
-from minikafka.shares.state_batches import StateBatch
+from minikafka.core.shares.state_batches import StateBatch
+from minikafka.core.wire.fetch import FINAL_EPOCH
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules.invariants import REGISTERED, Answer
 from minikafka.sim.simulation import Simulation
-from minikafka.wire.fetch import FINAL_EPOCH
-from minikafka.wire.versions import ApiKey
 
 assert Simulation is not None, "importing it registers the rules"
 

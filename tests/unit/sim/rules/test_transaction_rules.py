@@ -8,17 +8,17 @@ from types import SimpleNamespace
 import pytest
 from msgspec.structs import replace
 
-from minikafka.base.ids import TopicPartition
-from minikafka.log.producer_state import AppendOrigin
-from minikafka.records.batch import Batch
-from minikafka.records.transaction_markers import EndTransactionMarker, build_marker
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.log.producer_state import AppendOrigin
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
+from minikafka.core.transactions.metadata import TransactionMetadata
+from minikafka.core.transactions.transaction_states import TransactionState
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.model.transaction_model import Decided
 from minikafka.sim.rules.invariants import REGISTERED, Answer, Transacted
 from minikafka.sim.simulation import Simulation
-from minikafka.transactions.metadata import TransactionMetadata
-from minikafka.transactions.transaction_states import TransactionState
-from minikafka.wire.versions import ApiKey
 from tests.support.builders import producer_batch
 from tests.support.rule_runs import broken, led
 

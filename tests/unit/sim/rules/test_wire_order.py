@@ -8,9 +8,8 @@ import pytest
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
-from minikafka.sim.rules.wire_order import WireOrder, produce_acks
-from minikafka.wire.codec import encode_request, encode_response
-from minikafka.wire.produce import (
+from minikafka.core.wire.codec import encode_request, encode_response
+from minikafka.core.wire.produce import (
     ProducePartition,
     ProducePartitionResult,
     ProduceRequest,
@@ -18,8 +17,9 @@ from minikafka.wire.produce import (
     ProduceTopic,
     ProduceTopicResult,
 )
-from minikafka.wire.shapes import Shape, build_request, build_response
-from minikafka.wire.versions import SERVED, ApiKey
+from minikafka.core.wire.shapes import Shape, build_request, build_response
+from minikafka.core.wire.versions import SERVED, ApiKey
+from minikafka.sim.rules.wire_order import WireOrder, produce_acks
 from tests.support.work import worked
 
 PORT = 9092

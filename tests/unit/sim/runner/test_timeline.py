@@ -8,13 +8,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from minikafka.base.errors import ErrorCode
-from minikafka.records.batch_builder import build_batch
-from minikafka.records.record_parser import DecodedRecord
-from minikafka.sim.engine.trace import TraceEvent
-from minikafka.sim.runner.timeline import timeline
-from minikafka.wire.codec import encode_request, encode_response
-from minikafka.wire.fetch import (
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.wire.codec import encode_request, encode_response
+from minikafka.core.wire.fetch import (
     FetchPartition,
     FetchPartitionResponse,
     FetchRequest,
@@ -22,7 +20,7 @@ from minikafka.wire.fetch import (
     FetchTopic,
     FetchTopicResponse,
 )
-from minikafka.wire.produce import (
+from minikafka.core.wire.produce import (
     ProducePartition,
     ProducePartitionResult,
     ProduceRequest,
@@ -30,10 +28,12 @@ from minikafka.wire.produce import (
     ProduceTopic,
     ProduceTopicResult,
 )
-from minikafka.wire.shapes import build_request, build_response
-from minikafka.wire.versions import SERVED, ApiKey
+from minikafka.core.wire.shapes import build_request, build_response
+from minikafka.core.wire.versions import SERVED, ApiKey
+from minikafka.sim.engine.trace import TraceEvent
+from minikafka.sim.runner.timeline import timeline
 from tests.support.work import worked
-from tests.unit.wire.entities import EVERY_API, binary, examples
+from tests.unit.core.wire.entities import EVERY_API, binary, examples
 
 SYN = TraceEvent(0, "syn", "7 c0 b2 9092")
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import errno
 
-from minikafka.base.ids import TopicPartition
+from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterRecorder

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.base.ids import TopicPartition
+from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind
 from minikafka.sim.stories.story import STORY_LINES_MAX, lost_record, story

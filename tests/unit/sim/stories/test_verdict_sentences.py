@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.base.ids import TopicPartition
+from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.rules.all_rules import ALL_RULES
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.verdict_sentences import ANOMALIES, SENTENCES, verdict_sentence

@@ -1,0 +1,143 @@
+"""All tables of the matrix, and the cells that a name selects."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cache
+from typing import NamedTuple
+
+from minikafka.bench.matrix.broker_faults import BROKER_FAULTS
+from minikafka.bench.matrix.consumer_cell import (
+    CONSUMER_FAULTS,
+    CONSUMER_ROWS,
+    consumer_loss,
+    consumer_scenario,
+)
+from minikafka.bench.matrix.loss_reasons import producer_loss
+from minikafka.bench.matrix.producer_cell import producer_scenario
+from minikafka.bench.matrix.producer_rows import PRODUCER_ROWS
+from minikafka.bench.matrix.table import Column, Expected, MatrixTable, Row
+from minikafka.bench.matrix.transaction_cell import (
+    TRANSACTION_FAULTS,
+    TRANSACTION_ROWS,
+    transaction_scenario,
+)
+
+__all__ = ["TABLES", "Cell", "all_cells", "cell_of", "chosen_cells"]
+
+TABLES = (
+    MatrixTable(
+        "Producer and topic", PRODUCER_ROWS, BROKER_FAULTS, producer_scenario, producer_loss
+    ),
+    MatrixTable(
+        "Transactions",
+        TRANSACTION_ROWS,
+        TRANSACTION_FAULTS,
+        transaction_scenario,
+        lambda row, fault: "",
+    ),
+    MatrixTable("Consumers", CONSUMER_ROWS, CONSUMER_FAULTS, consumer_scenario, consumer_loss),
+)
+"""All tables, in the order of the page."""
+
+
+class Cell(NamedTuple):
+    """One cell of a table."""
+
+    table: MatrixTable
+    row: Row
+    column: Column
+
+    @property
+    def key(self) -> tuple[str, str]:
+        """The names of the row and the column, which identify the cell."""
+        return self.row.name, self.column.name
+
+    @property
+    def expected(self) -> Expected:
+        """The expected letters."""
+        return self.table.expected(self.row, self.column)
+
+    @property
+    def main(self) -> bool:
+        """True if the cell matters to most users."""
+        return self.row.main and self.column.main
+
+
+@cache
+def all_cells() -> tuple[Cell, ...]:
+    """Return the cells of all tables, in the order of the page."""
+    return tuple(
+        Cell(table, row, column)
+        for table in TABLES
+        for row in table.rows
+        for column in table.columns
+    )
+
+
+def cell_of(key: tuple[str, str]) -> Cell:
+    """Return the cell with these names of row and column; raise KeyError if there is none."""
+    return _cells_by_key()[key]
+
+
+@cache
+def _cells_by_key() -> dict[tuple[str, str], Cell]:
+    return {cell.key: cell for cell in all_cells()}
+
+
+def chosen_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -> list[Cell]:
+    """Return the cells of some rows and columns; of all if none are given.
+
+    Args:
+        rows: names of rows, or settings that a row must have: `acks=all,min.insync.replicas=2`.
+        columns: names of faults.
+
+    Raises:
+        ValueError: no row or column matches one of them.
+    """
+    cells = all_cells()
+    faults = list(dict.fromkeys(cell.column.name for cell in cells))
+    for name in columns:
+        if name not in faults:
+            raise ValueError(f"there is no fault {name!r}: choose from {', '.join(faults)}")
+    chosen = [row for table in TABLES for row in table.rows]
+    for text in rows:
+        if not any(_has(row, text) for row in chosen):
+            raise ValueError(f"no row has {text!r}: {_hint(text)}")
+    if rows:
+        chosen = [row for row in chosen if any(_has(row, text) for text in rows)]
+    found = [
+        cell
+        for cell in cells
+        if cell.row in chosen and (not columns or cell.column.name in columns)
+    ]
+    if not found:
+        raise ValueError("these rows do not have these faults: they are in different tables")
+    return found
+
+
+def _has(row: Row, text: str) -> bool:
+    """Return True if this is the row's name, or the row has all these settings."""
+    if text == row.name:
+        return True
+    wanted = [part.strip().partition("=") for part in text.split(",") if part.strip()]
+    return bool(wanted) and all(
+        equals and row.settings.get(key.strip()) == value.strip().lower()
+        for key, equals, value in wanted
+    )
+
+
+def _hint(text: str) -> str:
+    """Return a hint for settings that match no row."""
+    known: dict[str, dict[str, None]] = {}
+    for table in TABLES:
+        for row in table.rows:
+            for key, value in row.settings.items():
+                known.setdefault(key, {})[value] = None
+    for part in text.split(","):
+        key, _, value = (word.strip() for word in part.partition("="))
+        if key not in known:
+            return f"choose from {', '.join(known)}, for example acks=all,min.insync.replicas=2"
+        if value not in known[key]:
+            return f"{key} is {' or '.join(known[key])} there"
+    return "leave out one of these settings"

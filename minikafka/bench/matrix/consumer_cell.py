@@ -1,0 +1,331 @@
+"""Runs a cell of the consumers' table: orders come in, and each must have one invoice."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections import Counter
+from collections.abc import Callable, Coroutine, Mapping, Sequence
+from dataclasses import dataclass
+from random import Random
+from typing import Any
+
+from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
+from aiokafka import TopicPartition as ClientPartition
+from aiokafka.errors import KafkaError as ClientError
+
+from minikafka.bench.matrix.table import CellOutcome, CellScenario
+from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.sim.clients.own_producer import OwnProducer
+from minikafka.sim.engine.hosts import Host
+from minikafka.sim.simulation import Simulation
+
+__all__ = [
+    "CONSUMER_FAULTS",
+    "CONSUMER_ROWS",
+    "ConsumerFault",
+    "ConsumerRow",
+    "consumer_loss",
+    "consumer_scenario",
+]
+
+ORDERS, INVOICES = "orders", "invoices"
+APPLICATION = "billing"
+GROUP = f"{APPLICATION}-offsets"
+CONFIG = {
+    "offsets.topic.num.partitions": 1,
+    "transaction.state.log.num.partitions": 1,
+    "group.initial.rebalance.delay.ms": 0,
+    "group.min.session.timeout.ms": 1_000,
+}
+SESSION_MS = 2_000
+_COUNT = 60
+_AT_ONCE = 5
+"""`max.poll.records`."""
+_WORK_S = 0.01
+"""How long the application takes for a record."""
+_AUTO_COMMIT_S = 0.1
+_PAUSE_S = 4.0
+_QUIET_S = 5.0
+"""Longer than the session of a killed member, which keeps its partition until then."""
+_DONE_S = 30.0
+
+
+@dataclass(frozen=True, slots=True)
+class ConsumerRow:
+    """An order of processing records and committing their offsets.
+
+    Args:
+        commit: when offsets are committed.
+        title: the description of `commit`.
+        expected: see `MatrixTable`.
+    """
+
+    commit: str
+    title: str
+    expected: str
+    main: bool = True
+
+    @property
+    def name(self) -> str:
+        """Return the setting in one word."""
+        return f"commit={self.commit}"
+
+    @property
+    def settings(self) -> Mapping[str, str]:
+        """Return the only setting."""
+        return {"commit": self.commit}
+
+
+@dataclass(frozen=True, slots=True)
+class ConsumerFault:
+    """A fault of a consumer."""
+
+    name: str
+    title: str
+    cause: Callable[[Any], Coroutine[Any, Any, None]]
+    main: bool = True
+
+
+class _Billing:
+    """An application that reads orders and writes an invoice for each; all its processes.
+
+    Attributes:
+        story: what happened, as (virtual seconds, text).
+        last_step_s: virtual time of the last invoice.
+        tasks: the main task of each process.
+    """
+
+    def __init__(self, simulation: Simulation, commit: str) -> None:
+        self.simulation = simulation
+        self.commit = commit
+        self.draws = Random(f"{simulation.seed}:billing")  # noqa: S311 - reproducible
+        self.story: list[tuple[float, str]] = []
+        self.last_step_s = 0.0
+        self.tasks: list[asyncio.Task[Any]] = []
+
+    def add_step(self, text: str) -> None:
+        """Add a line to the story."""
+        self.story.append((self.simulation.now, text))
+
+    def start(self, name: str) -> Host:
+        """Start a process of the application on a new host."""
+        host = self.simulation.host(name)
+        self.tasks.append(host.start(lambda: _Process(self, name).run()))
+        return host
+
+    async def some_orders(self) -> None:
+        """Wait until the application has begun, and then for a random time."""
+        await self.simulation.until(lambda: self.last_step_s > 0)
+        await asyncio.sleep(self.draws.uniform(0, _COUNT * _WORK_S / 2))
+
+
+class _Process:
+    """One process of the application."""
+
+    def __init__(self, billing: _Billing, name: str) -> None:
+        self._billing = billing
+        self._name = name
+        self._consumer: Any
+        self._producer: Any
+        self._polled: Any = None  # the last record that a poll has returned
+        self._committed_s = 0.0
+        self._waiting: asyncio.Queue[Any] = asyncio.Queue()
+
+    async def run(self) -> None:
+        """Work until the process ends, or a successor with the same transactional id starts."""
+        await self._connect()
+        work = _ORDERS_OF_WORK[self._billing.commit]
+        while True:
+            try:
+                await self._auto_commit()
+                found = await self._consumer.getmany(timeout_ms=100, max_records=_AT_ONCE)
+                for records in found.values():
+                    await work(self, records)
+            except ClientError:  # the process has lost its membership, and joins again
+                self._polled = None
+            except (KafkaError, ConnectionLost):
+                return
+
+    async def _connect(self) -> None:
+        billing = self._billing
+        bootstrap = billing.simulation.bootstrap
+        if billing.commit == "transaction":
+            self._producer = OwnProducer(bootstrap, APPLICATION, [INVOICES], billing.draws, 2)
+            await self._producer.begin(10_000)
+        else:
+            self._producer = AIOKafkaProducer(
+                bootstrap_servers=bootstrap, enable_idempotence=True
+            )
+            await self._producer.start()
+        self._consumer = AIOKafkaConsumer(
+            ORDERS,
+            bootstrap_servers=bootstrap,
+            group_id=GROUP,
+            enable_auto_commit=False,
+            auto_offset_reset="earliest",
+            session_timeout_ms=SESSION_MS,
+            heartbeat_interval_ms=500,
+            fetch_max_wait_ms=100,
+        )
+        await self._consumer.start()
+        if billing.commit == "automatic-other-thread":
+            host = billing.simulation.host(self._name)
+            billing.tasks.append(host.spawn(self._process_waiting()))
+
+    # --- orders of work ----------------------------------------------------------------------
+
+    async def commit_first(self, records: Sequence[Any]) -> None:
+        """Commit the offsets of a poll, then process its records."""
+        await self._commit(records[-1])
+        await self._process(records)
+
+    async def commit_last(self, records: Sequence[Any]) -> None:
+        """Process the records of a poll, then commit their offsets."""
+        await self._process(records)
+        await self._commit(records[-1])
+
+    async def commit_later(self, records: Sequence[Any]) -> None:
+        """Process the records of a poll; a later poll commits their offsets."""
+        self._polled = records[-1]
+        await self._process(records)
+
+    async def process_elsewhere(self, records: Sequence[Any]) -> None:
+        """Pass records to another task; a later poll commits their offsets."""
+        self._polled = records[-1]
+        self._waiting.put_nowait(records)
+
+    async def transact(self, records: Sequence[Any]) -> None:
+        """Write the results and the offset in one transaction."""
+        values = []
+        for record in records:
+            await asyncio.sleep(_WORK_S)
+            values.append(record.value)
+        await self._producer.send(self._producer.make(TopicPartition(INVOICES, 0), values))
+        coordinator = self._consumer._coordinator
+        await self._producer.commit_offset(
+            TopicPartition(ORDERS, 0),
+            records[-1].offset + 1,
+            coordinator.generation,
+            coordinator.member_id,
+        )
+        await self._producer.end(committed=True)
+        self._billing.last_step_s = self._billing.simulation.now
+
+    async def _process_waiting(self) -> None:
+        while True:
+            await self._process(await self._waiting.get())
+
+    async def _process(self, records: Sequence[Any]) -> None:
+        for record in records:
+            await asyncio.sleep(_WORK_S)
+            await self._producer.send_and_wait(INVOICES, record.value)
+            self._billing.last_step_s = self._billing.simulation.now
+
+    async def _auto_commit(self) -> None:
+        """Commit the offsets of earlier polls, as a poll of the Java consumer does."""
+        now_s = self._billing.simulation.now
+        if self._polled is not None and now_s - self._committed_s >= _AUTO_COMMIT_S:
+            self._committed_s, newest, self._polled = now_s, self._polled, None
+            await self._commit(newest)
+
+    async def _commit(self, record: Any) -> None:
+        await self._consumer.commit({ClientPartition(ORDERS, 0): record.offset + 1})
+
+
+_ORDERS_OF_WORK: Mapping[
+    str, Callable[[_Process, Sequence[Any]], Coroutine[Any, Any, None]]
+] = {
+    "first": _Process.commit_first,
+    "last": _Process.commit_last,
+    "automatic": _Process.commit_later,
+    "automatic-other-thread": _Process.process_elsewhere,
+    "transaction": _Process.transact,
+}
+
+CONSUMER_ROWS = (
+    ConsumerRow("first", "offsets are committed before the records are processed", "L ."),
+    ConsumerRow("last", "offsets are committed after the records are processed", "D D"),
+    ConsumerRow("automatic", "enable.auto.commit=true, processing between polls", "D D"),
+    ConsumerRow(
+        "automatic-other-thread",
+        "enable.auto.commit=true, processing in another thread",
+        "Ld d",
+    ),
+    ConsumerRow("transaction", "results and offsets are written in one transaction", ". ."),
+)
+"""All rows."""
+
+
+async def _kill(billing: _Billing) -> None:
+    host = billing.start("billing")
+    await billing.some_orders()
+    billing.add_step("the application is killed, and started again")
+    host.crash()
+    await asyncio.sleep(0.2)
+    host.restart()
+
+
+async def _pause(billing: _Billing) -> None:
+    host = billing.start("billing")
+    await billing.some_orders()
+    billing.add_step(
+        "the application stands still for longer than its session, and another starts"
+    )
+    host.pause(_PAUSE_S)
+    billing.start("billing-2")
+    await asyncio.sleep(_PAUSE_S)
+    billing.add_step("the first one continues")
+
+
+CONSUMER_FAULTS = (
+    ConsumerFault("consumer-killed", "The application is killed and started again", _kill),
+    ConsumerFault(
+        "consumer-paused",
+        "The application stands still for longer than its session; another one takes over, and "
+        "then the first one continues",
+        _pause,
+    ),
+)
+"""All columns."""
+
+
+def consumer_loss(row: ConsumerRow, _fault: str) -> str:
+    """Return why records are lost; empty if they are not."""
+    if row.commit == "first":
+        return "The offset was committed, so no consumer reads the record again."
+    if row.commit == "automatic-other-thread":
+        return "A poll commits the records of earlier polls, although they still wait."
+    return ""
+
+
+def consumer_scenario(row: ConsumerRow, fault: ConsumerFault) -> CellScenario:
+    """Return how to run a cell."""
+
+    async def scenario(simulation: Simulation) -> CellOutcome:
+        logging.getLogger("aiokafka").setLevel(logging.CRITICAL)  # it logs each fault
+        for topic in (ORDERS, INVOICES):
+            await simulation.cluster.create_topic(topic)
+        orders = [b"order-%d" % number for number in range(1, _COUNT + 1)]
+        for at in range(0, _COUNT, _AT_ONCE):
+            await simulation.cluster.client().produce(ORDERS, 0, orders[at : at + _AT_ONCE])
+        billing = _Billing(simulation, row.commit)
+        await fault.cause(billing)
+        await simulation.until(lambda: simulation.now - billing.last_step_s > _QUIET_S, _DONE_S)
+        for host in list(simulation.network.hosts.values()):
+            if host.name.startswith("billing"):
+                host.program = None
+                host.crash()
+        found = Counter(record.value for record in simulation.records(INVOICES))
+        outcome = CellOutcome(story=billing.story)
+        for order in orders:
+            if found[order] != 1:
+                outcome.add("D" if found[order] else "L", order.decode())
+        for letter, name in outcome.examples.items():
+            count = "no invoice" if letter == "L" else "more than one invoice"
+            billing.add_step(f"{name} has {count}")
+        return outcome
+
+    return CellScenario(scenario, {"brokers": 1, "config": CONFIG})

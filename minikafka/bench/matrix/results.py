@@ -1,0 +1,178 @@
+"""Collects the runs of cells, and compares them with the outcomes of Kafka's rules."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from minikafka.bench.matrix.all_tables import Cell, cell_of
+from minikafka.bench.matrix.table import LETTERS
+from minikafka.sim.runner.job import Report
+
+__all__ = [
+    "CellResult",
+    "letters_with_seeds",
+    "results_from_text",
+    "results_text",
+    "run_text",
+    "sentence",
+]
+
+_SUBSCRIPTS = str.maketrans("0123456789", "₀₁₂₃₄₅₆₇₈₉")
+PHRASES = {
+    "L": "records are lost",
+    "D": "records are duplicated",
+    "R": "records are reordered",
+    "T": "consumers see a part of a transaction",
+    "U": "the topic accepts no records",
+}
+
+
+@dataclass
+class CellResult:
+    """All runs of one cell.
+
+    Args:
+        runs: number of runs with an outcome.
+        first_seeds: the first seed that shows each letter.
+        counts: the number of runs that show each letter.
+        errors: by seed, why a run has no outcome.
+    """
+
+    cell: Cell
+    runs: int = 0
+    first_seeds: dict[str, int] = field(default_factory=dict)
+    counts: dict[str, int] = field(default_factory=dict)
+    errors: dict[int, str] = field(default_factory=dict)
+
+    def add(self, seed: int, report: Report) -> None:
+        """Add a run."""
+        if not report.ok:
+            self.errors[seed] = report.text.strip().rpartition("\n")[2] or report.verdict
+            return
+        self.runs += 1
+        for letter in json.loads(report.text)["examples"]:
+            self.first_seeds[letter] = min(seed, self.first_seeds.get(letter, seed))
+            self.counts[letter] = self.counts.get(letter, 0) + 1
+
+    @property
+    def letters(self) -> str:
+        """The letters that some run shows, worst first."""
+        return "".join(letter for letter in LETTERS if letter in self.first_seeds)
+
+    @property
+    def missing(self) -> str:
+        """The letters that must appear in some run and have not."""
+        return self.cell.expected.missing(self.first_seeds)
+
+    def problems(self) -> list[str]:
+        """Return how the runs contradict Kafka's rules; empty if they do not."""
+        name = f"{self.cell.row.title}; {self.cell.column.name}"
+        found = []
+        if self.errors:
+            seed, why = min(self.errors.items())
+            found.append(f"{name}: {_runs(len(self.errors))} failed, first seed {seed}: {why}")
+        found += [
+            f"{name}: {PHRASES[letter]} with seed {self.first_seeds[letter]}, which Kafka rules out"
+            for letter in self.cell.expected.forbidden(self.first_seeds)
+        ]
+        found += [
+            f"{name}: no run shows that {PHRASES[letter]}, and some must ({_runs(self.runs)})"
+            for letter in self.missing
+        ]
+        return found
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return the result as it is printed with --json."""
+        return {
+            "settings": dict(self.cell.row.settings),
+            "fault": self.cell.column.name,
+            "runs": self.runs,
+            "outcomes": {
+                LETTERS[letter]: {
+                    "runs": self.counts[letter],
+                    "first_seed": self.first_seeds[letter],
+                }
+                for letter in self.letters
+            },
+            "problems": self.problems(),
+        }
+
+
+def results_text(results: Iterable[CellResult]) -> str:
+    """Return results as JSON, a line for each cell, for `results_from_text`."""
+    lines = [
+        json.dumps([*each.cell.key, each.runs, each.first_seeds, each.counts])
+        for each in results
+    ]
+    return "[\n" + ",\n".join(lines) + "\n]\n"
+
+
+def results_from_text(text: str) -> list[CellResult]:
+    """Return the results that `results_text` has written."""
+    return [
+        CellResult(cell_of((row, column)), runs, first_seeds, counts)
+        for row, column, runs, first_seeds, counts in json.loads(text)
+    ]
+
+
+def letters_with_seeds(result: CellResult) -> str:
+    """Return e.g. `L₀ D₂`: the letters, each with the first seed that shows it."""
+    if not result.runs:
+        return "?"
+    found = [
+        letter + str(result.first_seeds[letter]).translate(_SUBSCRIPTS)
+        for letter in result.letters
+    ]
+    return " ".join(found) or "–"
+
+
+def sentence(result: CellResult) -> str:
+    """Return the result of a cell in one sentence."""
+    title, column = result.cell.row.title, result.cell.column.title
+    begin = f"{title}. {column}:"
+    if not result.letters:
+        return f"{begin} nothing is lost, duplicated or reordered in {_runs(result.runs)}."
+    shown = [
+        f"{PHRASES[letter]} (in {result.counts[letter]} of {_runs(result.runs)})"
+        for letter in result.letters
+    ]
+    return f"{begin} {_listed(shown)}."
+
+
+def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
+    """Return the story of one run as lines.
+
+    Args:
+        outcome: a `CellOutcome` as a dictionary.
+    """
+    lines = [f"{cell.row.title}. {cell.column.title}."]
+    for at_s, text in outcome["story"]:
+        lines.append(f"{at_s:8.3f} s  {text}")
+    counts = outcome["counts"]
+    found = [
+        PHRASES[letter]
+        if letter in "TU"
+        else f"{_counted(counts[letter], 'record')} {LETTERS[letter]}"
+        for letter in LETTERS
+        if letter in counts
+    ]
+    lines.append(
+        f"Result: {_listed(found) if found else 'all records are there, once, in order'}"
+    )
+    reason = cell.table.reason(cell.row, cell.column.name)
+    return [*lines, f"Why: {reason}"] if "L" in counts and reason else lines
+
+
+def _runs(count: int) -> str:
+    return _counted(count, "run")
+
+
+def _counted(count: int, noun: str) -> str:
+    return f"{count} {noun}{'' if count == 1 else 's'}"
+
+
+def _listed(items: Sequence[str]) -> str:
+    return " and ".join(filter(None, (", ".join(items[:-1]), items[-1])))

@@ -1,0 +1,260 @@
+"""A producer that pipelines and retries batches as Kafka's Java client does.
+
+No Python client pipelines batches of one partition, and only a pipeline can reorder records.
+Counterpart: Sender, RecordAccumulator and TransactionManager of the Java client.
+
+How it differs from sending each batch once
+    retried-first: Without idempotence, a failed batch returns to the front of the queue. So
+        batches that fail together are sent again in reverse order (RecordAccumulator.reenqueue).
+    retried-in-order: With idempotence, batches are sent again one at a time, in the order of
+        their sequence numbers (shouldStopDrainBatchesForPartition).
+    gap-bumps-epoch: If the leader lacks earlier batches that it has acknowledged, the producer
+        continues with the next epoch and sequence number 0 (KIP-360).
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from dataclasses import dataclass
+from random import Random
+
+from minikafka.bench.matrix.produce_link import ProduceLink
+from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.cluster.remote.remote_cluster import RemoteCluster
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.histories.history import History, Send
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.core.wire.produce import (
+    ProducePartition,
+    ProducePartitionResult,
+    ProduceRequest,
+    ProduceTopic,
+)
+
+__all__ = ["REQUEST_TIMEOUT_S", "RetryingProducer"]
+
+REQUEST_TIMEOUT_S = 3.0
+"""`request.timeout.ms`, a tenth of the default, as is `replica.lag.time.max.ms`."""
+IN_FLIGHT = 5
+"""`max.in.flight.requests.per.connection`."""
+RETRY_S = 0.1
+"""`retry.backoff.ms`; doubled with each attempt."""
+RETRY_S_MAX = 1.0
+"""`retry.backoff.max.ms`."""
+CONNECT_S = 1.0
+"""`socket.connection.setup.timeout.ms`, a tenth of the default."""
+_GAPS = (ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, ErrorCode.UNKNOWN_PRODUCER_ID)
+_TAKEN = (ErrorCode.NONE, ErrorCode.DUPLICATE_SEQUENCE_NUMBER)
+
+
+@dataclass(slots=True, eq=False)
+class _Batch:
+    """One record that has no result yet.
+
+    Args:
+        sequence: -1 until the first attempt, and without idempotence.
+        retry_at_s: virtual time of the next attempt.
+        attempts: number of requests so far.
+    """
+
+    send: Send
+    sequence: int = -1
+    retry_at_s: float = 0.0
+    attempts: int = 0
+
+
+class RetryingProducer:
+    """Writes to partition 0 of a topic, a batch for each record, until it is stopped.
+
+    Args:
+        bootstrap: (host, port) of all brokers.
+        acks: -1 for all, 0 or 1.
+        producer_id: of an idempotent producer; -1 for others.
+
+    Attributes:
+        last_success_s: virtual time of the last record that was reported as written.
+        failures: for each record, its failed attempts as (virtual seconds, error).
+    """
+
+    def __init__(
+        self,
+        bootstrap: list[tuple[str, int]],
+        topic: str,
+        history: History,
+        draws: Random,
+        *,
+        acks: int,
+        producer_id: int,
+    ) -> None:
+        self.last_success_s = 0.0
+        self.failures: dict[bytes, list[tuple[float, str]]] = {}
+        self._bootstrap = bootstrap
+        self._topic = topic
+        self._history = history
+        self._draws = draws
+        self._acks = acks
+        self._producer_id = producer_id
+        self._epoch = 0
+        self._next_sequence = 0
+        self._acknowledged = -1  # the last sequence number
+        self._queue: deque[_Batch] = deque()
+        self._in_flight: list[_Batch] = []
+        self._links: dict[int, ProduceLink] = {}
+        self._leader = -1
+        self._asked: tuple[str, int] | None = None
+        self._ready = asyncio.Event()
+        self._loop = asyncio.get_running_loop()
+
+    @property
+    def idle(self) -> bool:
+        """True if every record has a result."""
+        return not self._queue and not self._in_flight
+
+    def produce(self, value: bytes) -> None:
+        """Add a record to the queue."""
+        send = self._history.invoke_send(
+            "producer", self._topic, 0, value, self._acks, self._now_ms()
+        )
+        self._queue.append(_Batch(send))
+        self._ready.set()
+
+    async def run(self) -> None:
+        """Send batches from the queue in an endless loop."""
+        while True:
+            batch = self._next_batch()
+            if batch is None:
+                self._ready.clear()
+                await self._ready.wait()
+                continue
+            pause_s = batch.retry_at_s - self._loop.time()
+            if pause_s > 0:
+                await asyncio.sleep(pause_s)
+                continue  # another batch may be first now
+            link = self._links.get(self._leader)
+            if link is None or link.lost:
+                await self._connect()
+                continue
+            self._queue.popleft()
+            self._transmit(link, batch)
+
+    def _next_batch(self) -> _Batch | None:
+        """Return the first batch of the queue if it may be sent now."""
+        if not self._queue or len(self._in_flight) >= IN_FLIGHT:
+            return None
+        first = self._queue[0]
+        if first.sequence >= 0 and any(
+            other.sequence < first.sequence for other in self._in_flight
+        ):
+            return None
+        return first
+
+    # --- finding the leader ------------------------------------------------------------------
+
+    async def _connect(self) -> None:
+        """Ask another broker for the leader and connect to it, or wait a little.
+
+        The Java client asks the broker with the fewest requests in flight, which is not the one
+        that has just failed.
+        """
+        others = [each for each in self._bootstrap if each != self._asked]
+        self._asked = others[self._draws.randrange(len(others))]
+        cluster = RemoteCluster([self._asked], CONNECT_S)
+        try:
+            found = await cluster.topic(self._topic)
+            leader = cluster.brokers.get(found.partitions[0].leader)
+            if leader is not None:
+                known = self._links.get(leader.broker_id)
+                if known is None or known.lost:
+                    self._links[leader.broker_id] = await ProduceLink.open(
+                        leader.host, leader.port, "producer", CONNECT_S, self._ready.set
+                    )
+                self._leader = leader.broker_id
+                self._asked = leader.host, leader.port
+                return
+        except (ConnectionLost, KafkaError, OSError):
+            pass
+        finally:
+            await cluster.close()
+        await asyncio.sleep(RETRY_S)
+
+    # --- one request -------------------------------------------------------------------------
+
+    def _transmit(self, link: ProduceLink, batch: _Batch) -> None:
+        if self._producer_id >= 0 and batch.sequence < 0:
+            batch.sequence = self._next_sequence
+            self._next_sequence += 1
+        batch.attempts += 1
+        now_ms = self._now_ms()
+        built = build_batch(
+            [DecodedRecord(0, now_ms, None, batch.send.value)],
+            producer_id=self._producer_id,
+            producer_epoch=self._epoch if self._producer_id >= 0 else -1,
+            base_sequence=batch.sequence,
+        )
+        request = ProduceRequest(
+            None,
+            self._acks,
+            int(REQUEST_TIMEOUT_S * 1000),
+            [ProduceTopic(self._topic, None, [ProducePartition(0, built.view)])],
+        )
+        if not self._acks:
+            link.send(request, lambda _: None)
+            self._succeeded(batch, None)
+            return
+        self._in_flight.append(batch)
+        attempt = batch.attempts
+        link.send(request, lambda result: self._answered(link, batch, result))
+        self._loop.call_later(REQUEST_TIMEOUT_S, self._expire, link, batch, attempt)
+
+    def _expire(self, link: ProduceLink, batch: _Batch, attempt: int) -> None:
+        """Close the connection if the response is late, as the Java client does."""
+        if batch in self._in_flight and batch.attempts == attempt and not link.lost:
+            link.close()
+
+    def _answered(
+        self, link: ProduceLink, batch: _Batch, result: ProducePartitionResult | None
+    ) -> None:
+        self._in_flight.remove(batch)
+        self._ready.set()
+        code = ErrorCode.NETWORK_EXCEPTION if result is None else ErrorCode(result.error_code)
+        if result is not None and code in _TAKEN:
+            self._acknowledged = max(self._acknowledged, batch.sequence)
+            self._succeeded(batch, result.base_offset if result.base_offset >= 0 else None)
+            return
+        failures = self.failures.setdefault(batch.send.value, [])
+        failures.append((self._loop.time(), code.name))
+        backoff_s = min(RETRY_S * 2 ** (batch.attempts - 1), RETRY_S_MAX)
+        batch.retry_at_s = self._loop.time() + backoff_s
+        self._requeue(batch)
+        if code in _GAPS:
+            if batch.sequence == self._acknowledged + 1:
+                self._bump_epoch()
+        elif not link.lost and code != ErrorCode.NOT_ENOUGH_REPLICAS:
+            self._leader = -1  # the leader may have changed
+
+    def _succeeded(self, batch: _Batch, offset: int | None) -> None:
+        self.last_success_s = self._loop.time()
+        self._history.ok(batch.send, offset, self._now_ms())
+
+    def _requeue(self, batch: _Batch) -> None:
+        self._queue.appendleft(batch)
+        if batch.sequence >= 0:
+            retried = [each for each in self._queue if each.sequence >= 0]
+            new = [each for each in self._queue if each.sequence < 0]
+            retried.sort(key=lambda each: each.sequence)
+            self._queue = deque([*retried, *new])
+
+    def _bump_epoch(self) -> None:
+        """Number all batches without a result from 0, in the next epoch."""
+        self._epoch += 1
+        self._acknowledged = -1
+        numbered = [*self._in_flight, *(each for each in self._queue if each.sequence >= 0)]
+        numbered.sort(key=lambda each: each.sequence)
+        for sequence, batch in enumerate(numbered):
+            batch.sequence = sequence
+        self._next_sequence = len(numbered)
+
+    def _now_ms(self) -> int:
+        return int(self._loop.time() * 1000)

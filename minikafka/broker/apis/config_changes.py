@@ -1,0 +1,129 @@
+"""Changes configs for AlterConfigs and IncrementalAlterConfigs.
+
+The broker that receives the request rejects invalid resources: resources or configs that are named
+twice, null values, and changes of another broker. It forwards the others to the active controller,
+which accepts or rejects each resource as a whole. Counterpart: kafka.server.ConfigAdminManager.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from minikafka.broker.apis.permissions import config_refusal
+from minikafka.broker.context import RequestContext
+from minikafka.broker.forwarding import forward
+from minikafka.broker.loggers import change_levels
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.configs import ConfigRefusal, preprocess
+from minikafka.core.metadata.controller_commands import (
+    AlterConfigs,
+    ConfigResource,
+    ResourceResult,
+)
+from minikafka.core.metadata.image_parts import BROKER_LOGGER_RESOURCE
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["change_configs", "result_of"]
+
+
+async def change_configs(
+    command: AlterConfigs,
+    context: RequestContext,
+    api_key: ApiKey,
+    request_of: Callable[[AlterConfigs], Shape],
+) -> Shape:
+    """Change configs and return the response, with a result for each resource in their order.
+
+    Args:
+        command: the changes that the client requests.
+        context: of the client's request.
+        api_key: the API of the request.
+        request_of: makes a request of that API, for the controller.
+    """
+    broker = context.broker
+    # A forwarding broker has already checked that the request names that broker.
+    receiver = None if context.from_broker else broker.node_id
+    refusals: list[ConfigRefusal | None] = []
+    checks = preprocess(
+        broker.image,
+        command.resources,
+        receiver,
+        replaces=command.replaces,
+        may_change_brokers=context.may(
+            Operation.ALTER_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME
+        ),
+    )
+    for resource, refusal in zip(command.resources, checks, strict=True):
+        if refusal is None:
+            error = config_refusal(
+                context, Operation.ALTER_CONFIGS, resource.resource_type, resource.name
+            )
+            refusal = None if error is None else ConfigRefusal(error.code, error.message)
+        if refusal is None and resource.resource_type == BROKER_LOGGER_RESOURCE:
+            refusal = _loggers_changed(resource, context, command.validate_only)
+        refusals.append(refusal)
+    checked = list(zip(command.resources, refusals, strict=True))
+    left = tuple(resource for resource, refusal in checked if refusal is None)
+    decided: Sequence[ResourceResult] = ()
+    if left:
+        remaining = AlterConfigs(left, command.validate_only, command.replaces)
+        decided = await _decided(remaining, context, api_key, request_of)
+    outcomes = {
+        (each.resource_type, each.name): ConfigRefusal(each.error, each.message)
+        for each in decided
+    }
+    return {
+        "responses": [
+            result_of(each, refusal or outcomes[each.resource_type, each.name])
+            for each, refusal in checked
+        ]
+    }
+
+
+def result_of(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
+    """Return the result of one resource, which has the same fields in both APIs."""
+    return {
+        "error_code": outcome.error,
+        "error_message": outcome.message,
+        "resource_type": resource.resource_type,
+        "resource_name": resource.name,
+    }
+
+
+def _loggers_changed(
+    resource: ConfigResource, context: RequestContext, validate_only: bool
+) -> ConfigRefusal:
+    """Change levels of loggers; the controller is not involved."""
+    node_id = context.broker.node_id
+    try:
+        change_levels(node_id, resource.name, resource.ops, validate_only=validate_only)
+    except KafkaError as error:
+        return ConfigRefusal(error.code, error.message)
+    return ConfigRefusal(ErrorCode.NONE, None)
+
+
+async def _decided(
+    command: AlterConfigs,
+    context: RequestContext,
+    api_key: ApiKey,
+    request_of: Callable[[AlterConfigs], Shape],
+) -> Sequence[ResourceResult]:
+    broker = context.broker
+    if broker.is_controller:
+        return await broker.quorum.decide(
+            lambda controller, _: controller.alter_configs(command)
+        )
+    version = context.api_version
+    request = build_request(api_key, version, request_of(command))
+    answer = await forward(broker.services, api_key, version, request, context.forwarded_client)
+    return [
+        ResourceResult(
+            each.resource_type,
+            each.resource_name,
+            ErrorCode(each.error_code),
+            each.error_message,
+        )
+        for each in answer.responses
+    ]

@@ -1,0 +1,499 @@
+"""Passes frames to their handlers; the only module that turns errors into responses.
+
+The dispatcher handles framing and versions, and finds handlers in the registry. It has code for
+only one API: it answers ApiVersions requests in unknown versions. Counterpart:
+KafkaRequestHandler and KafkaApis.handle.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Coroutine, Mapping, Sequence
+from types import CoroutineType
+from typing import TYPE_CHECKING, Any
+
+from minikafka.broker.apis.registry import REGISTERED, CloseConnection, Registration
+from minikafka.broker.broker import Broker
+from minikafka.broker.context import RequestContext
+from minikafka.broker.forwarding import forward
+from minikafka.broker.net.connection import Connection, Slot
+from minikafka.broker.net.links import LinkTable
+from minikafka.broker.requests.client_traffic import ClientTraffic
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.codec import (
+    RequestHeader,
+    decode_header,
+    decode_request,
+    encode_response,
+)
+from minikafka.core.wire.framing import FrameError
+from minikafka.core.wire.releases import get_release
+from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.versions import SERVED, ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.broker.apis.fault_injection import FaultInjector, FaultyRequest
+    from minikafka.broker.requests.fault_rules import ActiveFault
+    from minikafka.core.wire.primitives import Buffer
+
+__all__ = ["MANAGEMENT_CLIENT", "Dispatcher", "as_object"]
+
+logger = logging.getLogger(__name__)
+
+MANAGEMENT_CLIENT = "minikafka-management"
+"""Client id of the cluster's own methods, whose requests skip fault rules and the journal."""
+
+_HAND_WRITTEN = frozenset((ApiKey.PRODUCE, ApiKey.FETCH))
+_INTERNAL = frozenset(key for key in ApiKey if key.internal)
+_EVERY_VERSION = {key: range(row.min, row.max + 1) for key, row in SERVED.items()}
+
+
+class Dispatcher:
+    """All requests of one broker, from sockets and from inside the process.
+
+    Args:
+        traffic: records the requests of clients, and has their fault rules.
+        links: delays and cuts the data of clients; None if another part does that.
+    """
+
+    def __init__(
+        self,
+        broker: Broker,
+        traffic: ClientTraffic | None = None,
+        links: LinkTable | None = None,
+    ) -> None:
+        self._broker = broker
+        self._traffic = traffic or ClientTraffic()
+        self._injector: FaultInjector | None = None
+        self._links = links
+        self._release = get_release(broker.config.release)
+        self._authorizer = broker.authorizer
+
+    def on_frame(
+        self,
+        frame: memoryview,
+        connection: Connection,
+        slot: Slot,
+        *,
+        listener: str = "",
+        from_broker: bool = False,
+        arrived: bool = False,
+    ) -> None:
+        """Answer one frame, now or later; malformed and unserved ones close the connection.
+
+        Args:
+            listener: name of the listener of the connection.
+            from_broker: True also allows the requests that only brokers send.
+            arrived: True if the frame has passed the link between client and broker.
+        """
+        try:
+            header = decode_header(frame)
+            if self._links is not None and not (from_broker or arrived):
+                if connection.client_id is None:
+                    connection.client_id = header.client_id or ""
+                    self._links.meet(connection.client_id)
+                if self._links.has_client_links:
+                    self._pass_link(self._links, frame, connection, slot, listener)
+                    return
+            key, version = header.api_key, header.api_version
+            served = _EVERY_VERSION if from_broker else self._release.served
+            if version not in served.get(key, ()):
+                self._unserved(header, slot)
+                return
+            registration = REGISTERED[key]
+            request = decode_request(key, version, frame, header.body_position)
+        except FrameError as error:
+            slot.refuse(f"it sent an invalid request: {error}")
+            return
+        context = RequestContext(
+            self._broker,
+            version,
+            header.client_id,
+            connection.number,
+            self._broker.clock.monotonic_ms(),
+            from_broker,
+            connection.peer_host,
+            listener,
+            connection.peer_port,
+            connection.session,
+            None if from_broker else self._authorizer,
+        )
+        client_frame = None if from_broker else frame
+        if client_frame is not None and self._traffic.rules is not None:
+            faulty = self._faulty(registration, request, context, connection)
+            if faulty is not None:
+                self._run_faulty(faulty, header, client_frame, slot)
+                return
+        result = self._run(registration, request, context)
+        if isinstance(result, Deferred):
+            self._answer_later(header, request, result, connection, slot, client_frame)
+        else:
+            self._send(header, request, result, slot, client_frame)
+
+    def _answer_later(
+        self,
+        header: RequestHeader,
+        request: Any,
+        result: Deferred[Any],
+        connection: Connection,
+        slot: Slot,
+        client_frame: memoryview | None,
+    ) -> None:
+        """Respond when the value is set; until then a client's next request may have to wait."""
+        mutes = (
+            client_frame is not None
+            and not result.done
+            and self._acts_later(header.api_key, request)
+        )
+        if mutes:
+            connection.mute()
+
+        def finish(done: Deferred[Any]) -> None:
+            self._answer(header, request, done, slot, client_frame)
+            if mutes:
+                connection.unmute()
+
+        result.on_done(finish)
+
+    def _acts_later(self, key: int, request: Any) -> bool:
+        """Return True if the next request of the connection could overtake this one.
+
+        DIVERGENCE(requests-overlap): other waiting requests do not hold back the next one.
+        """
+        if key == ApiKey.PRODUCE:
+            name = request.transactional_id
+            return name is not None and self._broker.verifier.is_under_way(name)
+        return key != ApiKey.FETCH
+
+    def _pass_link(
+        self,
+        links: LinkTable,
+        frame: memoryview,
+        connection: Connection,
+        slot: Slot,
+        listener: str,
+    ) -> None:
+        """Handle a frame when it has passed the link from its client."""
+
+        def arrive() -> None:
+            if not slot.closed:
+                self.on_frame(frame, connection, slot, listener=listener, arrived=True)
+
+        assert connection.client_id is not None
+        links.deliver(
+            connection.client_id, self._broker.node_id, connection.when_unmuted, arrive
+        )
+
+    def call(
+        self,
+        api_key: int,
+        version: int,
+        request: object,
+        *,
+        client_id: str,
+        from_broker: bool = False,
+    ) -> Deferred[Any]:
+        """Answer one request given as an object, with a response object of `version`.
+
+        An error of the whole request becomes a response if the API has a field for it;
+        otherwise the value fails with the `KafkaError`, or with `CloseConnection`.
+        """
+        if api_key in _INTERNAL and not from_broker:
+            refused: Deferred[Any] = Deferred()
+            refused.fail(CloseConnection(f"api key {api_key} is for brokers"))
+            return refused
+        now_ms = self._broker.clock.monotonic_ms()
+        context = RequestContext(self._broker, version, client_id, 0, now_ms, from_broker)
+        registration = REGISTERED[api_key]
+        if from_broker or client_id == MANAGEMENT_CLIENT:
+            return self._call(registration, request, context)
+        return self._call_of_client(registration, request, context)
+
+    def _call(
+        self, registration: Registration, request: Any, context: RequestContext
+    ) -> Deferred[Any]:
+        """Run a request that came as an object."""
+        api_key, version = registration.key, context.api_version
+        from_broker = context.from_broker
+        result = self._run(registration, request, context)
+        if self._broker.observer is not None:
+            result = self._observed(api_key, version, request, result, from_broker)
+        waits = isinstance(result, Deferred)
+        if waits and api_key in _HAND_WRITTEN and not result.done:
+            # A waiting produce or fetch is never refused as a whole, and needs no conversion.
+            waiting: Deferred[Any] = result
+            return waiting
+        answer: Deferred[Any] = Deferred()
+        if not waits:
+            answer.set(as_object(api_key, version, result))
+            return answer
+
+        def finish(done: Deferred[Any]) -> None:
+            try:
+                value = self._result(registration, request, version, done)
+            except Exception as error:
+                # `on_error` fails, too, if the request object is malformed.
+                answer.fail(error)
+                return
+            answer.set(as_object(api_key, version, value))
+
+        result.on_done(finish)
+        return answer
+
+    def _call_of_client(
+        self, registration: Registration, request: Any, context: RequestContext
+    ) -> Deferred[Any]:
+        """Answer a request that a client in this process sent as an object."""
+        header = RequestHeader(registration.key, context.api_version, 0, context.client_id, 0)
+        faulty = self._faulty(registration, request, context, None)
+        if faulty is None:
+            answer = self._call(registration, request, context)
+        else:
+            answer = self._get_injector().run(faulty)
+        faults = () if faulty is None else faulty.injection.faults
+        later: Deferred[Any] = Deferred()
+
+        def record(done: Deferred[Any]) -> None:
+            journal, broker = self._traffic.journal, self._broker.node_id
+            try:
+                response = done.result()
+            except BaseException as error:
+                journal.add_call(broker, header, request, None, faults)
+                later.fail(error)
+                return
+            journal.add_call(broker, header, request, response, faults)
+            later.set(response)
+
+        answer.on_done(record)
+        return later
+
+    def _get_injector(self) -> FaultInjector:
+        if self._injector is None:
+            # Imported with the first fault rule.
+            from minikafka.broker.apis.fault_injection import FaultInjector
+
+            assert self._traffic.rules is not None
+            self._injector = FaultInjector(self._broker, self._traffic.rules, self._answer_of)
+        return self._injector
+
+    def _faulty(
+        self,
+        registration: Registration,
+        request: Any,
+        context: RequestContext,
+        connection: Connection | None,
+    ) -> FaultyRequest | None:
+        """Return a request with the faults that it meets, or None if no rule fires."""
+        if self._traffic.rules is None or not self._traffic.rules.active:
+            return None
+        from minikafka.broker.apis.fault_injection import FaultyRequest
+
+        injection = self._get_injector().decide(registration.key, request, context.client_id)
+        if injection is None:
+            return None
+        return FaultyRequest(injection, registration, request, context, connection)
+
+    def _run_faulty(
+        self, faulty: FaultyRequest, header: RequestHeader, frame: memoryview, slot: Slot
+    ) -> None:
+        """Answer a request from a socket as the fault rules decide."""
+        request, faults = faulty.request, faulty.injection.faults
+        journal, broker = self._traffic.journal, self._broker.node_id
+
+        def finish(done: Deferred[Any]) -> None:
+            try:
+                response = done.result()
+            except (KafkaError, CloseConnection, asyncio.CancelledError) as error:
+                logger.debug("closing a connection: %s", error)
+                journal.add_frame(broker, header, frame, request, None, None, faults)
+                slot.hang_up()
+                return
+            self._reply(header, request, response, slot, frame, faults)
+
+        self._get_injector().run(faulty).on_done(finish)
+
+    def _answer_of(self, faulty: FaultyRequest) -> Deferred[Any]:
+        """Run a request; the value is its response object, or None for a request without one."""
+        answer: Deferred[Any] = Deferred()
+        registration, request = faulty.registration, faulty.request
+        version = faulty.context.api_version
+
+        def finish(done: Deferred[Any]) -> None:
+            try:
+                value = self._result(registration, request, version, done)
+            except (KafkaError, CloseConnection) as error:
+                answer.fail(error)
+                return
+            observer = self._broker.observer
+            if observer is not None and faulty.keeps_answer:
+                observer.answered(registration.key, version, request, value, False)
+            answer.set(as_object(registration.key, version, value))
+
+        result = self._run(registration, request, faulty.context)
+        if not isinstance(result, Deferred):
+            value, result = result, Deferred()
+            result.set(value)
+        result.on_done(finish)
+        return answer
+
+    def _observed(
+        self, api_key: int, version: int, request: Any, result: Any, from_broker: bool
+    ) -> Any:
+        """Return the value of `result` unchanged, after passing it to the observer."""
+        observer = self._broker.observer
+        assert observer is not None
+        if not isinstance(result, Deferred):
+            observer.answered(api_key, version, request, result, from_broker)
+            return result
+        later: Deferred[Any] = Deferred()
+
+        def observe(done: Deferred[Any]) -> None:
+            try:
+                value = done.result()
+            except BaseException as error:
+                later.fail(error)
+                return
+            observer.answered(api_key, version, request, value, from_broker)
+            later.set(value)
+
+        result.on_done(observe)
+        return later
+
+    def _run(self, registration: Registration, request: Any, context: RequestContext) -> Any:
+        """Return the handler's value or a `Deferred` of it; an error is a failed `Deferred`."""
+        try:
+            if registration.controller and not self._broker.is_controller:
+                if context.from_broker:
+                    # Do not forward a broker's request: that broker must find the controller.
+                    raise KafkaError(ErrorCode.NOT_CONTROLLER)
+                return self._broker.work.spawn(
+                    forward(
+                        self._broker.services,
+                        registration.key,
+                        context.api_version,
+                        request,
+                        context.forwarded_client,
+                    )
+                )
+            result = registration.handler(request, context)
+            if isinstance(result, CoroutineType):
+                coroutine: Coroutine[Any, Any, Any] = result
+                return self._broker.work.spawn(coroutine)
+            return result
+        except Exception as error:
+            failed: Deferred[Any] = Deferred()
+            failed.fail(error)
+            return failed
+
+    def _answer(
+        self,
+        header: RequestHeader,
+        request: Any,
+        done: Deferred[Any],
+        slot: Slot,
+        client_frame: memoryview | None,
+    ) -> None:
+        registration = REGISTERED[header.api_key]
+        try:
+            value = self._result(registration, request, header.api_version, done)
+        except (KafkaError, CloseConnection) as error:
+            logger.debug("closing a connection: %s", error)
+            if client_frame is not None:
+                self._traffic.journal.add_frame(
+                    self._broker.node_id, header, client_frame, request, None, None
+                )
+            slot.close()
+            return
+        self._send(header, request, value, slot, client_frame)
+
+    def _result(
+        self, registration: Registration, request: Any, version: int, done: Deferred[Any]
+    ) -> Any:
+        """Return the handler's value or its error response; raise if the API has none."""
+        try:
+            return done.result()
+        except KafkaError as error:
+            refusal = error
+        except (CloseConnection, asyncio.CancelledError) as error:
+            raise CloseConnection(str(error)) from error
+        except Exception as error:
+            if isinstance(error, MemoryError):
+                # The command line's exception handler ends the process.
+                context = {"message": f"{registration.key.name} failed", "exception": error}
+                asyncio.get_running_loop().call_exception_handler(context)
+            else:
+                logger.exception("%s failed", registration.key.name)
+            if self._broker.observer is not None:
+                self._broker.observer.failed(registration.key, error)
+            refusal = KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, type(error).__name__)
+        if registration.on_error is None:
+            raise refusal
+        return registration.on_error(request, refusal, version)
+
+    def _send(
+        self,
+        header: RequestHeader,
+        request: Any,
+        value: Any,
+        slot: Slot,
+        client_frame: memoryview | None,
+    ) -> None:
+        """Send a response.
+
+        Args:
+            client_frame: the request; None if a broker sent it.
+        """
+        if slot.closed:
+            return
+        observer = self._broker.observer
+        if observer is not None:
+            from_broker = client_frame is None
+            observer.answered(header.api_key, header.api_version, request, value, from_broker)
+        self._reply(header, request, value, slot, client_frame)
+
+    def _reply(
+        self,
+        header: RequestHeader,
+        request: Any,
+        value: Any,
+        slot: Slot,
+        client_frame: memoryview | None,
+        faults: Sequence[ActiveFault] = (),
+    ) -> None:
+        """Encode a response, pass it to the connection and record it."""
+        if value is None:
+            buffers: Sequence[Buffer] = ()
+            response = None
+        else:
+            key, version = header.api_key, header.api_version
+            response = as_object(key, version, value)
+            buffers = encode_response(key, version, header.correlation_id, response)
+        links = self._links
+        if links is not None and links.has_client_links and client_frame is not None:
+            links.deliver(self._broker.node_id, header.client_id or "", slot.answer, buffers)
+        else:
+            slot.answer(buffers)
+        if client_frame is not None:
+            self._traffic.journal.add_frame(
+                self._broker.node_id, header, client_frame, request, buffers, response, faults
+            )
+
+    def _unserved(self, header: RequestHeader, slot: Slot) -> None:
+        """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""
+        if header.api_key != ApiKey.API_VERSIONS:
+            slot.close()
+            return
+        # Imported here because a cluster that no client connects to does not need it.
+        from minikafka.broker.apis.k18_api_versions import unsupported_version
+
+        response = build_response(ApiKey.API_VERSIONS, 0, unsupported_version(self._release))
+        slot.answer(encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response))
+
+
+def as_object(api_key: int, version: int, value: Any) -> Any:
+    """Convert a handler's value to the response object that a decoding client would get."""
+    if api_key not in _HAND_WRITTEN and isinstance(value, Mapping):
+        return build_response(api_key, version, value)
+    return value

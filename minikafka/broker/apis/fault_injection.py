@@ -1,0 +1,323 @@
+"""Carries out the fault rules that a client's request meets.
+
+Rules of this file
+    An error without `after` prevents the effect of the request: the handler gets the request
+    without the parts that fail, and the errors are added to its response.
+    Fetch is the exception, because reading has no effect and a fetch session counts its
+    requests: the handler reads everything, and the errors replace the records.
+    A request that waits, is throttled or loses its response mutes its connection, as every
+    request does in Kafka. So later requests take effect after that request, or never.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
+
+from msgspec import structs
+
+from minikafka.broker.apis.registry import CloseConnection, Registration
+from minikafka.broker.context import RequestContext
+from minikafka.broker.purgatory import Alarm, Condition, settled
+from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules, Injection, PartError
+from minikafka.broker.requests.request_parts import Part, parts_of, without
+from minikafka.broker.requests.response_errors import (
+    INJECTED,
+    errors_for,
+    has_place_for,
+    merged,
+)
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.message_fields import changed
+from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.throttle_time import with_throttle_ms
+from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.broker.broker import Broker
+
+__all__ = ["Answer", "FaultInjector", "FaultyRequest", "Muted"]
+
+# Kafka answers these requests with errors per partition or topic. Their responses have no error
+# for the whole request, or only one that clients expect in rare cases.
+_ALWAYS_IN_PARTS = (ApiKey.PRODUCE, ApiKey.FETCH, ApiKey.METADATA)
+_WHOLE_ERRORS = (
+    ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
+    ErrorCode.INVALID_FETCH_SESSION_EPOCH,
+    ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR,
+    ErrorCode.REBOOTSTRAP_REQUIRED,
+)
+_WITH_TOPIC_ERRORS = (ApiKey.METADATA, ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+# Longer than any test: a held request waits until its rule is released or the broker stops.
+_HELD_MS = 10 * 365 * 86_400_000
+
+
+class Muted(Protocol):
+    """A connection whose next requests can wait."""
+
+    closed: bool
+
+    def mute(self) -> None:
+        """Handle no further request until `unmute`."""
+        ...
+
+    def unmute(self) -> None:
+        """Continue with the requests that arrived meanwhile."""
+        ...
+
+
+@dataclass(frozen=True, slots=True)
+class FaultyRequest:
+    """A request that meets fault rules.
+
+    Attributes:
+        connection: None if the client is in this process.
+    """
+
+    injection: Injection
+    registration: Registration
+    request: Any
+    context: RequestContext
+    connection: Muted | None
+
+    @property
+    def key(self) -> ApiKey:
+        """The API."""
+        return self.registration.key
+
+    @property
+    def keeps_answer(self) -> bool:
+        """True if the client gets the broker's own answer, perhaps late."""
+        gone = self.connection is not None and self.connection.closed
+        return not self.injection.errors and self.injection.dropped is None and not gone
+
+
+Answer: TypeAlias = Callable[[FaultyRequest], Deferred[Any]]
+"""Runs a request; the value is the response object, or None for a request without a response."""
+
+
+class FaultInjector:
+    """Applies the fault rules of a cluster to the requests of one broker.
+
+    Args:
+        answer: runs a request without faults.
+    """
+
+    def __init__(self, broker: Broker, rules: FaultRules, answer: Answer) -> None:
+        self._broker = broker
+        self._rules = rules
+        self._answer = answer
+
+    def decide(self, key: ApiKey, request: Any, client_id: str | None) -> Injection | None:
+        """Return what the rules do to a request, or None if no rule fires."""
+        return self._rules.decide(
+            key, self._broker.node_id, client_id, lambda: self._parts(key, request)
+        )
+
+    def _parts(self, key: ApiKey, request: Any) -> Sequence[Part]:
+        """Return the parts of a request, with the names and ids of topics that exist."""
+        found = dict.fromkeys(map(self._resolved, parts_of(request)))
+        if key == ApiKey.FETCH:
+            session = self._broker.fetch_sessions.peek(request.session_id)
+            for target in () if session is None else session.targets.values():
+                part = Part(None, None, target.topic, target.topic_id, target.index)
+                found[self._resolved(part)] = None
+        return tuple(found)
+
+    def _resolved(self, part: Part) -> Part:
+        image = self._broker.image
+        if part.topic is None and part.topic_id is not None:
+            return part._replace(topic=image.topic_names.get(part.topic_id))
+        if part.topic is not None and part.topic_id is None:
+            topic = image.topics.get(part.topic)
+            return part if topic is None else part._replace(topic_id=topic.topic_id)
+        return part
+
+    def run(self, faulty: FaultyRequest) -> Deferred[Any]:
+        """Run a request with its faults; the value is a response object, or None without one."""
+        injection, connection = faulty.injection, faulty.connection
+        waits = any(fault.rule.delay or fault.rule.hold for fault in injection.faults)
+        if connection is None or not (waits or injection.dropped or injection.throttle_s):
+            return (
+                self._broker.work.spawn(self._slowly(faulty)) if waits else self._effect(faulty)
+            )
+        connection.mute()
+        answer = (
+            self._broker.work.spawn(self._slowly(faulty)) if waits else self._effect(faulty)
+        )
+        return answer if injection.dropped else self._unmuting(answer, faulty)
+
+    def _unmuting(self, answer: Deferred[Any], faulty: FaultyRequest) -> Deferred[Any]:
+        """Return the same value; the connection continues after the response, or later."""
+        later: Deferred[Any] = Deferred()
+        throttle_s, connection = faulty.injection.throttle_s, faulty.connection
+        assert connection is not None
+
+        def pass_on(done: Deferred[Any]) -> None:
+            try:
+                value = done.result()
+            except BaseException as error:  # noqa: BLE001 - passed on to the listener
+                later.fail(error)
+                return
+            later.set(value)
+            if throttle_s:
+                deadline_ms = self._broker.clock.monotonic_ms() + round(throttle_s * 1000)
+                alarm = Alarm(deadline_ms, connection.unmute)
+                self._broker.purgatory.watch(alarm, (), deadline_ms)
+            else:
+                connection.unmute()
+
+        answer.on_done(pass_on)
+        return later
+
+    async def _slowly(self, faulty: FaultyRequest) -> Any:
+        await self._wait(faulty.injection, after=False)
+        now_ms = self._broker.clock.monotonic_ms()
+        late = replace(faulty, context=structs.replace(faulty.context, received_ms=now_ms))
+        value = await settled(self._effect(late))
+        await self._wait(faulty.injection, after=True)
+        return value
+
+    async def _wait(self, injection: Injection, *, after: bool) -> None:
+        purgatory = self._broker.purgatory
+        delay_s = injection.delay_s(after=after)
+        if delay_s:
+            await purgatory.pause(round(delay_s * 1000))
+        for fault in injection.holding(after=after):
+            await settled(purgatory.wait(*self._released(fault)))
+
+    def _released(
+        self, fault: ActiveFault
+    ) -> tuple[Callable[[], bool], tuple[Condition, ...], int]:
+        """Return the arguments of `Purgatory.wait` for the end of a hold."""
+        condition = Condition(fault)
+        fault.on_release.append(condition.wake)
+        deadline_ms = self._broker.clock.monotonic_ms() + _HELD_MS
+        return lambda: fault.released, (condition,), deadline_ms
+
+    def _effect(self, faulty: FaultyRequest) -> Deferred[Any]:
+        """Run the request as far as the rules let it, and write their errors into the response."""
+        injection, version = faulty.injection, faulty.context.api_version
+        dropped = injection.dropped
+        if dropped is not None and not dropped.after:
+            return _closing(dropped)
+        whole = next((e for e in injection.errors if _is_whole(e, faulty.key, version)), None)
+        if whole is not None and not whole.rule.after:
+            return _refusal(whole, faulty)
+        if whole is None and injection.errors:
+            answer = self._in_parts(faulty)
+        else:
+            answer = self._answer(faulty)
+
+        def finish(response: Any) -> Any:
+            if dropped is not None:
+                raise CloseConnection(str(dropped))
+            if whole is not None:
+                return _refusal(whole, faulty).result()
+            if injection.throttle_s:
+                return with_throttle_ms(response, round(injection.throttle_s * 1000))
+            return response
+
+        return mapped(answer, finish)
+
+    def _in_parts(self, faulty: FaultyRequest) -> Deferred[Any]:
+        """Run the request without the parts that fail, and add their errors to the response."""
+        key, version = faulty.key, faulty.context.api_version
+        request, errors = faulty.request, faulty.injection.errors
+        everything = self._parts(key, request)
+        failing = [
+            (error, everything if error.parts is None else error.parts) for error in errors
+        ]
+        rest, left = self._rest(faulty, failing)
+
+        def add(response: Any) -> Any:
+            if response is None:
+                raise CloseConnection("a batch with acks=0 was rejected")
+            for error, parts in failing:
+                if error.open_ended or not everything:
+                    parts = [part for part in parts_of(response) if error.rule.wants(part)]
+                placed = dict.fromkeys(_placed(error, key, version, part) for part in parts)
+                wrong = errors_for(key, version, tuple(placed), error.code)
+                response = merged(response, wrong)
+                if key == ApiKey.FETCH:
+                    self._offer_again(response.session_id, parts)
+            return response
+
+        if left:
+            return mapped(self._answer(replace(faulty, request=rest)), add)
+        answer: Deferred[Any] = Deferred()
+        unanswered = key == ApiKey.PRODUCE and request.acks == 0
+        answer.set(None if unanswered else errors_for(key, version, (), ErrorCode.NONE))
+        return mapped(answer, add)
+
+    def _rest(
+        self, faulty: FaultyRequest, failing: Sequence[tuple[PartError, Sequence[Part]]]
+    ) -> tuple[Any, bool]:
+        """Return the request to run, and False if nothing is left of it."""
+        key, request = faulty.key, faulty.request
+        if key == ApiKey.FETCH:
+            return changed(request, max_wait_ms=0), True
+        gone = {
+            part
+            for error, parts in failing
+            if not error.rule.after and not error.open_ended
+            for part in parts
+        }
+        if not gone or (key == ApiKey.METADATA and faulty.context.api_version == 0):
+            # Version 0 of Metadata returns all topics if the request names none.
+            return request, True
+        rest, left = without(request, lambda part: self._resolved(part) in gone)
+        return rest, left or key == ApiKey.METADATA
+
+    def _offer_again(self, session_id: int, parts: Collection[Part]) -> None:
+        """Let a fetch session read partitions again whose records an error has replaced."""
+        session = self._broker.fetch_sessions.peek(session_id)
+        if session is None:
+            return
+        for key, target in session.targets.items():
+            if any(
+                part.partition == target.index
+                and (part.topic == target.topic or part.topic_id == target.topic_id)
+                for part in parts
+            ):
+                target.cached_high_watermark = -1
+                session.dirty[key] = target
+
+
+def _is_whole(error: PartError, key: ApiKey, version: int) -> bool:
+    """Return True if the response has one error for the whole request."""
+    if error.parts is None:
+        return key not in _ALWAYS_IN_PARTS or error.code in _WHOLE_ERRORS
+    return not error.open_ended and not has_place_for(key, version, error.parts)
+
+
+def _closing(rule: FaultRule) -> Deferred[Any]:
+    answer: Deferred[Any] = Deferred()
+    answer.fail(CloseConnection(str(rule)))
+    return answer
+
+
+def _refusal(error: PartError, faulty: FaultyRequest) -> Deferred[Any]:
+    """Return the API's own response to a request that fails as a whole."""
+    on_error, version = faulty.registration.on_error, faulty.context.api_version
+    if on_error is None:
+        return _closing(error.rule)
+    refused = on_error(faulty.request, KafkaError(error.code, INJECTED), version)
+    answer: Deferred[Any] = Deferred()
+    is_shape = isinstance(refused, Mapping)
+    answer.set(build_response(faulty.key, version, refused) if is_shape else refused)
+    return answer
+
+
+def _placed(error: PartError, key: ApiKey, version: int, part: Part) -> Part:
+    """Return the topic or group of a partition if the rule fails it as a whole."""
+    rule = error.rule
+    if key in _WITH_TOPIC_ERRORS and rule.partition is None:
+        return part._replace(partition=None)
+    if not rule.names_place and (part.group is not None or part.transactional_id is not None):
+        outer = Part(part.group, part.transactional_id)
+        return outer if has_place_for(key, version, (outer,)) else part
+    return part

@@ -1,0 +1,258 @@
+"""Helpers for the APIs of groups. Counterpart: parts of GroupCoordinatorService."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from functools import partial
+from typing import Any, TypeVar
+
+from minikafka.broker.apis.permissions import (
+    NOT_ASKED,
+    check_permission,
+    refused_topics,
+    shown_operations,
+)
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.assignable_topics import Partitions
+from minikafka.core.groups.group_commands import (
+    ConsumerHeartbeatAnswer,
+    ShareHeartbeatAnswer,
+)
+from minikafka.core.groups.group_coordinator import GroupCoordinator
+from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
+from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+
+__all__ = [
+    "assigned_topics",
+    "check_description",
+    "check_group_id",
+    "check_protocol",
+    "check_subscription",
+    "describe_groups",
+    "describe_refused",
+    "heartbeat_shape",
+    "note_member",
+    "respond_on_failure",
+    "shown_host",
+    "topic_filter",
+    "unknown_partitions",
+]
+
+T = TypeVar("T")
+
+
+def check_group_id(group_id: str) -> None:
+    """Raise KafkaError INVALID_GROUP_ID if the group id is empty."""
+    if not group_id:
+        raise KafkaError(ErrorCode.INVALID_GROUP_ID)
+
+
+def check_description(context: RequestContext, group_id: str) -> None:
+    """Raise KafkaError if the client may not describe the group, or if the id is empty."""
+    check_permission(context, Operation.DESCRIBE, ResourceType.GROUP, group_id)
+    check_group_id(group_id)
+
+
+def check_subscription(context: RequestContext, names: Iterable[str] | None) -> None:
+    """Raise KafkaError if the client may not describe a topic that it subscribes to."""
+    if refused_topics(context, Operation.DESCRIBE, names or ()):
+        # Kafka sends no message here.
+        raise KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+
+
+def topic_filter(context: RequestContext) -> Callable[[str], bool] | None:
+    """Return whether the client may describe a topic, or None without an authorizer."""
+    if context.authorizer is None:
+        return None
+    return partial(context.may, Operation.DESCRIBE, ResourceType.TOPIC)
+
+
+_FEATURES = {"consumer": "group.version", "streams": "streams.version"}
+
+
+def check_protocol(context: RequestContext, name: str) -> None:
+    """Raise KafkaError UNSUPPORTED_VERSION if the cluster does not have this rebalance protocol."""
+    protocols = context.broker.config.value("group.coordinator.rebalance.protocols")
+    assert isinstance(protocols, tuple)
+    if name not in protocols or not context.broker.image.feature_level(_FEATURES[name]):
+        raise KafkaError(ErrorCode.UNSUPPORTED_VERSION)
+
+
+def note_member(context: RequestContext, group_id: str, member_id: str) -> None:
+    """Store that the client of this member is connected, for advances of the clock."""
+    context.broker.groups.connected.note(group_id, member_id, context.connection_id)
+
+
+def shown_host(context: RequestContext) -> str:
+    """Return a client's address as Java prints it: with a slash after the empty host name."""
+    return f"/{context.client_host}"
+
+
+def unknown_partitions(
+    image: MetadataImage, partitions: Iterable[TopicPartition]
+) -> dict[TopicPartition, ErrorCode]:
+    """Return the partitions that do not exist, with their error."""
+    return {
+        partition: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        for partition in partitions
+        if image.partition(partition) is None
+    }
+
+
+def heartbeat_shape(answer: ConsumerHeartbeatAnswer | ShareHeartbeatAnswer) -> Shape:
+    """Return the response to a heartbeat of the consumer protocol or of a share group."""
+    assignment = answer.assignment
+    return {
+        "member_id": answer.member_id,
+        "member_epoch": answer.member_epoch,
+        "heartbeat_interval": answer.heartbeat_interval_ms,
+        "assignment": None
+        if assignment is None
+        else {
+            "topic_partitions": [
+                {"topic_id": topic_id, "partitions": numbers}
+                for topic_id, numbers in assignment.items()
+            ]
+        },
+    }
+
+
+def respond_on_failure(
+    written: Deferred[None], answer: Deferred[T], failed: Callable[[ErrorCode], T]
+) -> None:
+    """Settle a pending `answer` with an error if the write to the log fails."""
+
+    def check(done: Deferred[None]) -> None:
+        try:
+            done.result()
+        except KafkaError as error:
+            if not answer.done:
+                answer.set(failed(error.code))
+
+    written.on_done(check)
+
+
+# --- consumer groups and share groups -----------------------------------------------------
+
+
+def describe_groups(
+    request: Any,
+    context: RequestContext,
+    describe: Callable[[GroupCoordinator, str], tuple[ConsumerGroup | ShareGroup, str]],
+    member_fields: Callable[[Any, Any, MetadataImage], Shape] = lambda *_: {},
+) -> Shape:
+    """Return the response to ConsumerGroupDescribe or ShareGroupDescribe.
+
+    Args:
+        describe: returns a group and the name of its assignor.
+        member_fields: returns the fields that only members of this type have, from the group, the
+            member and the metadata.
+    """
+    asked, image = request.include_authorized_operations, context.broker.image
+
+    def described(group_id: str) -> Shape:
+        try:
+            check_description(context, group_id)
+            runner = context.broker.groups.of(group_id)
+            group, assignor = runner.read(lambda coordinator: describe(coordinator, group_id))
+        except KafkaError as error:
+            return _refused(group_id, error)
+        members = [
+            {
+                "member_id": member.member_id,
+                "rack_id": member.rack_id,
+                "member_epoch": member.epoch,
+                "client_id": member.client_id,
+                "client_host": member.client_host,
+                "subscribed_topic_names": member.topic_names,
+                "assignment": assigned_topics(_held(member), image),
+                **member_fields(group, member, image),
+            }
+            for member in group.members.values()
+        ]
+        return {
+            "error_code": ErrorCode.NONE,
+            "error_message": None,
+            "group_id": group_id,
+            "group_state": group.state_name,
+            "group_epoch": group.epoch,
+            "assignment_epoch": group.assignment_epoch,
+            "assignor_name": assignor,
+            "members": members,
+            "authorized_operations": shown_operations(
+                context, ResourceType.GROUP, group_id, asked=asked
+            ),
+        }
+
+    groups = [described(group_id) for group_id in request.group_ids]
+    if context.authorizer is not None:
+        groups = [_if_permitted(group, context) for group in groups]
+    return {"groups": groups}
+
+
+def _if_permitted(group: Any, context: RequestContext) -> Shape:
+    """Return a group, or an error if a member has a topic that the client may not describe."""
+    names = [
+        each["topic_name"]
+        for member in group["members"]
+        for name in ("assignment", "target_assignment")
+        for each in member.get(name, {"topic_partitions": ()})["topic_partitions"]
+    ]
+    if not refused_topics(context, Operation.DESCRIBE, names):
+        return group  # type: ignore[no-any-return]
+    error = KafkaError(
+        ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+        "The group has described topic(s) that the client is not authorized to describe.",
+    )
+    return _refused(group["group_id"], error)
+
+
+def _held(member: ConsumerMember | ShareMember) -> Partitions:
+    """Return the partitions of a member; those that it must revoke come last."""
+    revoked = member.pending_revocation if isinstance(member, ConsumerMember) else {}
+    if not revoked:
+        return member.assigned
+    return {
+        topic_id: (*member.assigned.get(topic_id, ()), *revoked.get(topic_id, ()))
+        for topic_id in (*member.assigned, *revoked)
+    }
+
+
+def describe_refused(request: Any, error: KafkaError, version: int) -> Shape:
+    """Return a response of `describe_groups` in which each group has this error."""
+    return {"groups": [_refused(group_id, error) for group_id in request.group_ids]}
+
+
+def _refused(group_id: str, error: KafkaError) -> Shape:
+    return {
+        "error_code": error.code,
+        "error_message": error.message,
+        "group_id": group_id,
+        "group_state": "",
+        "group_epoch": 0,
+        "assignment_epoch": 0,
+        "assignor_name": "",
+        "members": [],
+        "authorized_operations": NOT_ASKED,
+    }
+
+
+def assigned_topics(partitions: Partitions, image: MetadataImage) -> Shape:
+    """Return partitions with the names of their topics, without deleted topics."""
+    return {
+        "topic_partitions": [
+            {
+                "topic_id": topic_id,
+                "topic_name": image.topic_names[topic_id],
+                "partitions": numbers,
+            }
+            for topic_id, numbers in partitions.items()
+            if topic_id in image.topic_names
+        ]
+    }

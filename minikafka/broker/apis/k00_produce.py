@@ -1,0 +1,399 @@
+"""Produce (api key 0).
+
+Behaviour
+    Each partition succeeds or fails on its own.
+    With acks=-1 the response waits for the in-sync replicas for up to `timeout_ms`. After
+    REQUEST_TIMED_OUT the batch may still become readable.
+    With acks=0 there is no response; like Kafka, a rejected batch closes the connection.
+    If a batch of an idempotent producer is a duplicate of one of its last five, the response
+    has the offset and timestamp of the first one, and waits for the replicas as well (KIP-98).
+    If a partition is named twice, only the last batch is appended.
+    Clients cannot write to internal topics such as `__consumer_offsets`.
+
+Versions
+    0-2 record formats v0 and v1; Kafka 4.0 and later reject these versions
+    3   record batch v2, transactions (KIP-98)
+    5   log start offset in the response
+    7   zstd (KIP-110)
+    8   per-record errors (KIP-467)
+    10  current leader in the response after NOT_LEADER_OR_FOLLOWER (KIP-951)
+    12  Produce adds the partition to the transaction (KIP-890)
+    13  topic ids (KIP-516)
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, TypeAlias
+
+from msgspec.structs import replace
+
+from minikafka.broker.apis.leader_hints import current_leader, endpoints
+from minikafka.broker.apis.produce_transactions import (
+    Refusals,
+    has_transactional,
+    transactions_asked,
+    verified_transactions,
+)
+from minikafka.broker.apis.registry import CloseConnection, api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.coordinators.transaction_verification import (
+    TransactionUnverified,
+    Unverified,
+)
+from minikafka.broker.partition import Partition
+from minikafka.broker.purgatory import Delayed, settled
+from minikafka.core.base.config import LogConfig
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ZERO_ID, TopicPartition
+from minikafka.core.metadata.names import is_internal_topic
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch_builder import recompress
+from minikafka.core.records.compressors import Codec
+from minikafka.core.records.validate import RecordsRefused, only_batch, validate_produced
+from minikafka.core.replication.leader import PartitionLeader
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.produce import (
+    ProducePartition,
+    ProducePartitionResult,
+    ProduceRequest,
+    ProduceResponse,
+    ProduceTopic,
+    ProduceTopicResult,
+)
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["produce"]
+
+PRODUCE_WITH_BATCHES = 3
+"""The first version whose records are batches of format v2."""
+
+# Values of compression.type that differ from the codec's name.
+_CODEC_NAMES = {"uncompressed": "none"}
+_EXPLAINED = (ErrorCode.CORRUPT_MESSAGE, ErrorCode.POLICY_VIOLATION)
+# The only client id that may write to internal topics (AdminUtils).
+_ADMIN = "__admin_client"
+
+_Answer: TypeAlias = (
+    ProduceResponse | Deferred[ProduceResponse] | Deferred[ProduceResponse | None] | None
+)
+"""The value is None if the client wants no response."""
+
+
+class _Awaited:
+    """An appended batch that the ISR does not have yet."""
+
+    __slots__ = ("leader", "partition", "required_offset", "result")
+
+    def __init__(
+        self, partition: Partition, required_offset: int, result: ProducePartitionResult
+    ) -> None:
+        assert partition.leader is not None
+        self.partition = partition
+        self.leader: PartitionLeader = partition.leader
+        self.required_offset = required_offset
+        self.result = result
+
+    def settled(self) -> bool:
+        """Return True, and fill in the result, if the outcome is known."""
+        leader = self.partition.leader
+        if leader is not self.leader:
+            if leader is None or leader.tenure is not self.leader.tenure:
+                gone = self.partition.deleted and not self.partition.moved
+                self.result.error_code = (
+                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+                    if gone
+                    else ErrorCode.NOT_LEADER_OR_FOLLOWER
+                )
+                return True
+            # A new epoch of the same leader, for example after a replica was removed.
+            self.leader = leader
+        if self.leader.log.high_watermark < self.required_offset:
+            return False
+        self.result.error_code = self.leader.acks_error()
+        return True
+
+
+class _DelayedProduce(Delayed):
+    """An acks=-1 request whose batches are appended and wait for the ISR."""
+
+    __slots__ = ("_awaited", "answer", "response")
+
+    def __init__(self, awaited: list[_Awaited], response: ProduceResponse) -> None:
+        super().__init__()
+        self._awaited = awaited
+        self.response = response
+        self.answer: Deferred[ProduceResponse] = Deferred()
+
+    def try_complete(self) -> bool:
+        self._awaited = [awaited for awaited in self._awaited if not awaited.settled()]
+        if self._awaited:
+            return False
+        self.answer.set(self.response)
+        return True
+
+    def expire(self) -> None:
+        for awaited in self._awaited:
+            awaited.result.error_code = ErrorCode.REQUEST_TIMED_OUT
+        self.answer.set(self.response)
+
+
+def _produce_permitted(request: ProduceRequest, context: RequestContext) -> _Answer:
+    """Append to the topics to which the client may write."""
+    name = request.transactional_id
+    if has_transactional(request) and not (
+        name is not None and context.may(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, name)
+    ):
+        return _refused(request, KafkaError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED))
+    checked = replace(context, authorizer=None)
+    permitted: list[ProduceTopic] = []
+    refused: list[ProduceTopic] = []
+    for topic in request.topics:
+        name = topic.name or context.broker.image.topic_names.get(topic.topic_id or ZERO_ID)
+        may = name is None or context.may(Operation.WRITE, ResourceType.TOPIC, name)
+        (permitted if may else refused).append(topic)
+    if not refused:
+        return produce(request, checked)
+
+    def complete(response: ProduceResponse | None) -> ProduceResponse:
+        error = KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+        rest = _refused(replace(request, topics=refused), error)
+        assert response is not None
+        response.topics += rest.topics
+        return response
+
+    answer: Any = produce(replace(request, topics=permitted), checked)
+    return mapped(answer, complete) if isinstance(answer, Deferred) else complete(answer)
+
+
+@api(ApiKey.PRODUCE)
+def produce(request: ProduceRequest, context: RequestContext) -> _Answer:
+    """Append each partition's batch; respond as `acks` requires."""
+    if context.authorizer is not None:
+        return _produce_permitted(request, context)
+    if context.api_version < PRODUCE_WITH_BATCHES:
+        from minikafka.broker.apis.old_formats import convert_produced
+
+        convert_produced(request)
+    transactional_id = request.transactional_id
+    if transactional_id is None:
+        if has_transactional(request):
+            error = KafkaError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+            return _refused(request, error)
+        return _produce(request, context, {})
+    try:
+        asked = transactions_asked(request, context)
+    except KafkaError as error:
+        return _refused(request, error)
+    if asked or context.broker.verifier.is_under_way(transactional_id):
+        place = context.broker.verifier.enter(transactional_id)
+        return context.broker.work.spawn(_in_turn(request, context, asked, *place))
+    return _produce(request, context, {})
+
+
+def _refused(request: ProduceRequest, error: KafkaError) -> ProduceResponse:
+    """Refuse a whole request."""
+    if request.acks == 0:
+        raise CloseConnection("a request with acks=0 was rejected")
+    return ProduceResponse(
+        topics=[
+            ProduceTopicResult(
+                topic.name,
+                topic.topic_id,
+                [
+                    ProducePartitionResult(asked.index, error.code, error_message=error.message)
+                    for asked in topic.partitions
+                ],
+            )
+            for topic in request.topics
+        ]
+    )
+
+
+async def _in_turn(
+    request: ProduceRequest,
+    context: RequestContext,
+    asked: Sequence[Unverified],
+    earlier: Deferred[None] | None,
+    mine: Deferred[None],
+) -> ProduceResponse | None:
+    """Append the batches that the coordinator has verified, after the producer's earlier requests."""
+    transactional_id = request.transactional_id
+    assert transactional_id is not None
+    try:
+        refusals = await verified_transactions(request, context, asked, earlier)
+        answer = _produce(request, context, refusals)
+    finally:
+        context.broker.verifier.leave(transactional_id, mine)
+    if isinstance(answer, Deferred):
+        response: ProduceResponse = await settled(answer)
+        return response
+    return answer
+
+
+def _produce(
+    request: ProduceRequest, context: RequestContext, refusals: Refusals
+) -> ProduceResponse | Deferred[ProduceResponse] | None:
+    response = ProduceResponse(topics=[])
+    awaited: list[_Awaited] = []
+    refused = False
+    topics = request.topics
+    if len(topics) != 1 or len(topics[0].partitions) != 1:
+        topics = _merged(topics)
+    for topic in topics:
+        name = topic.name
+        if name is None and topic.topic_id is not None:
+            name = context.broker.image.topic_names.get(topic.topic_id)
+        results = ProduceTopicResult(topic.name, topic.topic_id, [])
+        response.topics.append(results)
+        for asked in topic.partitions:
+            result = ProducePartitionResult(asked.index)
+            results.partitions.append(result)
+            try:
+                _append(request, name, asked, context, result, awaited, refusals)
+            except KafkaError as error:
+                refused = True
+                _refuse(result, error, context, name, response)
+    if request.acks == 0:
+        if refused:
+            raise CloseConnection("a batch with acks=0 was rejected")
+        return None
+    if not awaited:
+        return response
+    operation = _DelayedProduce(awaited, response)
+    if operation.try_complete():
+        return response
+    context.broker.purgatory.watch(
+        operation,
+        [item.partition.high_watermark_moved for item in awaited],
+        context.received_ms + max(0, request.timeout_ms),
+    )
+    return operation.answer
+
+
+def _append(
+    request: ProduceRequest,
+    name: str | None,
+    asked: ProducePartition,
+    context: RequestContext,
+    result: ProducePartitionResult,
+    awaited: list[_Awaited],
+    refusals: Refusals,
+) -> None:
+    """Append one partition's batch and fill in its result; with acks=-1, add it to `awaited`."""
+    broker = context.broker
+    if name is None:
+        raise KafkaError(ErrorCode.UNKNOWN_TOPIC_ID)
+    if refusals and (refusal := refusals.get(TopicPartition(name, asked.index))) is not None:
+        raise refusal
+    if is_internal_topic(name):
+        _check_writer(name, asked.index, context)
+    partition = _leading(name, asked, context)
+    if request.acks not in (-1, 0, 1):
+        raise KafkaError(ErrorCode.INVALID_REQUIRED_ACKS)
+    if broker.memory_limit is not None:
+        broker.memory_limit.check()
+    leader = partition.leader
+    assert leader is not None
+    config = partition.log.config
+    now_timestamp_ms = broker.clock.wall_ms()
+    batch = validate_produced(
+        asked.records,
+        api_version=context.api_version,
+        max_message_bytes=config.max_message_bytes,
+        now_timestamp_ms=now_timestamp_ms,
+        timestamp_before_max_ms=config.message_timestamp_before_max_ms,
+        timestamp_after_max_ms=config.message_timestamp_after_max_ms,
+        compacted="compact" in config.cleanup_policy,
+        log_append_time=config.message_timestamp_type == "LogAppendTime",
+        max_decompressed_message_bytes=config.max_decompressed_message_bytes,
+        partition=partition.topic_partition,
+    )
+    if config.compression_type != "producer":
+        batch = _recompressed(batch, config)
+    info = leader.append(batch, request.acks, now_timestamp_ms)
+    result.base_offset = info.base_offset
+    result.log_append_time_ms = info.log_append_time_ms
+    result.log_start_offset = info.log_start_offset
+    if not info.duplicate:
+        broker.replicas.appended(partition, request.acks)
+    if request.acks == -1:
+        awaited.append(_Awaited(partition, info.last_offset + 1, result))
+
+
+def _leading(name: str, asked: ProducePartition, context: RequestContext) -> Partition:
+    """Return a partition that this broker leads; as in Kafka, errors of the batch come first."""
+    try:
+        return context.broker.replicas.leading(name, asked.index)
+    except KafkaError as error:
+        if error.code == ErrorCode.NOT_LEADER_OR_FOLLOWER:
+            only_batch(asked.records, context.api_version)
+        raise
+
+
+def _check_writer(name: str, index: int, context: RequestContext) -> None:
+    """Reject writes to internal topics, except from Kafka's admin client."""
+    there = context.broker.image.partition(TopicPartition(name, index)) is not None
+    if there and context.client_id != _ADMIN:
+        raise KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION)
+
+
+def _merged(topics: list[ProduceTopic]) -> list[ProduceTopic]:
+    """Return each topic and partition once, with its last batch."""
+    merged: dict[object, tuple[ProduceTopic, dict[int, ProducePartition]]] = {}
+    for topic in topics:
+        if topic.partitions:
+            label = topic.topic_id if topic.name is None else topic.name
+            _, partitions = merged.setdefault(label, (topic, {}))
+            partitions.update((asked.index, asked) for asked in topic.partitions)
+    return [
+        ProduceTopic(topic.name, topic.topic_id, list(partitions.values()))
+        for topic, partitions in merged.values()
+    ]
+
+
+def _recompressed(batch: Batch, config: LogConfig) -> Batch:
+    """Return the batch with the topic's compression."""
+    codec = Codec[_CODEC_NAMES.get(config.compression_type, config.compression_type).upper()]
+    if batch.codec == codec:
+        return batch
+    try:
+        batch = recompress(batch, codec)
+    except KafkaError as error:
+        raise RecordsRefused(ErrorCode.INVALID_RECORD, str(error)) from error
+    if batch.size > config.max_message_bytes:
+        raise KafkaError(ErrorCode.MESSAGE_TOO_LARGE)
+    return batch
+
+
+def _refuse(
+    result: ProducePartitionResult,
+    error: KafkaError,
+    context: RequestContext,
+    name: str | None,
+    response: ProduceResponse,
+) -> None:
+    """Fill in the result of a rejected batch; for most errors Kafka sends only the code."""
+    result.error_code = error.code
+    if isinstance(error, TransactionUnverified) or error.code in _EXPLAINED:
+        result.error_message = error.message
+    elif isinstance(error, RecordsRefused) or error.code == ErrorCode.NOT_ENOUGH_REPLICAS:
+        # Kafka sends the log start offset if the error came from the log.
+        partition = (
+            None if name is None else context.broker.replicas.partition((name, result.index))
+        )
+        if partition is not None:
+            result.log_start_offset = partition.log.log_start_offset
+    if isinstance(error, RecordsRefused) and error.record_errors:
+        result.error_message = error.message
+        result.record_errors = [
+            (item.batch_index, item.message) for item in error.record_errors
+        ]
+    if error.code == ErrorCode.NOT_LEADER_OR_FOLLOWER and name is not None:
+        leader = current_leader(context.broker.image, TopicPartition(name, result.index))
+        if leader is not None:
+            result.current_leader = leader
+            response.node_endpoints = endpoints(
+                context.broker.image, response.node_endpoints, leader[0], context.listener
+            )

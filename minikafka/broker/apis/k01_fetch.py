@@ -1,0 +1,313 @@
+"""Fetch (api key 1).
+
+Behaviour
+    Consumers read up to the high watermark. With read_committed they read up to the last stable
+    offset, and the response lists the aborted transactions. Followers read up to the log end.
+    A fetch waits up to `max_wait_ms` for `min_bytes`. It returns whole batches, beginning with
+    the one that contains the offset; the first batch may exceed the limits (KIP-74).
+    A follower's fetch reports its progress to the leader, which may advance the high watermark.
+    Throttled replicas that are not in sync get nothing while the leader's quota is exceeded
+    (KIP-73).
+    If a follower has applied newer metadata than its leader, its fetch waits instead of
+    failing.
+
+Versions
+    0-3 record formats v0 and v1; Kafka 4.0 and later reject these versions
+    4   record batch v2, isolation level (KIP-98)
+    5   log start offset
+    7   sessions (KIP-227)
+    9   current leader epoch (KIP-320)
+    11  rack: the leader may send consumers to a nearby follower, and followers serve them up to
+        the high watermark that they have; before, only the leader serves consumers (KIP-392)
+    12  divergence (KIP-595), and the snapshot to fetch instead of records (KIP-630)
+    13  topic ids (KIP-516)
+    15  follower state as a tagged field (KIP-903)
+    16  current leader in the response (KIP-951)
+    17  directory ids (KIP-853)
+    18  the follower's high watermark (KIP-1166)
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from functools import partial
+
+from minikafka.broker.apis.leader_hints import current_leader, endpoints
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.fetch.fetch_operation import READ_COMMITTED, FetchOperation
+from minikafka.broker.fetch.fetch_sessions import FetchSession, TargetKey
+from minikafka.broker.fetch.fetch_targets import FetchTarget, find_partition, note_follower
+from minikafka.broker.partition import Partition
+from minikafka.broker.purgatory import Condition
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import (
+    CLUSTER_METADATA_TOPIC,
+    CLUSTER_METADATA_TOPIC_ID,
+    TopicPartition,
+)
+from minikafka.core.wire.fetch import (
+    FINAL_EPOCH,
+    INITIAL_EPOCH,
+    FetchPartitionResponse,
+    FetchRequest,
+    FetchResponse,
+    FetchTopicResponse,
+)
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["fetch"]
+
+RACK_VERSION = 11
+TOPIC_ID_VERSION = 13
+CURRENT_LEADER_VERSION = 16
+FETCH_WITH_BATCHES = 4
+"""The first version whose records are batches of format v2."""
+
+
+READ_UNCOMMITTED = 0
+
+
+def _refused(request: FetchRequest, error: KafkaError, version: int) -> FetchResponse:
+    """Return the response to a failed request; older versions repeat a server error per partition."""
+    response = FetchResponse(error_code=error.code, topics=[])
+    if error.code != ErrorCode.UNKNOWN_SERVER_ERROR:
+        return response
+    response.session_id = request.session_id
+    if version < TOPIC_ID_VERSION:
+        response.topics = [
+            FetchTopicResponse(
+                topic.name,
+                topic.topic_id,
+                [
+                    FetchPartitionResponse(asked.index, error.code, aborted_transactions=[])
+                    for asked in topic.partitions
+                ],
+            )
+            for topic in request.topics
+        ]
+    return response
+
+
+@api(ApiKey.FETCH, on_error=_refused)
+def fetch(
+    request: FetchRequest, context: RequestContext
+) -> FetchResponse | Deferred[FetchResponse]:
+    """Read the requested partitions; wait if there is too little."""
+    if context.api_version < FETCH_WITH_BATCHES:
+        from minikafka.broker.apis.old_formats import in_old_format
+
+        return in_old_format(_fetch(request, context), context.api_version)
+    return _fetch(request, context)
+
+
+def _fetch(
+    request: FetchRequest, context: RequestContext
+) -> FetchResponse | Deferred[FetchResponse]:
+    broker = context.broker
+    session, full = _session(request, context)
+    asked = _targets(request, context, session)
+    nothing_left = False
+    if context.authorizer is not None:
+        nothing_left = _refuse_unreadable(request, context, asked, session)
+    if not asked and session is not None and not full and session.abandoned:
+        broker.fetch_sessions.remove(session.number)
+        session = None
+    if not READ_UNCOMMITTED <= request.isolation_level <= READ_COMMITTED:
+        raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
+    if request.replica_id >= 0:
+        if session is None or session.replica_epoch == request.replica_epoch:
+            _note_progress(request, context, asked)
+        else:
+            # The follower has registered again, so its progress is new for all partitions.
+            session.replica_epoch = request.replica_epoch
+            _note_progress(request, context, session.targets)
+    operation = FetchOperation(
+        request,
+        asked,
+        session,
+        broker.replicas,
+        max_bytes=min(request.max_bytes, broker.config.fetch_max_bytes),
+        full=full,
+        on_refusal=partial(_hint, context),
+    )
+    nothing_left = nothing_left or (session is None and not asked)
+    if operation.try_complete():
+        operation.done = True
+    elif request.max_wait_ms <= 0 or nothing_left:
+        operation.done = True
+        operation.expire()
+    else:
+        conditions: list[Condition] = []
+        if session is None:
+            conditions = _conditions(request, context, asked)
+        else:
+            session.parked = operation
+        deadline_ms = context.received_ms + request.max_wait_ms
+        broker.purgatory.watch(operation, conditions, deadline_ms)
+        return operation.answer
+    return operation.answer.result()
+
+
+def _session(
+    request: FetchRequest, context: RequestContext
+) -> tuple[FetchSession | None, bool]:
+    """Return the session of this request, and whether the response includes all its partitions."""
+    cache = context.broker.fetch_sessions
+    uses_topic_ids = context.api_version >= TOPIC_ID_VERSION
+    if request.session_epoch == INITIAL_EPOCH or request.session_epoch == FINAL_EPOCH:
+        cache.remove(request.session_id)
+        if request.session_epoch == FINAL_EPOCH:
+            return None, True
+        created = cache.create(
+            from_replica=request.replica_id >= 0,
+            uses_topic_ids=uses_topic_ids,
+            now_ms=context.received_ms,
+        )
+        return created, True
+    session = cache.find(
+        request.session_id, request.session_epoch, uses_topic_ids=uses_topic_ids
+    )
+    session.go_on(_forgotten(request) if request.forgotten else (), context.received_ms)
+    return session, False
+
+
+def _forgotten(request: FetchRequest) -> list[TargetKey]:
+    return [
+        (topic.topic_id if topic.name is None else topic.name, index)
+        for topic in request.forgotten
+        for index in topic.partitions
+    ]
+
+
+def _targets(
+    request: FetchRequest, context: RequestContext, session: FetchSession | None
+) -> dict[TargetKey, FetchTarget]:
+    """Return the requested partitions, with the names of topic ids that the metadata has."""
+    replicas = context.broker.replicas
+    uses_topic_ids = context.api_version >= TOPIC_ID_VERSION
+    targets: dict[TargetKey, FetchTarget] = {}
+    for topic in request.topics:
+        name = topic.name
+        topic_id = topic.topic_id if uses_topic_ids else None
+        # In-process requests have names as well as ids, and hashing an id is slow.
+        label: object = topic_id if name is None else name
+        if name is None and topic_id is not None:
+            # DIVERGENCE(server-errors): if a request has several partitions of the zero id, Kafka
+            # fails the whole request; here the zero id is an unknown id like any other.
+            name = replicas.topic_name(topic_id)
+            if topic_id == CLUSTER_METADATA_TOPIC_ID and context.from_broker:
+                name = CLUSTER_METADATA_TOPIC
+        for asked in topic.partitions:
+            key = (label, asked.index)
+            if session is None:
+                targets[key] = FetchTarget(name, topic_id, asked)
+            else:
+                targets[key] = session.ask(key, name, topic_id, asked)
+    if request.replica_id < 0 and context.api_version >= RACK_VERSION:
+        rack = request.rack_id if replicas.selector is not None else None
+        for target in targets.values():
+            target.any_replica = True
+            target.rack = rack or None
+    return targets
+
+
+def _refuse_unreadable(
+    request: FetchRequest,
+    context: RequestContext,
+    asked: dict[TargetKey, FetchTarget],
+    session: FetchSession | None,
+) -> bool:
+    """Mark the partitions that the client may not read; return True if no other is left.
+
+    Each request checks all partitions of its session again, because permissions change.
+    """
+    # Imported here because few clusters have an authorizer.
+    from minikafka.broker.apis.permissions import refused_topics
+    from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+
+    targets = asked if session is None else session.targets
+    refused: Collection[str | None] = ()
+    if request.replica_id < 0:
+        names = dict.fromkeys(each.topic for each in targets.values() if each.topic is not None)
+        refused = refused_topics(context, Operation.READ, names)
+    elif not context.may(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME):
+        refused = {each.topic for each in targets.values()}
+    for key, target in targets.items():
+        target.refused = target.topic in refused
+        if target.refused:
+            target.partition = None
+            if session is not None:
+                session.dirty.setdefault(key, target)
+    return all(target.refused for target in targets.values())
+
+
+def _note_progress(
+    request: FetchRequest, context: RequestContext, asked: dict[TargetKey, FetchTarget]
+) -> None:
+    """Report the follower's progress to the leaders; wake waiting requests after all are updated."""
+    replicas = context.broker.replicas
+    # Equal to `steady_ms` at the arrival of the request, without reading the clock again.
+    now_ms = context.received_ms - replicas.clock.lead_ms
+    moved: list[Partition] = []
+    for target in asked.values():
+        target.replica_id = request.replica_id
+        target.replica_epoch = request.replica_epoch
+        try:
+            partition = find_partition(replicas, target, from_replica=True)
+            target.noted_by = partition.leader
+            if note_follower(replicas, partition, target, now_ms):
+                moved.append(partition)
+        except KafkaError:
+            # Reading this partition fails with the same error, which the response then has.
+            continue
+    for partition in moved:
+        partition.high_watermark_moved.wake()
+
+
+def _conditions(
+    request: FetchRequest, context: RequestContext, asked: dict[TargetKey, FetchTarget]
+) -> list[Condition]:
+    """Return the conditions for which a fetch without a session waits."""
+    conditions = []
+    for target in asked.values():
+        if target.topic is not None:
+            partition = context.broker.replicas.partition((target.topic, target.index))
+            if partition is not None:
+                follows = request.replica_id >= 0
+                moved = partition.log_end_moved if follows else partition.high_watermark_moved
+                conditions.append(moved)
+                if follows and partition.internal:
+                    # A new high watermark is sent at once (KIP-1166).
+                    conditions.append(partition.high_watermark_moved)
+    return conditions
+
+
+def _hint(context: RequestContext, response: FetchResponse) -> None:
+    """Add the current leader to partitions with an error about leadership (KIP-951)."""
+    if context.api_version < CURRENT_LEADER_VERSION:
+        return
+    for topic in response.topics:
+        for partition in topic.partitions:
+            if topic.name == CLUSTER_METADATA_TOPIC:
+                machine = context.broker.quorum.machine
+                partition.current_leader = (machine.leader_id, machine.epoch)
+                continue
+            if partition.error_code not in (
+                ErrorCode.NOT_LEADER_OR_FOLLOWER,
+                ErrorCode.FENCED_LEADER_EPOCH,
+            ):
+                continue
+            name = topic.name
+            if name is None and topic.topic_id is not None:
+                name = context.broker.image.topic_names.get(topic.topic_id)
+            if name is None:
+                continue
+            image = context.broker.image
+            leader = current_leader(image, TopicPartition(name, partition.index))
+            if leader is not None:
+                partition.current_leader = leader
+                response.node_endpoints = endpoints(
+                    image, response.node_endpoints, leader[0], context.listener
+                )

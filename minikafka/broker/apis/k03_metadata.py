@@ -1,0 +1,254 @@
+"""Metadata (api key 3).
+
+Behaviour
+    Every broker responds from the metadata that it has applied. Requested topics appear once
+    each, existing ones first, sorted by name; partitions by index; brokers by id, without
+    fenced ones. The response names a live broker as controller.
+    Addresses are those of the listener that the client uses (KIP-103). Brokers without this
+    listener are left out. If such a broker leads a partition, its error is LISTENER_NOT_FOUND.
+    A missing topic is UNKNOWN_TOPIC_OR_PARTITION even if this request creates it
+    (auto.create.topics.enable and the flag in the request): clients retry. An invalid name is
+    INVALID_TOPIC_EXCEPTION.
+    If the request has a topic id, names are ignored (version 12 on).
+
+Versions
+    0   an empty list requests all topics; replicas on fenced brokers are omitted
+    1   null requests all topics, an empty list none; controller, rack, internal flag
+    4   flag to create missing topics
+    6   LISTENER_NOT_FOUND; before, LEADER_NOT_AVAILABLE
+    7   leader epoch (KIP-320)
+    8   authorized operations, if requested (KIP-430); those of the cluster only up to 10
+    10  topic ids in responses (KIP-516); a null name or an id in a request is INVALID_REQUEST
+    12  topic ids in requests
+    13  error for the whole response (KIP-1102)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Container
+from typing import Any
+
+from minikafka.broker.apis.auto_topics import create_missing
+from minikafka.broker.apis.permissions import (
+    cluster_operations,
+    refused_topics,
+    shown_operations,
+)
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.topic_shapes import (
+    absent_topic_code,
+    hidden_topic,
+    partition_shape,
+    shown_controller,
+    topic_shape,
+)
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId, TopicId
+from minikafka.core.metadata.image import MetadataImage, TopicImage
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.codec import encode_once
+from minikafka.core.wire.shapes import Shape, build_response, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["metadata"]
+
+# From this number of partitions on, a response is kept for the next client.
+_LARGE = 200
+_KEPT_MAX = 4
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {
+        "brokers": [],
+        "cluster_id": None,
+        "controller_id": -1,
+        "topics": [
+            topic_shape(asked.name or "", optional(asked, "topic_id", None), error.code)
+            for asked in request.topics or ()
+        ],
+        "error_code": error.code,
+    }
+
+
+@api(ApiKey.METADATA, on_error=_error_shape)
+def metadata(request: Any, context: RequestContext) -> Any:
+    """Return the brokers and topics in this broker's applied metadata.
+
+    All clients get the same bytes of a large response until the metadata changes, because it
+    takes a broker milliseconds to build them. With an authorizer, each user has a response of its
+    own.
+    """
+    view = context.broker.metadata
+    image, kept = view.image, view.large_answers
+    controller_id = shown_controller(image, view.controller_id)
+    key: object = None
+    if kept and context.authorizer is None:
+        key = _key(request, context, controller_id)
+        known = kept.get(key)
+        if known is not None and known[0] is image:
+            return known[1]
+    topics = _topics(request, image, image.addresses(context.listener), context)
+    shape = _response(request, context, controller_id, topics)
+    if context.authorizer is not None or not _is_large(topics):
+        return shape
+    version = context.api_version
+    answer = encode_once(
+        ApiKey.METADATA, version, build_response(ApiKey.METADATA, version, shape)
+    )
+    key = key or _key(request, context, controller_id)
+    kept.pop(key, None)
+    if len(kept) >= _KEPT_MAX:
+        del kept[next(iter(kept))]
+    kept[key] = image, answer
+    return answer
+
+
+def _key(request: Any, context: RequestContext, controller_id: BrokerId) -> object:
+    """Return everything besides the metadata on which a response depends."""
+    asked = request.topics
+    return (
+        context.api_version,
+        context.listener,
+        controller_id,
+        None if asked is None else tuple(asked),
+        optional(request, "include_topic_authorized_operations", False),
+        optional(request, "include_cluster_authorized_operations", False),
+    )
+
+
+def _is_large(topics: list[Any]) -> bool:
+    """Return True if the response is worth keeping. A request can create missing topics."""
+    return sum(len(topic["partitions"]) for topic in topics) >= _LARGE and all(
+        topic["error_code"] is ErrorCode.NONE for topic in topics
+    )
+
+
+def _response(
+    request: Any, context: RequestContext, controller_id: BrokerId, topics: list[Shape]
+) -> Shape:
+    broker = context.broker
+    image = broker.image
+    asked = optional(request, "include_cluster_authorized_operations", False)
+    addresses = image.addresses(context.listener)
+    return {
+        "brokers": [
+            {
+                "node_id": each.broker_id,
+                "host": addresses[each.broker_id][0],
+                "port": addresses[each.broker_id][1],
+                "rack": each.rack,
+            }
+            for each in image.alive_brokers()
+            if each.broker_id in addresses
+        ],
+        "cluster_id": broker.cluster_id,
+        "controller_id": controller_id,
+        "topics": topics,
+        "cluster_authorized_operations": cluster_operations(context, asked=asked),
+        "error_code": ErrorCode.NONE,
+    }
+
+
+def _topics(
+    request: Any, image: MetadataImage, addresses: Container[BrokerId], context: RequestContext
+) -> list[Shape]:
+    version, asked = context.api_version, request.topics
+
+    def shown(name: str) -> Shape:
+        operations = _operations(request, name, context)
+        return _known(image.topics[name], image, addresses, version, operations)
+
+    if asked is None or (version == 0 and not asked):
+        refused = refused_topics(context, Operation.DESCRIBE, image.topics)
+        return [shown(name) for name in sorted(image.topics) if name not in refused]
+    names, topic_ids = _wanted(asked, version)
+    if topic_ids:
+        unknown = [each for each in topic_ids if each not in image.topic_names]
+        names = [image.topic_names[each] for each in topic_ids if each in image.topic_names]
+        no_id = ErrorCode.UNKNOWN_TOPIC_ID
+        refused = refused_topics(context, Operation.DESCRIBE, names)
+        return [
+            *(topic_shape(None, topic_id, no_id) for topic_id in unknown),
+            *(shown(name) for name in sorted(names) if name not in refused),
+            *(hidden_topic(None, image.topics[name].topic_id) for name in refused),
+        ]
+    refused = refused_topics(context, Operation.DESCRIBE, names)
+    visible = sorted(name for name in names if name not in refused)
+    return [
+        *(shown(name) for name in visible if name in image.topics),
+        *_missing([name for name in visible if name not in image.topics], request, context),
+        *(hidden_topic(name) for name in refused),
+    ]
+
+
+def _wanted(asked: Any, version: int) -> tuple[list[str], list[TopicId]]:
+    """Return the distinct names and the distinct ids of a request."""
+    names = dict.fromkeys(topic.name for topic in asked)
+    topic_ids = dict.fromkeys(optional(topic, "topic_id", None) for topic in asked)
+    topic_ids.pop(None, None)
+    if version < 12 and (None in names or topic_ids):
+        raise KafkaError(ErrorCode.INVALID_REQUEST)
+    if None in names and not topic_ids:
+        # Neither name nor id: Kafka fails with this code.
+        raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
+    return list(names), list(topic_ids)
+
+
+def _known(
+    topic: TopicImage,
+    image: MetadataImage,
+    addresses: Container[BrokerId],
+    version: int,
+    operations: int,
+) -> Shape:
+    unlisted = ErrorCode.LEADER_NOT_AVAILABLE if version < 6 else ErrorCode.LISTENER_NOT_FOUND
+    return topic_shape(
+        topic.name,
+        topic.topic_id,
+        ErrorCode.NONE,
+        (
+            partition_shape(
+                index,
+                partition,
+                image,
+                addresses,
+                alive_only=version == 0,
+                no_listener=unlisted,
+            )
+            for index, partition in enumerate(topic.partitions)
+        ),
+        operations,
+    )
+
+
+def _missing(names: list[str], request: Any, context: RequestContext) -> list[Shape]:
+    """Return the errors of missing topics, and create them if the request and the broker allow it."""
+    creates = (
+        optional(request, "allow_auto_topic_creation", True)
+        and context.broker.config.auto_create_topics_enable
+    )
+    refused: Collection[str] = ()
+    if creates and not context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
+        refused = refused_topics(context, Operation.CREATE, names)
+    codes = {name: absent_topic_code(name) for name in names if name not in refused}
+    creatable = [
+        name for name, code in codes.items() if code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    ]
+    if creatable and creates:
+        context.broker.work.spawn(create_missing(creatable, context))
+    return [
+        *(
+            topic_shape(name, None, code, (), _operations(request, name, context))
+            for name, code in codes.items()
+        ),
+        *(topic_shape(name, None, ErrorCode.TOPIC_AUTHORIZATION_FAILED) for name in refused),
+    ]
+
+
+def _operations(request: Any, name: str, context: RequestContext) -> int:
+    asked = optional(request, "include_topic_authorized_operations", False)
+    return shown_operations(context, ResourceType.TOPIC, name, asked=asked)

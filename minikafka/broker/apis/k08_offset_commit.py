@@ -1,0 +1,79 @@
+"""OffsetCommit (api key 8).
+
+Behaviour
+    Partitions that do not exist get an error of their own. All other offsets are written in one
+    batch to the group's partition of `__consumer_offsets`; the response waits until it is
+    committed.
+    A member must send its generation. Generation -1 is for clients without membership, and is
+    valid only while the group has no members.
+
+Versions
+    1   member id and generation
+    2   a retention time for these offsets, up to 4 (KIP-211)
+    6   leader epochs (KIP-320)
+    7   group.instance.id (KIP-345)
+    8   flexible
+    9   member epochs of the consumer protocol; an unknown group is GROUP_ID_NOT_FOUND instead of
+        ILLEGAL_GENERATION (KIP-848)
+
+    10  topic ids instead of names
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_refused
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.group_commands import CommitOffsets
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["offset_commit"]
+
+_NO_RETENTION = -1
+_NO_GENERATION = -1
+_EPOCHS_FROM = 9
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return commit_refused(request, error.code)
+
+
+@api(ApiKey.OFFSET_COMMIT, on_error=_error_shape)
+def offset_commit(request: Any, context: RequestContext) -> Shape | Deferred[Shape]:
+    """Commit a group's offsets."""
+    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    offsets = OffsetsInRequest(request, context)
+    if not offsets.wanted:
+        return offsets.response()
+    speaks_epochs = context.api_version >= _EPOCHS_FROM
+    command = CommitOffsets(
+        request.group_id,
+        optional(request, "generation_id_or_member_epoch", _NO_GENERATION),
+        optional(request, "member_id", ""),
+        optional(request, "group_instance_id", None),
+        offsets.wanted,
+        _retention_ms(request),
+        ErrorCode.GROUP_ID_NOT_FOUND if speaks_epochs else ErrorCode.ILLEGAL_GENERATION,
+        speaks_epochs=speaks_epochs,
+    )
+    try:
+        answer = context.broker.groups.write(
+            request.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
+        )
+    except KafkaError as error:
+        return offsets.refused(error.code)
+    return mapped(answer, offsets.committed, lambda error: offsets.refused(error.code))
+
+
+def _retention_ms(request: Any) -> int:
+    retention = optional(request, "retention_time", None)
+    return _NO_RETENTION if retention is None else to_ms(retention)

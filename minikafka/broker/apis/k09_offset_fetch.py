@@ -1,0 +1,203 @@
+"""OffsetFetch (api key 9).
+
+Behaviour
+    Returns committed offsets. With `require_stable` the response waits for pending commits, and
+    offsets of an ongoing transaction are UNSTABLE_OFFSET_COMMIT.
+    A group or partition without an offset is no error in any version: the response has offset
+    -1, epoch -1 and no metadata. An offset is valid only for the topic with the id that it was
+    committed for.
+
+Versions
+    1   partitions by name
+    2   null for all partitions; an error for the whole response
+    5   leader epochs (KIP-320)
+    6   flexible
+    7   require stable (KIP-447)
+    8   several groups (KIP-709)
+    9   member id and epoch, checked for groups of the consumer protocol (KIP-848)
+    10  topic ids instead of names
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterable, Mapping, Sequence
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.purgatory import settled
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import (
+    NO_LEADER_EPOCH,
+    NO_OFFSET,
+    ZERO_ID,
+    TopicId,
+    TopicPartition,
+)
+from minikafka.core.groups.group_coordinator import GroupCoordinator
+from minikafka.core.groups.records.group_records import CommittedOffset
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["offset_fetch"]
+
+_NO_EPOCH = -1
+_IDS_FROM = 10
+# Errors that Kafka sends as NOT_COORDINATOR, because older clients handle only that code.
+_LOOK_ELSEWHERE = (ErrorCode.COORDINATOR_NOT_AVAILABLE,)
+
+
+def _partition(index: int, value: CommittedOffset | None, code: ErrorCode) -> Shape:
+    return {
+        "partition_index": index,
+        "committed_offset": NO_OFFSET if value is None else value.offset,
+        "committed_leader_epoch": NO_LEADER_EPOCH if value is None else value.leader_epoch,
+        "metadata": "" if value is None else value.metadata,
+        "error_code": code,
+    }
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    if version >= 8:
+        return {
+            "groups": [
+                {"group_id": group.group_id, "error_code": error.code, "topics": []}
+                for group in request.groups
+            ]
+        }
+    topics = _refused(request.topics, error.code) if version < 2 else []
+    return {"error_code": error.code, "topics": topics}
+
+
+@api(ApiKey.OFFSET_FETCH, on_error=_error_shape)
+async def offset_fetch(request: Any, context: RequestContext) -> Shape:
+    """Return the committed offsets of groups."""
+    stable = optional(request, "require_stable", False)
+    if context.api_version >= 8:
+        groups = []
+        for group in request.groups:
+            member = (
+                optional(group, "member_id", None),
+                optional(group, "member_epoch", _NO_EPOCH),
+            )
+            code, topics = await _of_group(
+                group.group_id, group.topics, stable, context, member
+            )
+            groups.append({"group_id": group.group_id, "error_code": code, "topics": topics})
+        return {"groups": groups}
+    code, topics = await _of_group(request.group_id, request.topics, stable, context)
+    if code != ErrorCode.NONE and context.api_version < 2:
+        topics = _refused(request.topics, code)
+    return {"error_code": code, "topics": topics}
+
+
+def _refused(topics: Sequence[Any], code: ErrorCode) -> list[Shape]:
+    """Return the error in each partition, because version 1 has no other place for it."""
+    return [
+        {
+            "name": topic.name,
+            "partitions": [_partition(index, None, code) for index in topic.partition_indexes],
+        }
+        for topic in topics
+    ]
+
+
+async def _of_group(
+    group_id: str,
+    topics: Sequence[Any] | None,
+    stable: bool,
+    context: RequestContext,
+    member: tuple[str | None, int] = (None, _NO_EPOCH),
+) -> tuple[ErrorCode, list[Shape]]:
+    """Return a group's error and its topics, which are empty after an error."""
+    unstable: dict[TopicPartition, None] = {}
+
+    def look(groups: GroupCoordinator) -> dict[TopicPartition, CommittedOffset]:
+        groups.check_fetch(group_id, *member)
+        if stable:
+            unstable.update(dict.fromkeys(groups.unstable(group_id)))
+        return dict(groups.committed(group_id))
+
+    try:
+        context.require(Operation.DESCRIBE, ResourceType.GROUP, group_id)
+        coordinator = context.broker.groups.of(group_id)
+        if stable:
+            offsets = await settled(coordinator.read_stable(look))
+        else:
+            offsets = coordinator.read(look)
+    except KafkaError as error:
+        elsewhere = error.code in _LOOK_ELSEWHERE
+        return (ErrorCode.NOT_COORDINATOR if elsewhere else error.code), []
+    found = _Found(offsets, unstable, context)
+    return ErrorCode.NONE, found.everything() if topics is None else found.of_topics(topics)
+
+
+class _Found:
+    """The offsets of a group, and the partitions for which an open transaction has one."""
+
+    def __init__(
+        self,
+        offsets: Mapping[TopicPartition, CommittedOffset],
+        unstable: Container[TopicPartition],
+        context: RequestContext,
+    ) -> None:
+        self._offsets = offsets
+        self._unstable = unstable
+        self._context = context
+        self._image = context.broker.image
+        # The response has the ids of topics instead of their names.
+        self._by_id = context.api_version >= _IDS_FROM
+
+    def everything(self) -> list[Shape]:
+        """Return all offsets of topics that the client may describe.
+
+        Deleted topics have no id, so a response by id leaves them out.
+        """
+        numbers: dict[str, list[int]] = {}
+        for name, number in self._offsets:
+            numbers.setdefault(name, []).append(number)
+        topics = self._image.topics
+        return [
+            self._topic(name, topics[name].topic_id if name in topics else ZERO_ID, each)
+            for name, each in numbers.items()
+            if (name in topics or not self._by_id) and self._may_describe(name)
+        ]
+
+    def of_topics(self, topics: Iterable[Any]) -> list[Shape]:
+        """Return the offsets of some topics, and then the topics with an error."""
+        shapes: list[Shape] = []
+        refused: list[Shape] = []
+        for topic in topics:
+            by_id, numbers = self._by_id, topic.partition_indexes
+            name = self._image.topic_names.get(topic.topic_id) if by_id else topic.name
+            if name is not None and self._may_describe(name):
+                shapes.append(self._topic(name, topic.topic_id if by_id else ZERO_ID, numbers))
+                continue
+            code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+            if name is None:
+                code = ErrorCode.UNKNOWN_TOPIC_ID
+            partitions = [_partition(index, None, code) for index in numbers]
+            label = {"topic_id": topic.topic_id} if by_id else {"name": name}
+            refused.append({**label, "partitions": partitions})
+        return shapes + refused
+
+    def _may_describe(self, name: str) -> bool:
+        return self._context.may(Operation.DESCRIBE, ResourceType.TOPIC, name)
+
+    def _topic(self, name: str, topic_id: TopicId, numbers: Iterable[int]) -> Shape:
+        partitions = [self._offset(TopicPartition(name, each), topic_id) for each in numbers]
+        if self._by_id:
+            return {"topic_id": topic_id, "partitions": partitions}
+        return {"name": name, "partitions": partitions}
+
+    def _offset(self, partition: TopicPartition, topic_id: TopicId) -> Shape:
+        value = self._offsets.get(partition)
+        if partition in self._unstable:
+            return _partition(partition.partition, None, ErrorCode.UNSTABLE_OFFSET_COMMIT)
+        if value is not None and ZERO_ID not in (topic_id, value.topic_id):
+            value = value if topic_id == value.topic_id else None
+        return _partition(partition.partition, value, ErrorCode.NONE)

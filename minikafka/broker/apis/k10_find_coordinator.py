@@ -1,0 +1,145 @@
+"""FindCoordinator (api key 10).
+
+Behaviour
+    The coordinator of a group is the leader of the group's partition of `__consumer_offsets`.
+    Transactional ids use `__transaction_state`, and share-partitions, with keys of the form
+    `group:topic id:partition`, use `__share_group_state`.
+    The first request creates the topic. DIVERGENCE(coordinator-topic-awaited): the response
+    waits a moment for it, whereas Kafka responds COORDINATOR_NOT_AVAILABLE at once. That is
+    also the response here if the partition has no leader.
+    An unknown key type or a malformed key is INVALID_REQUEST.
+
+Versions
+    0   groups only
+    1   key type, error message (KIP-98)
+    4   several keys in one request (KIP-699)
+    6   share coordinators (KIP-932)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from types import MappingProxyType
+from typing import Any
+
+from minikafka.broker.apis.auto_topics import create_missing
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
+from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
+from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.ids import NO_LEADER
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.security.authorization import (
+    CLUSTER_NAME,
+    Operation,
+    ResourceType,
+    not_authorized,
+)
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["find_coordinator"]
+
+_GROUP, _TRANSACTION, _SHARE = 0, 1, 2
+_TOPICS = MappingProxyType(
+    {_GROUP: OFFSETS_TOPIC, _TRANSACTION: TRANSACTIONS_TOPIC, _SHARE: SHARE_STATE_TOPIC}
+)
+_RESOURCE_TYPES = MappingProxyType(
+    {_GROUP: ResourceType.GROUP, _TRANSACTION: ResourceType.TRANSACTIONAL_ID}
+)
+_SHARES_FROM = 6
+# group:topic id:partition, the id in Kafka's base64 of 22 characters (KIP-932).
+_SHARE_KEY = re.compile(r".*\S.*:[A-Za-z0-9_-]{22}:[0-9]{1,10}", re.DOTALL)
+_NO_NODE = {"node_id": -1, "host": "", "port": -1}
+# Long enough to create a topic, and much shorter than the request timeout of any client.
+_TOPIC_WAIT_MS = 1_000
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    text = error.message
+    if version < 4:
+        return {"error_code": error.code, "error_message": text, **_NO_NODE}
+    return {
+        "coordinators": [
+            {"key": key, "error_code": error.code, "error_message": text, **_NO_NODE}
+            for key in request.coordinator_keys
+        ]
+    }
+
+
+@api(ApiKey.FIND_COORDINATOR, on_error=_error_shape)
+async def find_coordinator(request: Any, context: RequestContext) -> Shape:
+    """Return the coordinator of each key."""
+    version = context.api_version
+    key_type = optional(request, "key_type", _GROUP)
+    if key_type not in (_GROUP, _TRANSACTION, _SHARE):
+        raise described(ErrorCode.INVALID_REQUEST)
+    keys: Sequence[str] = request.coordinator_keys if version >= 4 else (request.key,)
+    refusals = {key: _refusal(key, key_type, context) for key in keys}
+    if not all(refusals.values()):
+        await _topic(_TOPICS[key_type], context)
+    found: dict[str, dict[str, Any]] = {
+        key: _coordinator(key, key_type, context)
+        if code is ErrorCode.NONE
+        else {"error_code": code, **_NO_NODE}
+        for key, code in refusals.items()
+    }
+    if version < 4:
+        if found[keys[0]]["error_code"] != ErrorCode.NONE:
+            raise described(ErrorCode(found[keys[0]]["error_code"]))
+        return {**found[keys[0]], "error_message": "NONE"}
+    # Like Kafka, send no text with the error code of a single key.
+    return {"coordinators": [{"key": key, "error_message": "", **found[key]} for key in keys]}
+
+
+def _refusal(key: str, key_type: int, context: RequestContext) -> ErrorCode:
+    """Return the error of a key for which the coordinator is not looked up, or NONE."""
+    resource_type = _RESOURCE_TYPES.get(key_type)
+    if resource_type is not None:
+        if context.may(Operation.DESCRIBE, resource_type, key):
+            return ErrorCode.NONE
+        return not_authorized(resource_type).code
+    if context.api_version < _SHARES_FROM:
+        return ErrorCode.INVALID_REQUEST
+    context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    return ErrorCode.NONE if _SHARE_KEY.fullmatch(key) else ErrorCode.INVALID_REQUEST
+
+
+def _coordinator(key: str, key_type: int, context: RequestContext) -> dict[str, Any]:
+    coordinators = {
+        _GROUP: context.broker.groups.coordinator_of,
+        _TRANSACTION: context.broker.transactions.coordinator_of,
+        _SHARE: context.broker.share_state.coordinator_of,
+    }
+    broker_id = coordinators[key_type](key)
+    broker = None if broker_id is None else context.broker.image.brokers.get(broker_id)
+    address = None if broker is None or broker.fenced else broker.address(context.listener)
+    if address is None:
+        return {"error_code": ErrorCode.COORDINATOR_NOT_AVAILABLE, **_NO_NODE}
+    return {
+        "error_code": ErrorCode.NONE,
+        "node_id": broker_id,
+        "host": address[0],
+        "port": address[1],
+    }
+
+
+async def _topic(name: str, context: RequestContext) -> None:
+    """Create the topic if needed, and wait a moment until all its partitions have leaders."""
+    broker = context.broker
+    if name in broker.image.topics:
+        return
+    await create_missing((name,), context)
+    deadline_ms = context.received_ms + _TOPIC_WAIT_MS
+    await broker.metadata.wait(lambda image: _is_led(image, name), deadline_ms)
+
+
+def _is_led(image: MetadataImage, name: str) -> bool:
+    topic = image.topics.get(name)
+    return topic is not None and all(each.leader != NO_LEADER for each in topic.partitions)

@@ -1,0 +1,52 @@
+"""Heartbeat (api key 12).
+
+Behaviour
+    Restarts the member's session timeout. REBALANCE_IN_PROGRESS asks the member to join again.
+    While the coordinator loads the group, every heartbeat succeeds.
+
+Versions
+    3   group.instance.id (KIP-345)
+    4   flexible
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.group_requests import check_group_id, note_member
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.group_commands import Heartbeat
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["heartbeat"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    loading = error.code == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+    return {"error_code": ErrorCode.NONE if loading else error.code}
+
+
+@api(ApiKey.HEARTBEAT, on_error=_error_shape)
+def heartbeat(request: Any, context: RequestContext) -> Deferred[Shape]:
+    """Extend a member's session."""
+    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    check_group_id(request.group_id)
+    note_member(context, request.group_id, request.member_id)
+    command = Heartbeat(
+        request.group_id,
+        request.generation_id,
+        request.member_id,
+        optional(request, "group_instance_id", None),
+    )
+    answer = context.broker.groups.write(
+        request.group_id, lambda coordinator, now: coordinator.heartbeat(command, now)
+    )
+    return mapped(answer, lambda code: {"error_code": code})

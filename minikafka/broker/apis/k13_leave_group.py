@@ -1,0 +1,65 @@
+"""LeaveGroup (api key 13).
+
+Behaviour
+    Removes members, after which the others rebalance at once. An administrator removes static
+    members by their instance id alone.
+
+Versions
+    3   several members, each with an error of its own (KIP-345)
+    4   flexible
+    5   reason (KIP-800), which is ignored
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.group_requests import check_group_id
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.groups.group_commands import LeaveGroup, LeavingMember
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["leave_group"]
+
+
+@api(ApiKey.LEAVE_GROUP, on_error=error_only)
+def leave_group(request: Any, context: RequestContext) -> Deferred[Shape]:
+    """Remove members from a group."""
+    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    check_group_id(request.group_id)
+    many = context.api_version >= 3
+    members = (
+        tuple(LeavingMember(each.member_id, each.group_instance_id) for each in request.members)
+        if many
+        else (LeavingMember(request.member_id),)
+    )
+    command = LeaveGroup(request.group_id, members)
+
+    def shape(errors: tuple[ErrorCode, ...]) -> Shape:
+        if not many:
+            return {"error_code": errors[0]}
+        return {
+            "error_code": ErrorCode.NONE,
+            "members": [
+                {
+                    "member_id": member.member_id,
+                    "group_instance_id": member.group_instance_id,
+                    "error_code": error,
+                }
+                for member, error in zip(members, errors, strict=True)
+            ],
+        }
+
+    answer = context.broker.groups.write(
+        request.group_id, lambda coordinator, now: coordinator.leave_group(command, now)
+    )
+    return mapped(answer, shape)

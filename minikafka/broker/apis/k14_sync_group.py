@@ -1,0 +1,69 @@
+"""SyncGroup (api key 14).
+
+Behaviour
+    The response arrives after the group leader has sent the assignment and it is committed; in
+    a stable group, at once.
+
+Versions
+    3   group.instance.id (KIP-345)
+    4   flexible
+    5   protocol type and name, which must match the group's (KIP-559)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.group_requests import check_group_id, respond_on_failure
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.group_commands import SyncAnswer, SyncGroup
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["sync_group"]
+
+
+def _shape(answer: SyncAnswer) -> Shape:
+    return {
+        "error_code": answer.error,
+        "protocol_type": answer.protocol_type,
+        "protocol_name": answer.protocol_name,
+        "assignment": answer.assignment,
+    }
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return _shape(SyncAnswer(error.code))
+
+
+@api(ApiKey.SYNC_GROUP, on_error=_error_shape)
+def sync_group(request: Any, context: RequestContext) -> Deferred[Shape]:
+    """Return a member's assignment."""
+    protocol_type = optional(request, "protocol_type", None)
+    protocol_name = optional(request, "protocol_name", None)
+    if context.api_version >= 5 and (protocol_type is None or protocol_name is None):
+        raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    check_group_id(request.group_id)
+    command = SyncGroup(
+        request.group_id,
+        request.generation_id,
+        request.member_id,
+        optional(request, "group_instance_id", None),
+        protocol_type,
+        protocol_name,
+        tuple((each.member_id, each.assignment) for each in request.assignments),
+    )
+    answer: Deferred[SyncAnswer] = Deferred()
+    written = context.broker.groups.write(
+        request.group_id, lambda coordinator, now: coordinator.sync_group(command, answer, now)
+    )
+    respond_on_failure(written, answer, SyncAnswer)
+    return mapped(answer, _shape)

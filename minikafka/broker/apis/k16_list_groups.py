@@ -1,0 +1,57 @@
+"""ListGroups (api key 16).
+
+Behaviour
+    Returns the groups that this broker coordinates: clients ask every broker. Filters are
+    case-insensitive.
+
+Versions
+    3   flexible
+    4   states, and a filter for them (KIP-518)
+    5   types, and a filter for them (KIP-848)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.groups.group_commands import ListedGroup
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["list_groups"]
+
+
+@api(ApiKey.LIST_GROUPS, on_error=error_only)
+def list_groups(request: Any, context: RequestContext) -> Shape:
+    """Return the groups that this broker coordinates and the client may describe."""
+    states = [each.strip().lower() for each in optional(request, "states_filter", ())]
+    types = [each.strip().lower() for each in optional(request, "types_filter", ())]
+    sees_all = context.may(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
+    groups: list[ListedGroup] = []
+    for partition in context.broker.groups.all():
+        groups += partition.read(lambda coordinator: coordinator.list_groups())
+    return {
+        "error_code": ErrorCode.NONE,
+        "groups": [
+            {
+                "group_id": group.group_id,
+                "protocol_type": group.protocol_type,
+                "group_state": group.state,
+                "group_type": group.group_type,
+            }
+            for group in groups
+            if (not states or group.state.lower() in states)
+            and (not types or group.group_type in types)
+            and (
+                sees_all or context.may(Operation.DESCRIBE, ResourceType.GROUP, group.group_id)
+            )
+        ],
+    }

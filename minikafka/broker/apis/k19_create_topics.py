@@ -1,0 +1,135 @@
+"""CreateTopics (api key 19).
+
+Behaviour
+    The active controller handles the request; other brokers forward it. Each topic succeeds or
+    fails on its own. The response means that the topic is committed to the metadata; its
+    leaders and followers start a moment later.
+    A timeout of 0 or less has already passed: REQUEST_TIMED_OUT.
+    `configs` is always an array, empty after an error, and the source of each config is above
+    0: the Java client fails on null and on -1.
+
+Versions
+    1   validate only, error message (KIP-4)
+    2   throttle time
+    4   -1 partitions or replicas for the default; as in Kafka 4, already from version 2 (KIP-464)
+    5   partitions, replication factor and configs in the response (KIP-525)
+    6   THROTTLING_QUOTA_EXCEEDED (KIP-599)
+    7   topic id (KIP-516)
+
+Not done
+    Create topic policies.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection
+from typing import Any
+
+from minikafka.broker.apis.partition_quota import PartitionQuota
+from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC
+from minikafka.core.metadata.controller_commands import (
+    ConfigEntry,
+    CreateTopics,
+    NewTopic,
+    NewTopicResult,
+)
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["create_topics"]
+
+_STRICT_FROM = 6
+"""The first version with errors for a quota (KIP-599)."""
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    # A topic that is named twice has one result.
+    names = dict.fromkeys(topic.name for topic in request.topics)
+    refused = (NewTopicResult(name, error.code, error.message) for name in names)
+    return {"topics": [_result(each) for each in refused]}
+
+
+def _not_creatable(request: Any, context: RequestContext) -> Collection[str]:
+    """Return the topics that the client may not create."""
+    if context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
+        return ()
+    # Skip duplicates and the metadata topic: the controller refuses them for other reasons.
+    counts = Counter(topic.name for topic in request.topics)
+    once = [name for name, count in counts.items() if count == 1]
+    once = [name for name in once if name != CLUSTER_METADATA_TOPIC]
+    return refused_topics(context, Operation.CREATE, once)
+
+
+@api(ApiKey.CREATE_TOPICS, controller=True, on_error=_error_shape)
+async def create_topics(request: Any, context: RequestContext) -> Shape:
+    """Create topics; return a result for each."""
+    if to_ms(request.timeout) <= 0:
+        raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
+    refused = _not_creatable(request, context)
+    command = CreateTopics(
+        tuple(_topic(each) for each in request.topics if each.name not in refused),
+        validate_only=optional(request, "validate_only", False),
+    )
+    quota = PartitionQuota(context, strict_from=_STRICT_FROM)
+    results = await context.broker.quorum.decide(
+        lambda controller, _: controller.create_topics(command, quota.charge)
+    )
+    created = [each.name for each in results if not each.error]
+    hidden = refused_topics(context, Operation.DESCRIBE_CONFIGS, created)
+    code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    return {
+        "throttle_time": quota.throttle_ms,
+        "topics": [
+            *(_result(each, hidden=each.name in hidden) for each in results),
+            *(_result(NewTopicResult(name, code, "Authorization failed.")) for name in refused),
+        ],
+    }
+
+
+def _topic(topic: Any) -> NewTopic:
+    return NewTopic(
+        topic.name,
+        topic.num_partitions,
+        topic.replication_factor,
+        tuple((each.partition_index, each.broker_ids) for each in topic.assignments),
+        tuple((each.name, each.value) for each in topic.configs),
+    )
+
+
+def _result(result: NewTopicResult, *, hidden: bool = False) -> Shape:
+    """Return the result for one topic.
+
+    Args:
+        hidden: True if the client may not see the configs.
+    """
+    if hidden:
+        return {
+            "name": result.name,
+            "topic_id": result.topic_id,
+            "topic_config_error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+        }
+    return {
+        "name": result.name,
+        "topic_id": result.topic_id,
+        "error_code": result.error,
+        "error_message": result.message,
+        "num_partitions": result.num_partitions,
+        "replication_factor": result.replication_factor,
+        "configs": [_config(each) for each in result.configs],
+    }
+
+
+def _config(entry: ConfigEntry) -> Shape:
+    return {
+        "name": entry.name,
+        "value": entry.value,
+        "read_only": entry.read_only,
+        "config_source": entry.config_source,
+        "is_sensitive": entry.is_sensitive,
+    }

@@ -1,0 +1,106 @@
+"""DeleteTopics (api key 20).
+
+Behaviour
+    The active controller handles the request; other brokers forward it. Each topic succeeds or
+    fails on its own; a topic that is named twice is INVALID_REQUEST. The response means that
+    the deletion is committed to the metadata.
+    With delete.topic.enable=false the error is TOPIC_DELETION_DISABLED, before version 3
+    INVALID_REQUEST. A timeout of 0 or less is REQUEST_TIMED_OUT.
+
+Versions
+    1   throttle time
+    3   TOPIC_DELETION_DISABLED (KIP-322)
+    5   error message, THROTTLING_QUOTA_EXCEEDED (KIP-599)
+    6   by name or by id (KIP-516)
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import Any
+
+from minikafka.broker.apis.partition_quota import PartitionQuota
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.metadata.controller_commands import DeletedTopic, DeleteTopics, TopicRef
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["delete_topics"]
+
+_STRICT_FROM = 5
+"""The first version with errors for a quota (KIP-599)."""
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    # Kafka sends no message if the whole request fails.
+    refused = dict.fromkeys(
+        DeletedTopic(topic.name, topic.topic_id, error.code)
+        for topic in _topics(request, version)
+    )
+    return {"responses": [_result(each) for each in refused]}
+
+
+def _refusal(topic: TopicRef, context: RequestContext) -> DeletedTopic | None:
+    """Return the error if the client may not delete a topic, or None.
+
+    The error for an id has the name of the topic only if the client may describe the topic.
+    """
+    image, by_id = context.broker.image, topic.name is None
+    name = image.topic_names.get(topic.topic_id) if by_id else topic.name
+    if name is None or (not by_id and topic.topic_id != ZERO_ID):
+        return None  # the controller refuses it for another reason
+    is_visible = context.may(Operation.DESCRIBE, ResourceType.TOPIC, name)
+    if is_visible and (
+        name not in image.topics or context.may(Operation.DELETE, ResourceType.TOPIC, name)
+    ):
+        return None
+    error = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    shown = name if is_visible or not by_id else None
+    return DeletedTopic(shown, topic.topic_id, error.code, error.message)
+
+
+@api(ApiKey.DELETE_TOPICS, controller=True, on_error=_error_shape)
+async def delete_topics(request: Any, context: RequestContext) -> Shape:
+    """Delete topics; return a result for each."""
+    if not context.broker.config.delete_topic_enable:
+        old = context.api_version < 3
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST if old else ErrorCode.TOPIC_DELETION_DISABLED
+        )
+    if to_ms(request.timeout) <= 0:
+        raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
+    topics = _topics(request, context.api_version)
+    refused: dict[TopicRef, DeletedTopic] = {}
+    if not context.may(Operation.DELETE, ResourceType.CLUSTER, CLUSTER_NAME):
+        # The controller refuses topics that are named twice.
+        once = [each for each, count in Counter(topics).items() if count == 1]
+        found = ((each, _refusal(each, context)) for each in once)
+        refused = {each: error for each, error in found if error is not None}
+    command = DeleteTopics(tuple(each for each in topics if each not in refused))
+    quota = PartitionQuota(context, strict_from=_STRICT_FROM)
+    results = await context.broker.quorum.decide(
+        lambda controller, _: controller.delete_topics(command, quota.charge)
+    )
+    return {
+        "throttle_time": quota.throttle_ms,
+        "responses": [_result(each) for each in (*results, *refused.values())],
+    }
+
+
+def _topics(request: Any, version: int) -> tuple[TopicRef, ...]:
+    if version < 6:
+        return tuple(TopicRef(name) for name in request.topic_names)
+    return tuple(TopicRef(each.name, each.topic_id or ZERO_ID) for each in request.topics)
+
+
+def _result(result: DeletedTopic) -> Shape:
+    return {
+        "name": result.name,
+        "topic_id": result.topic_id,
+        "error_code": result.error,
+        "error_message": result.message,
+    }

@@ -1,0 +1,110 @@
+"""DeleteRecords (api key 21).
+
+Behaviour
+    The leader moves its log start offset at once (-1: to the high watermark). The response
+    waits until every live replica has done the same. After the timeout it has REQUEST_TIMED_OUT
+    and the current low watermark; the records are deleted nevertheless.
+    An offset above the high watermark or below 0 is OFFSET_OUT_OF_RANGE, an internal topic
+    INVALID_TOPIC_EXCEPTION, and a topic with the cleanup.policy `compact` POLICY_VIOLATION.
+    If a partition is named twice, the last offset applies.
+
+Versions
+    2   flexible
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.purgatory import settled
+from minikafka.broker.replicas import record_deletion
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_OFFSET, Offset, TopicPartition
+from minikafka.core.metadata.names import is_internal_topic
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["delete_records"]
+
+
+def _result(index: int, code: ErrorCode, low_watermark: Offset = NO_OFFSET) -> Shape:
+    return {"partition_index": index, "low_watermark": low_watermark, "error_code": code}
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {
+        "topics": [
+            {
+                "name": topic.name,
+                "partitions": [
+                    _result(asked.partition_index, error.code) for asked in topic.partitions
+                ],
+            }
+            for topic in request.topics
+        ]
+    }
+
+
+@api(ApiKey.DELETE_RECORDS, on_error=_error_shape)
+async def delete_records(request: Any, context: RequestContext) -> Shape:
+    """Delete the records below an offset; return the low watermark of each partition.
+
+    All partitions start before the first one is awaited. Safe to cancel: the deletion continues
+    without a response.
+    """
+    offsets = {
+        TopicPartition(topic.name, asked.partition_index): asked.offset
+        for topic in request.topics
+        for asked in topic.partitions
+    }
+    deadline_ms = context.received_ms + to_ms(request.timeout)
+    started = {
+        partition: _start(partition, offset, deadline_ms, context)
+        for partition, offset in offsets.items()
+    }
+    topics: dict[str, list[Shape]] = {}
+    for partition, waiting in started.items():
+        result = await _finish(partition, waiting, context)
+        topics.setdefault(partition.topic, []).append(result)
+    return {
+        "topics": [{"name": name, "partitions": results} for name, results in topics.items()]
+    }
+
+
+def _start(
+    partition: TopicPartition, offset: Offset, deadline_ms: int, context: RequestContext
+) -> Deferred[Offset] | ErrorCode:
+    if not context.may(Operation.DELETE, ResourceType.TOPIC, partition.topic):
+        return ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    if is_internal_topic(partition.topic):
+        return ErrorCode.INVALID_TOPIC_EXCEPTION
+    replicas = context.broker.replicas
+    try:
+        config = replicas.leader(partition).log.config
+        if config.compacted and not config.deleted:
+            return ErrorCode.POLICY_VIOLATION
+        return record_deletion.delete_records(replicas, partition, offset, deadline_ms)
+    except KafkaError as error:
+        return error.code
+
+
+async def _finish(
+    partition: TopicPartition, waiting: Deferred[Offset] | ErrorCode, context: RequestContext
+) -> Shape:
+    index = partition.partition
+    if isinstance(waiting, ErrorCode):
+        return _result(index, waiting)
+    try:
+        return _result(index, ErrorCode.NONE, await settled(waiting))
+    except KafkaError as error:
+        leader = context.broker.replicas.partition(partition)
+        if error.code is ErrorCode.REQUEST_TIMED_OUT and leader is not None and leader.leader:
+            return _result(index, error.code, leader.leader.low_watermark())
+        return _result(index, error.code)

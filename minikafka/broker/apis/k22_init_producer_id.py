@@ -1,0 +1,84 @@
+"""InitProducerId (api key 22).
+
+Behaviour
+    A producer without a transactional id always gets a new producer id with epoch 0. The
+    controller assigns blocks of ids to the brokers, so that producer ids are unique in the
+    cluster.
+    With a transactional id, the producer fences all others with the same id. An ongoing
+    transaction of that id is aborted first; until its markers are written, the response is
+    CONCURRENT_TRANSACTIONS.
+
+Versions
+    2   flexible
+    3   current producer id and epoch, to continue with (KIP-360)
+    4   PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH (KIP-588)
+    5   TRANSACTION_ABORTABLE (KIP-890)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.transaction_requests import shown_error
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.transactions.initializing import check_form
+from minikafka.core.transactions.metadata import NO_PRODUCER_EPOCH, NO_PRODUCER_ID
+from minikafka.core.transactions.transaction_commands import InitProducerId, ProducerIdentity
+from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["init_producer_id"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {
+        "error_code": shown_error(error.code, version >= 4),
+        "producer_id": NO_PRODUCER_ID,
+        "producer_epoch": NO_PRODUCER_EPOCH,
+    }
+
+
+def _check_permission(transactional_id: str | None, context: RequestContext) -> None:
+    """Check that the client may write. Without a transactional id, one topic is enough (KIP-679)."""
+    if transactional_id is not None:
+        context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, transactional_id)
+    elif not context.may_any(Operation.WRITE, ResourceType.TOPIC):
+        context.require(Operation.IDEMPOTENT_WRITE, ResourceType.CLUSTER, CLUSTER_NAME)
+
+
+@api(ApiKey.INIT_PRODUCER_ID, on_error=_error_shape)
+async def init_producer_id(request: Any, context: RequestContext) -> Shape:
+    """Return a producer id and epoch."""
+    _check_permission(request.transactional_id, context)
+    known_id = optional(request, "producer_id", NO_PRODUCER_ID)
+    known_epoch = optional(request, "producer_epoch", NO_PRODUCER_EPOCH)
+    if (known_id == NO_PRODUCER_ID) != (known_epoch == NO_PRODUCER_EPOCH):
+        raise KafkaError(ErrorCode.INVALID_REQUEST)
+    if request.transactional_id is None:
+        return {
+            "error_code": ErrorCode.NONE,
+            "producer_id": await context.broker.producer_ids.next(),
+            "producer_epoch": 0,
+        }
+    expected = ProducerIdentity(known_id, known_epoch)
+    command = InitProducerId(
+        request.transactional_id,
+        to_ms(request.transaction_timeout),
+        None if known_id == NO_PRODUCER_ID else expected,
+    )
+    check_form(command, context.broker.config.transaction_max_timeout_ms)
+    answer = await context.broker.transactions.write_with_id(
+        command.transactional_id,
+        lambda machine, new_id, now: machine.init_producer_id(command, new_id, now),
+    )
+    return {
+        "error_code": answer.error,
+        "producer_id": answer.identity.producer_id,
+        "producer_epoch": answer.identity.epoch,
+    }

@@ -1,0 +1,95 @@
+"""OffsetForLeaderEpoch (api key 23).
+
+Behaviour
+    For each partition, the leader returns the largest leader epoch in its log that is not above
+    the requested one, and the exclusive end offset of that epoch. If the log has none, both are
+    -1, without an error. Consumers and followers use this to find where their position or log
+    diverges.
+
+Versions
+    1   the leader epoch in the response (KIP-279)
+    2   current leader epoch, which is checked (KIP-320)
+    3   replica id
+    4   flexible
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, TopicPartition
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["offset_for_leader_epoch"]
+
+
+def _result(partition: int, code: ErrorCode, epoch: int, end_offset: int) -> Shape:
+    return {
+        "error_code": code,
+        "partition": partition,
+        "leader_epoch": epoch,
+        "end_offset": end_offset,
+    }
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {
+        "topics": [
+            {
+                "topic": topic.topic,
+                "partitions": [
+                    _result(asked.partition, error.code, NO_LEADER_EPOCH, NO_OFFSET)
+                    for asked in topic.partitions
+                ],
+            }
+            for topic in request.topics
+        ]
+    }
+
+
+@api(ApiKey.OFFSET_FOR_LEADER_EPOCH, on_error=_error_shape)
+def offset_for_leader_epoch(request: Any, context: RequestContext) -> Shape:
+    """Return the end offset of each requested leader epoch."""
+    is_broker = context.may(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    return {
+        "topics": [
+            {
+                "topic": topic.topic,
+                "partitions": [
+                    _end_of_epoch(topic.topic, asked, context)
+                    if is_broker
+                    or context.may(Operation.DESCRIBE, ResourceType.TOPIC, topic.topic)
+                    else _result(
+                        asked.partition,
+                        ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+                        NO_LEADER_EPOCH,
+                        NO_OFFSET,
+                    )
+                    for asked in topic.partitions
+                ],
+            }
+            for topic in request.topics
+        ]
+    }
+
+
+def _end_of_epoch(topic: str, asked: Any, context: RequestContext) -> Shape:
+    partition = TopicPartition(topic, asked.partition)
+    try:
+        current = optional(asked, "current_leader_epoch", NO_LEADER_EPOCH)
+        log = context.broker.replicas.leader(partition, current).log
+        if current < NO_LEADER_EPOCH:
+            # In Fetch any negative epoch means "unknown"; here only -1 does.
+            raise KafkaError(ErrorCode.FENCED_LEADER_EPOCH)
+    except KafkaError as error:
+        return _result(asked.partition, error.code, NO_LEADER_EPOCH, NO_OFFSET)
+    epoch, end_offset = log.epochs.end_offset_for(asked.leader_epoch, log.log_end_offset)
+    return _result(asked.partition, ErrorCode.NONE, epoch, end_offset)

@@ -1,0 +1,55 @@
+"""AddOffsetsToTxn (api key 25).
+
+Behaviour
+    Adds the group's partition of `__consumer_offsets` to the producer's transaction. Offsets
+    that the producer sends with TxnOffsetCommit then become valid when the transaction commits.
+
+Versions
+    2   PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH (KIP-588)
+    3   flexible
+    4   TRANSACTION_ABORTABLE (KIP-890)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.transaction_requests import shown_error
+from minikafka.broker.context import RequestContext
+from minikafka.broker.purgatory import settled
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.transactions.transaction_commands import AddPartitions, ProducerIdentity
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["add_offsets_to_txn"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {"error_code": shown_error(error.code, version >= 2)}
+
+
+@api(ApiKey.ADD_OFFSETS_TO_TXN, on_error=_error_shape)
+async def add_offsets_to_txn(request: Any, context: RequestContext) -> Shape:
+    """Add a group's offsets to a transaction."""
+    context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
+    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    groups = context.broker.groups
+    partition = TopicPartition(groups.topic, groups.partition_for(request.group_id))
+    command = AddPartitions(
+        request.transactional_id,
+        ProducerIdentity(request.producer_id, request.producer_epoch),
+        (partition,),
+    )
+    await settled(
+        context.broker.transactions.write(
+            command.transactional_id, lambda machine, now: machine.add_partitions(command, now)
+        )
+    )
+    return {"error_code": ErrorCode.NONE}

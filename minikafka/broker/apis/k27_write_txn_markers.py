@@ -1,0 +1,185 @@
+"""WriteTxnMarkers (api key 27), from the transaction coordinator to partition leaders.
+
+Behaviour
+    Appends one control batch to each partition, and responds when the in-sync replicas have it.
+    Each partition succeeds or fails on its own. A marker with an older producer epoch is
+    INVALID_PRODUCER_EPOCH, one from an older coordinator TRANSACTION_COORDINATOR_FENCED.
+    If each transaction has an epoch of its own (KIP-890), a marker in the epoch of an open
+    transaction is late, and INVALID_PRODUCER_EPOCH, too.
+
+Versions
+    1   flexible
+    2   transaction version of the marker (KIP-1228)
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.registry import api
+from minikafka.broker.broker import Broker
+from minikafka.broker.context import RequestContext
+from minikafka.broker.purgatory import settled
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ProducerId, TopicPartition
+from minikafka.core.groups.records.group_records import TransactionEnded
+from minikafka.core.log.producer_state import AppendOrigin
+from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
+from minikafka.core.security.authorization import Operation
+from minikafka.core.transactions.metadata import V2
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["write_txn_markers"]
+
+_EPOCH_MAX = 2**15 - 1
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {
+        "markers": [
+            {
+                "producer_id": marker.producer_id,
+                "topics": [
+                    {
+                        "name": topic.name,
+                        "partitions": [
+                            {"partition_index": index, "error_code": error.code}
+                            for index in topic.partition_indexes
+                        ],
+                    }
+                    for topic in marker.topics
+                ],
+            }
+            for marker in request.markers
+        ]
+    }
+
+
+@api(ApiKey.WRITE_TXN_MARKERS, on_error=_error_shape)
+async def write_txn_markers(request: Any, context: RequestContext) -> Shape:
+    """Write the markers of ended transactions."""
+    require_cluster(context, Operation.ALTER, Operation.CLUSTER_ACTION)
+    asked = [
+        (marker, topic, index, _written(marker, TopicPartition(topic.name, index), context))
+        for marker in request.markers
+        for topic in marker.topics
+        for index in topic.partition_indexes
+    ]
+    codes = {
+        (_name(marker), topic.name, index): await _code(answer)
+        for marker, topic, index, answer in asked
+    }
+    return {
+        "markers": [
+            {
+                "producer_id": marker.producer_id,
+                "topics": [
+                    {
+                        "name": topic.name,
+                        "partitions": [
+                            {
+                                "partition_index": index,
+                                "error_code": codes[_name(marker), topic.name, index],
+                            }
+                            for index in topic.partition_indexes
+                        ],
+                    }
+                    for topic in marker.topics
+                ],
+            }
+            for marker in request.markers
+        ]
+    }
+
+
+def _name(marker: Any) -> tuple[int, int]:
+    """Return the key that distinguishes the markers of a request."""
+    return marker.producer_id, marker.producer_epoch
+
+
+def _written(
+    marker: Any, partition: TopicPartition, context: RequestContext
+) -> Deferred[ErrorCode] | ErrorCode:
+    end_marker = EndTransactionMarker(marker.transaction_result, marker.coordinator_epoch)
+    try:
+        producer = marker.producer_id, marker.producer_epoch
+        if optional(marker, "transaction_version", 0) >= V2:
+            _check_late(context.broker, partition, producer)
+        return _write_marker(context.broker, partition, producer, end_marker)
+    except KafkaError as error:
+        return error.code
+
+
+def _check_late(
+    broker: Broker, topic_partition: TopicPartition, producer: tuple[ProducerId, int]
+) -> None:
+    """Raise KafkaError if the marker belongs to an earlier transaction than the open one.
+
+    No epoch follows the last epoch of a producer id, so its marker has the same epoch as the
+    transaction.
+    """
+    producer_id, epoch = producer
+    log = broker.replicas.leading(*topic_partition).log
+    entry = log.producers.entries.get(producer_id)
+    if entry is None or entry.transaction_start is None:
+        return
+    if entry.producer_epoch == epoch < _EPOCH_MAX:
+        raise KafkaError(ErrorCode.INVALID_PRODUCER_EPOCH)
+
+
+def _write_marker(
+    broker: Broker,
+    topic_partition: TopicPartition,
+    producer: tuple[ProducerId, int],
+    marker: EndTransactionMarker,
+) -> Deferred[ErrorCode]:
+    """Append a marker; the value comes when the in-sync replicas have it, or at the deadline.
+
+    Args:
+        producer: its id, and the epoch that the marker belongs to.
+
+    Raises:
+        KafkaError: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS,
+            COORDINATOR_LOAD_IN_PROGRESS, INVALID_PRODUCER_EPOCH,
+            TRANSACTION_COORDINATOR_FENCED; nothing was written.
+    """
+    topic, index = topic_partition
+    partition = broker.replicas.leading(topic, index)
+    # The group coordinator needs the marker to commit or drop the transaction's offsets.
+    groups = broker.groups.at(index) if topic == broker.groups.topic else None
+    leader = partition.leader
+    assert leader is not None
+    timestamp_ms = broker.clock.wall_ms()
+    batch = build_marker(*producer, marker, timestamp_ms)
+    info = leader.append(batch, -1, timestamp_ms, AppendOrigin.COORDINATOR)
+    end_offset, tenure = info.last_offset + 1, leader.tenure
+    if groups is not None:
+        groups.appended((TransactionEnded(producer[0], marker.committed),), end_offset)
+
+    def is_decided() -> bool:
+        now = partition.leader
+        return (
+            now is None
+            or now.tenure is not tenure
+            or partition.log.high_watermark >= end_offset
+        )
+
+    def code(in_time: bool) -> ErrorCode:
+        now = partition.leader
+        if not in_time:
+            return ErrorCode.REQUEST_TIMED_OUT
+        if now is None or now.tenure is not tenure:
+            return ErrorCode.NOT_LEADER_OR_FOLLOWER
+        return now.acks_error()
+
+    broker.replicas.appended(partition, -1)
+    deadline_ms = broker.clock.monotonic_ms() + broker.config.request_timeout_ms
+    conditions = (partition.high_watermark_moved,)
+    return mapped(broker.purgatory.wait(is_decided, conditions, deadline_ms), code)
+
+
+async def _code(answer: Deferred[ErrorCode] | ErrorCode) -> ErrorCode:
+    return answer if isinstance(answer, ErrorCode) else await settled(answer)

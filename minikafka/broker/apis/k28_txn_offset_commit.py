@@ -1,0 +1,114 @@
+"""TxnOffsetCommit (api key 28).
+
+Behaviour
+    The offsets become valid when the producer's transaction commits. An ordinary commit that
+    comes later in the log, but before the marker, keeps precedence.
+    The transaction coordinator verifies that the group is part of the transaction (KIP-890).
+    Member and generation are optional; if present, they are checked (KIP-447).
+
+Versions
+    2   leader epochs (KIP-320)
+    3   flexible; member, generation and instance (KIP-447)
+    4   TRANSACTION_ABORTABLE (KIP-890)
+    5   the request itself adds the group (KIP-890)
+    6   topic ids instead of names; GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.group_requests import check_group_id
+from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_refused
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.coordinators.coordinator_runner import coordinator_error
+from minikafka.broker.coordinators.transaction_verification import unverified
+from minikafka.broker.purgatory import settled
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.group_commands import CommitOffsets, PartitionResult
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["txn_offset_commit"]
+
+# For each version of this API, the version of Produce that verifies in the same way.
+_PRODUCE_VERSIONS = {4: 11, 5: 12, 6: 12}
+_PRODUCE_BEFORE = 10
+_ADDS_FROM = 5
+_EPOCHS_FROM = 6
+_NO_GENERATION = -1
+_TOO_LARGE = (ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE)
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return commit_refused(request, error.code)
+
+
+@api(ApiKey.TXN_OFFSET_COMMIT, on_error=_error_shape)
+async def txn_offset_commit(request: Any, context: RequestContext) -> Shape:
+    """Commit a group's offsets in a transaction."""
+    context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
+    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    offsets = OffsetsInRequest(request, context)
+    if not offsets.wanted:
+        return offsets.response()
+    speaks_epochs = context.api_version >= _EPOCHS_FROM
+    command = CommitOffsets(
+        request.group_id,
+        optional(request, "generation_id", _NO_GENERATION),
+        optional(request, "member_id", ""),
+        optional(request, "group_instance_id", None),
+        offsets.wanted,
+        unknown_group_error=(
+            ErrorCode.GROUP_ID_NOT_FOUND if speaks_epochs else ErrorCode.ILLEGAL_GENERATION
+        ),
+        speaks_epochs=speaks_epochs,
+        producer=(request.producer_id, request.producer_epoch),
+    )
+    try:
+        return offsets.committed(await _commit(request.transactional_id, command, context))
+    except KafkaError as error:
+        return offsets.refused(error.code)
+
+
+async def _commit(
+    transactional_id: str, command: CommitOffsets, context: RequestContext
+) -> tuple[PartitionResult, ...]:
+    check_group_id(command.group_id)
+    groups = context.broker.groups
+    await _verify(transactional_id, command, context)
+    try:
+        answer = groups.write(
+            command.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
+        )
+        return await settled(answer)
+    except KafkaError as error:
+        if error.code in _TOO_LARGE:
+            raise KafkaError(ErrorCode.INVALID_COMMIT_OFFSET_SIZE) from error
+        raise
+
+
+async def _verify(
+    transactional_id: str, command: CommitOffsets, context: RequestContext
+) -> None:
+    """Verify that the group is part of the transaction, unless the log shows it already."""
+    assert command.producer is not None
+    broker = context.broker
+    adds = context.api_version >= _ADDS_FROM
+    config = broker.image.broker_config()
+    if not adds and not config.value("transaction.partition.verification.enable"):
+        return
+    asked = unverified(broker.groups.of(command.group_id).partition, *command.producer)
+    if asked is None:
+        return
+    like_produce = _PRODUCE_VERSIONS.get(context.api_version, _PRODUCE_BEFORE)
+    refusals = await broker.verifier.verify(transactional_id, (asked,), like_produce)
+    for refusal in refusals.values():
+        raise KafkaError(coordinator_error(refusal.code))
+    if not adds:
+        asked.check()

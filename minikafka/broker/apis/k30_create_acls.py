@@ -1,0 +1,63 @@
+"""CreateAcls (api key 30).
+
+Behaviour
+    The active controller creates the ACLs; other brokers forward the request. Each ACL succeeds or
+    fails on its own. Without `authorizer.class.name` each gets SECURITY_DISABLED. The client needs
+    ALTER on the cluster.
+
+Versions
+    0   literal names only
+    1   prefixed resource names (KIP-290)
+    2   flexible
+    3   ACLs of users (KIP-373)
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.acls import create_acls
+from minikafka.core.security.acl import Acl, PatternType
+from minikafka.core.security.authorization import Operation
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["create"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {"results": [_result(error)] * len(request.creations)}
+
+
+def _result(error: KafkaError | None) -> Shape:
+    if error is None:
+        return {"error_code": ErrorCode.NONE, "error_message": ""}  # not null, as in Kafka
+    return {"error_code": error.code, "error_message": error.message}
+
+
+@api(ApiKey.CREATE_ACLS, controller=True, on_error=_error_shape)
+async def create(request: Any, context: RequestContext) -> Shape:
+    """Create ACLs; return a result for each."""
+    require_cluster(context, Operation.ALTER)
+    if context.broker.authorizer is None:
+        raise KafkaError(ErrorCode.SECURITY_DISABLED, "No Authorizer is configured.")
+    wanted = tuple(
+        Acl(
+            int(each.resource_type),
+            each.resource_name,
+            optional(each, "resource_pattern_type", PatternType.LITERAL),
+            each.principal,
+            each.host,
+            int(each.operation),
+            int(each.permission_type),
+        )
+        for each in request.creations
+    )
+    results = await context.broker.quorum.decide(
+        lambda controller, _: create_acls(controller.image, wanted)
+    )
+    return {"results": [_result(each) for each in results]}

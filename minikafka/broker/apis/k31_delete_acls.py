@@ -1,0 +1,79 @@
+"""DeleteAcls (api key 31).
+
+Behaviour
+    The active controller deletes the ACLs that at least one filter matches; other brokers forward
+    the request. The result of each filter has its ACLs. Without `authorizer.class.name` each filter
+    gets SECURITY_DISABLED. The client needs ALTER on the cluster.
+
+Versions
+    0   literal names only
+    1   prefixed resource names (KIP-290)
+    2   flexible
+    3   ACLs of users (KIP-373)
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.acls import AclDeletion, delete_acls
+from minikafka.core.security.acl import AclFilter, PatternType
+from minikafka.core.security.authorization import Operation
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["delete"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    refused = _result(AclDeletion((), error.code, error.message))
+    return {"filter_results": [refused] * len(request.filters)}
+
+
+def _result(deletion: AclDeletion) -> Shape:
+    return {
+        "error_code": deletion.error,
+        "error_message": deletion.message,
+        "matching_acls": [
+            {
+                "error_code": ErrorCode.NONE,
+                "error_message": None,
+                "resource_type": acl.resource_type,
+                "resource_name": acl.resource_name,
+                "pattern_type": acl.pattern_type,
+                "principal": acl.principal,
+                "host": acl.host,
+                "operation": acl.operation,
+                "permission_type": acl.permission,
+            }
+            for acl in deletion.deleted
+        ],
+    }
+
+
+@api(ApiKey.DELETE_ACLS, controller=True, on_error=_error_shape)
+async def delete(request: Any, context: RequestContext) -> Shape:
+    """Delete ACLs; return a result for each filter."""
+    require_cluster(context, Operation.ALTER)
+    if context.broker.authorizer is None:
+        raise KafkaError(ErrorCode.SECURITY_DISABLED, "No Authorizer is configured.")
+    filters = tuple(
+        AclFilter(
+            int(each.resource_type_filter),
+            each.resource_name_filter,
+            optional(each, "pattern_type_filter", PatternType.LITERAL),
+            each.principal_filter,
+            each.host_filter,
+            int(each.operation),
+            int(each.permission_type),
+        )
+        for each in request.filters
+    )
+    results = await context.broker.quorum.decide(
+        lambda controller, _: delete_acls(controller.image, filters)
+    )
+    return {"filter_results": [_result(each) for each in results]}

@@ -1,0 +1,167 @@
+"""DescribeConfigs (api key 32).
+
+Behaviour
+    Returns the configs of topics, groups, client metrics subscriptions, or of the broker that
+    receives the request, in Kafka's order of definition, with the source of each value. If the
+    request names configs, only those. The broker resource "" is the dynamic default of all
+    brokers. The configs of broker loggers are their levels.
+    Each resource succeeds or fails on its own, but an unknown resource type fails the whole
+    request. Without an error the message is empty, not null.
+
+Versions
+    1   source and synonyms (KIP-226)
+    3   type and documentation (KIP-569)
+    4   flexible
+
+Not done
+    Documentation: see DIVERGENCE(config-documentation) in `core/metadata/describe.py`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from minikafka.broker.apis.permissions import config_refusal
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.loggers import levels
+from minikafka.core.base.config_keys import ConfigType
+from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.metadata.controller_commands import ConfigEntry
+from minikafka.core.metadata.describe import (
+    DEFAULT_SOURCE,
+    LOGGER_SOURCE,
+    describe_all_brokers,
+    describe_broker,
+    describe_client_metrics,
+    describe_group,
+    describe_topic,
+)
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import (
+    BROKER_LOGGER_RESOURCE,
+    BROKER_RESOURCE,
+    CLIENT_METRICS_RESOURCE,
+    GROUP_RESOURCE,
+    TOPIC_RESOURCE,
+)
+from minikafka.core.metadata.names import check_topic_name
+from minikafka.core.security.authorization import Operation
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["describe_configs"]
+
+_EMPTY_NAME = {
+    BROKER_LOGGER_RESOURCE: "Broker id must not be empty",
+    CLIENT_METRICS_RESOURCE: "Client metrics subscription name must not be empty",
+    GROUP_RESOURCE: "Group name must not be empty",
+}
+_KINDS = (TOPIC_RESOURCE, BROKER_RESOURCE, *_EMPTY_NAME)
+
+
+def _result(resource: Any, code: ErrorCode, message: str | None, configs: list[Shape]) -> Shape:
+    return {
+        "error_code": code,
+        "error_message": message or "",
+        "resource_type": resource.resource_type,
+        "resource_name": resource.resource_name,
+        "configs": configs,
+    }
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {
+        "results": [
+            _result(resource, error.code, error.message, []) for resource in request.resources
+        ]
+    }
+
+
+@api(ApiKey.DESCRIBE_CONFIGS, on_error=_error_shape)
+def describe_configs(request: Any, context: RequestContext) -> Shape:
+    """Return the configs of each resource."""
+    for resource in request.resources:
+        kind = resource.resource_type
+        if kind not in _KINDS:
+            raise described(ErrorCode.INVALID_REQUEST)
+    image = context.broker.image
+    synonyms = optional(request, "include_synonyms", False)
+    results, refused = [], []
+    for each in request.resources:
+        error = config_refusal(
+            context, Operation.DESCRIBE_CONFIGS, each.resource_type, each.resource_name
+        )
+        if error is None:
+            results.append(_describe(each, image, synonyms))
+        else:
+            refused.append(_result(each, error.code, error.message, []))
+    return {"results": results + refused}
+
+
+def _describe(resource: Any, image: MetadataImage, synonyms: bool) -> Shape:
+    try:
+        entries = _entries(resource.resource_type, resource.resource_name, image)
+    except KafkaError as error:
+        return _result(resource, error.code, error.message, [])
+    keys = resource.configuration_keys
+    configs = [
+        _config(entry, synonyms=synonyms) for entry in entries if not keys or entry.name in keys
+    ]
+    return _result(resource, ErrorCode.NONE, None, configs)
+
+
+def _entries(kind: int, name: str, image: MetadataImage) -> Iterable[ConfigEntry]:
+    if kind == TOPIC_RESOURCE:
+        check_topic_name(name)
+        if name not in image.topics:
+            raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        return describe_topic(image, name)
+    if kind == BROKER_RESOURCE:
+        if not name:
+            return describe_all_brokers(image)
+        _check_own_id(name, image.static_config.node_id, " or empty string,")
+        return describe_broker(image)
+    if not name:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, _EMPTY_NAME[kind])
+    if kind == GROUP_RESOURCE:
+        return describe_group(image, name)
+    if kind == CLIENT_METRICS_RESOURCE:
+        return describe_client_metrics(image, name)
+    _check_own_id(name, image.static_config.node_id, "")
+    return [
+        ConfigEntry(logger, level, False, LOGGER_SOURCE, False, (), ConfigType.UNKNOWN, "")
+        for logger, level in levels().items()
+    ]
+
+
+def _check_own_id(name: str, own_id: int, alternative: str) -> None:
+    try:
+        broker_id = int(name)
+    except ValueError:
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST, f"Broker id must be an integer, but it is: {name}"
+        ) from None
+    if broker_id != own_id:
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST,
+            f"Unexpected broker id, expected {own_id}{alternative} but received {name}",
+        )
+
+
+def _config(entry: ConfigEntry, *, synonyms: bool) -> Shape:
+    return {
+        "name": entry.name,
+        "value": entry.value,
+        "read_only": entry.read_only,
+        "is_default": entry.config_source == DEFAULT_SOURCE,
+        "config_source": entry.config_source,
+        "is_sensitive": entry.is_sensitive,
+        "synonyms": [
+            {"name": each.name, "value": each.value, "source": each.source}
+            for each in (entry.synonyms if synonyms else ())
+        ],
+        "config_type": entry.config_type,
+        "documentation": entry.documentation,
+    }

@@ -1,0 +1,82 @@
+"""AlterReplicaLogDirs (api key 34).
+
+Behaviour
+    A broker has one log directory, so moving a replica there does nothing. Any other directory
+    is LOG_DIR_NOT_FOUND, and a replica on another broker REPLICA_NOT_AVAILABLE.
+
+Versions
+    1   KIP-113
+    2   flexible
+
+Not done
+    Several log directories.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["alter_replica_log_dirs"]
+
+# In Kafka a moving replica has a directory `topic-partition.`, then 32 digits, then `-future`.
+_SUFFIX_SIZE = 1 + 32 + len("-future")
+_NAME_SIZE_MAX = 255
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return _shape(dict.fromkeys(_destinations(request), error.code))
+
+
+@api(ApiKey.ALTER_REPLICA_LOG_DIRS, on_error=_error_shape)
+def alter_replica_log_dirs(request: Any, context: RequestContext) -> Shape:
+    """Return a result for each replica; none moves."""
+    context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
+    codes = {
+        place: _code(context, place, path) for place, path in _destinations(request).items()
+    }
+    return _shape(codes)
+
+
+def _destinations(request: Any) -> dict[tuple[str, int], str]:
+    return {
+        (topic.name, index): each.path
+        for each in request.dirs
+        for topic in each.topics
+        for index in topic.partitions
+    }
+
+
+def _code(context: RequestContext, place: tuple[str, int], path: str) -> ErrorCode:
+    topic, index = place
+    if len(f"{topic}-{index}") + _SUFFIX_SIZE > _NAME_SIZE_MAX:
+        return ErrorCode.INVALID_TOPIC_EXCEPTION
+    if path != context.broker.config.log_directory:
+        return ErrorCode.LOG_DIR_NOT_FOUND
+    partition = context.broker.replicas.partition(place)
+    if partition is None or partition.internal:
+        known = context.broker.image.topics.get(topic)
+        exists = known is not None and 0 <= index < len(known.partitions)
+        return (
+            ErrorCode.REPLICA_NOT_AVAILABLE if exists else ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        )
+    return ErrorCode.NONE
+
+
+def _shape(codes: dict[tuple[str, int], ErrorCode]) -> Shape:
+    topics: dict[str, list[Shape]] = {}
+    for (topic, index), code in codes.items():
+        result = {"partition_index": index, "error_code": code}
+        topics.setdefault(topic, []).append(result)
+    return {
+        "results": [
+            {"topic_name": topic, "partitions": partitions}
+            for topic, partitions in topics.items()
+        ]
+    }

@@ -1,0 +1,56 @@
+"""SaslAuthenticate (api key 36).
+
+Behaviour
+    Carries the tokens of the mechanism that SaslHandshake has chosen. If the credentials are
+    wrong, the response comes after connection.failed.authentication.delay.ms, and the connection
+    closes.
+    On a listener without SASL, and after the authentication, the error is ILLEGAL_SASL_STATE.
+
+Versions
+    0   KIP-152
+    1   lifetime of the session (KIP-368)
+    2   flexible
+
+Not done
+    GSSAPI.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.rejected_logins import rejected
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.security.sasl.exchange import AuthenticationRefused
+from minikafka.core.security.sasl.sasl_session import SaslSession
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["sasl_authenticate"]
+
+
+@api(ApiKey.SASL_AUTHENTICATE, on_error=error_and_message)
+async def sasl_authenticate(request: Any, context: RequestContext) -> Shape:
+    """Check a token of a client."""
+    session, clock = context.session, context.broker.clock
+    if not isinstance(session, SaslSession) or session.is_complete:
+        raise KafkaError(
+            ErrorCode.ILLEGAL_SASL_STATE,
+            "SaslAuthenticate request received after successful authentication",
+        )
+    try:
+        token, lifetime_ms = session.authenticate(
+            bytes(request.auth_bytes), clock.monotonic_ms(), clock.wall_ms()
+        )
+    except AuthenticationRefused as error:
+        code = ErrorCode.SASL_AUTHENTICATION_FAILED
+        return await rejected({"error_code": code, "error_message": str(error)}, context)
+    return {
+        "error_code": ErrorCode.NONE,
+        "error_message": "",  # not null, as in Kafka
+        "auth_bytes": token,
+        "session_lifetime": lifetime_ms,
+    }

@@ -1,0 +1,114 @@
+"""CreateDelegationToken (api key 38).
+
+Behaviour
+    The active controller creates the token; other brokers forward the request. The client must be
+    authenticated, and not by a token. Without `delegation.token.secret.key`, the error is
+    DELEGATION_TOKEN_AUTH_DISABLED.
+
+Versions
+    1   KIP-48
+    2   flexible
+    3   tokens for other users (KIP-373)
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.token_requests import (
+    check_token_request,
+    error_time,
+    forward_token_request,
+    principal_shape,
+)
+from minikafka.broker.broker import Broker
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import short_id
+from minikafka.core.base.principal import ANONYMOUS, USER_TYPE, Principal
+from minikafka.core.base.seeds import random_id
+from minikafka.core.metadata.controller import Controller
+from minikafka.core.metadata.delegation_tokens import NewToken, create_token, token_hmac
+from minikafka.core.metadata.image_parts import DelegationToken
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["create_delegation_token"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return _refusal(request, error, version, ANONYMOUS)
+
+
+def _refusal(request: Any, error: KafkaError, version: int, requester: Principal) -> Shape:
+    time_ms = error_time(error)
+    times = dict.fromkeys(("issue_timestamp", "expiry_timestamp", "max_timestamp"), time_ms)
+    people = _people(_owner(request, requester), requester, version)
+    return {"error_code": error.code, **people, **times}
+
+
+def _people(owner: Principal, requester: Principal, version: int) -> Shape:
+    shape = principal_shape(owner)
+    return (
+        {**shape, **principal_shape(requester, "token_requester_")} if version >= 3 else shape
+    )
+
+
+def _owner(request: Any, requester: Principal) -> Principal:
+    name = optional(request, "owner_principal_name", None)
+    return Principal(name, request.owner_principal_type or "") if name else requester
+
+
+@api(ApiKey.CREATE_DELEGATION_TOKEN, on_error=_error_shape)
+async def create_delegation_token(request: Any, context: RequestContext) -> Any:
+    """Create a token for the client, or for another user."""
+    requester = context.principal
+    try:
+        wanted = _checked(request, context)
+        if not context.broker.is_controller:
+            return await forward_token_request(ApiKey.CREATE_DELEGATION_TOKEN, request, context)
+        token_id, token = await _create(wanted, context.broker)
+    except KafkaError as error:
+        return _refusal(request, error, context.api_version, requester)
+    return {
+        "error_code": ErrorCode.NONE,
+        **_people(_owner(request, requester), requester, context.api_version),
+        "issue_timestamp": token.issued_ms,
+        "expiry_timestamp": token.expires_ms,
+        "max_timestamp": token.expires_ms_max,
+        "token_id": token_id,
+        "hmac": token_hmac(context.broker.config, token_id),
+    }
+
+
+def _checked(request: Any, context: RequestContext) -> NewToken:
+    """Validate the request and return the token to create; as in Kafka, each broker checks."""
+    check_token_request(context)
+    requester = context.principal
+    owner = _owner(request, requester)
+    if owner != requester:
+        context.require(Operation.CREATE_TOKENS, ResourceType.USER, str(owner))
+    renewers = tuple(
+        Principal(each.principal_name, each.principal_type) for each in request.renewers
+    )
+    if any(each.type != USER_TYPE for each in renewers):
+        raise KafkaError(ErrorCode.INVALID_PRINCIPAL_TYPE)
+    return NewToken(owner, requester, renewers, to_ms(request.max_lifetime))
+
+
+async def _create(wanted: NewToken, broker: Broker) -> tuple[str, DelegationToken]:
+    token_id = ""
+
+    def decide(controller: Controller, _: int) -> Decision[DelegationToken]:
+        nonlocal token_id
+        image = controller.image
+        # Each token is created at another metadata offset, and so gets another id.
+        chance = broker.services.seeds.generator(f"delegation-token:{image.offset}")
+        token_id = short_id(random_id(chance))
+        return create_token(image, wanted, token_id, broker.clock.wall_ms())
+
+    token = await broker.quorum.decide(decide)
+    return token_id, token

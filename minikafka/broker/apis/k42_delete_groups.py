@@ -1,0 +1,60 @@
+"""DeleteGroups (api key 42).
+
+Behaviour
+    Deletes groups without members, and their offsets. Each group has its own error (KIP-229).
+    The share coordinators delete the state of a share group first (KIP-932).
+
+Versions
+    2   flexible
+    3   error messages, which only streams groups have
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.purgatory import settled
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["delete_groups"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {
+        "results": [
+            {"group_id": group_id, "error_code": error.code}
+            for group_id in dict.fromkeys(request.groups_names)
+        ]
+    }
+
+
+@api(ApiKey.DELETE_GROUPS, on_error=_error_shape)
+async def delete_groups(request: Any, context: RequestContext) -> Shape:
+    """Delete groups and their offsets."""
+    results = [
+        {"group_id": group_id, "error_code": await _delete(group_id, context)}
+        for group_id in dict.fromkeys(request.groups_names)
+    ]
+    return {"results": results}
+
+
+async def _delete(group_id: str, context: RequestContext) -> ErrorCode:
+    try:
+        context.require(Operation.DELETE, ResourceType.GROUP, group_id)
+        await context.broker.share_groups.delete_state(group_id)
+        [(_, error)] = await settled(
+            context.broker.groups.write(
+                group_id, lambda coordinator, now: coordinator.delete_groups((group_id,))
+            )
+        )
+    except KafkaError as refusal:
+        return refusal.code
+    return error

@@ -1,0 +1,96 @@
+"""AlterPartitionReassignments (api key 45).
+
+Behaviour
+    The active controller handles the request; other brokers forward it. For each partition it
+    starts a reassignment or, if `replicas` is null, cancels one. The response means that the
+    reassignment has started; it ends when all target replicas are in the ISR.
+    A timeout of 0 or less is REQUEST_TIMED_OUT.
+
+Versions
+    0   KIP-455
+    1   a change of the replication factor can be disallowed (KIP-860)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.reassignment import (
+    AlterReassignments,
+    MovedPartition,
+    Reassignment,
+)
+from minikafka.core.security.authorization import Operation
+from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["alter_partition_reassignments"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    refused = [
+        MovedPartition(move.topic, move.partition, error.code, error.message)
+        for move in _moves(request)
+    ]
+    shape = _shape(request, refused, version)
+    return {**shape, "error_code": error.code, "error_message": error.message}
+
+
+@api(ApiKey.ALTER_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_shape)
+async def alter_partition_reassignments(request: Any, context: RequestContext) -> Shape:
+    """Start or cancel reassignments."""
+    require_cluster(context, Operation.ALTER)
+    if not request.topics:
+        # Kafka responds before any other check, with the default values.
+        nothing: dict[str, object] = {"error_message": "", "responses": []}
+        if context.api_version >= 1:
+            nothing["allow_replication_factor_change"] = True
+        return {"error_code": ErrorCode.NONE, **nothing}
+    if to_ms(request.timeout) <= 0:
+        raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
+    command = AlterReassignments(
+        _moves(request), optional(request, "allow_replication_factor_change", True)
+    )
+    results = await context.broker.quorum.decide(
+        lambda controller, _: controller.alter_reassignments(command)
+    )
+    return _shape(request, list(results), context.api_version)
+
+
+def _moves(request: Any) -> tuple[Reassignment, ...]:
+    return tuple(
+        Reassignment(topic.name, asked.partition_index, asked.replicas)
+        for topic in request.topics
+        for asked in topic.partitions
+    )
+
+
+def _shape(request: Any, results: list[MovedPartition], version: int) -> Shape:
+    """Group the results by topic; they have the order of the request."""
+    rest = iter(results)
+    shape: dict[str, object] = {
+        "error_code": ErrorCode.NONE,
+        "error_message": None,
+        "responses": [
+            {"name": topic.name, "partitions": [_result(next(rest)) for _ in topic.partitions]}
+            for topic in request.topics
+        ],
+    }
+    if version >= 1:
+        shape["allow_replication_factor_change"] = request.allow_replication_factor_change
+    return shape
+
+
+def _result(result: MovedPartition) -> Shape:
+    return {
+        "partition_index": result.partition,
+        "error_code": result.error,
+        "error_message": result.message,
+    }

@@ -1,0 +1,76 @@
+"""OffsetDelete (api key 47).
+
+Behaviour
+    Deletes a group's offsets of topics to which no member subscribes (KIP-496). Partitions that
+    do not exist or are in use get an error of their own.
+
+Versions
+    0   the only version
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.group_requests import check_group_id, unknown_partitions
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.group_commands import PartitionResult
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["offset_delete"]
+
+
+@api(ApiKey.OFFSET_DELETE, on_error=error_only)
+def offset_delete(request: Any, context: RequestContext) -> Deferred[Shape]:
+    """Delete some of a group's offsets."""
+    context.require(Operation.DELETE, ResourceType.GROUP, request.group_id)
+    check_group_id(request.group_id)
+    partitions = [
+        TopicPartition(topic.name, each.partition_index)
+        for topic in request.topics
+        for each in topic.partitions
+    ]
+    codes = unknown_partitions(context.broker.image, partitions)
+    codes |= {
+        each: ErrorCode.TOPIC_AUTHORIZATION_FAILED
+        for each in partitions
+        if not context.may(Operation.READ, ResourceType.TOPIC, each.topic)
+    }
+    known = [each for each in partitions if each not in codes]
+
+    def shape(results: tuple[PartitionResult, ...]) -> Shape:
+        codes.update({TopicPartition(topic, index): code for topic, index, code in results})
+        return {
+            "error_code": ErrorCode.NONE,
+            "topics": [
+                {
+                    "name": topic.name,
+                    "partitions": [
+                        {
+                            "partition_index": each.partition_index,
+                            "error_code": codes[
+                                TopicPartition(topic.name, each.partition_index)
+                            ],
+                        }
+                        for each in topic.partitions
+                    ],
+                }
+                for topic in request.topics
+            ],
+        }
+
+    answer = context.broker.groups.write(
+        request.group_id,
+        lambda coordinator, now: coordinator.delete_offsets(request.group_id, known),
+    )
+    return mapped(answer, shape)

@@ -1,0 +1,57 @@
+"""DescribeClientQuotas (api key 48).
+
+Behaviour
+    Returns the quotas of all entities that fulfil the filters. Any broker answers.
+
+Versions
+    0   KIP-546
+    1   flexible
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.permissions import check_permission
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.client_quotas import (
+    QuotaFilter,
+    describe_client_quotas,
+    entity_names,
+)
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["describe"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {"error_code": error.code, "error_message": error.message, "entries": None}
+
+
+@api(ApiKey.DESCRIBE_CLIENT_QUOTAS, on_error=_error_shape)
+def describe(request: Any, context: RequestContext) -> Shape:
+    """Return the quotas that the filters select."""
+    check_permission(context, Operation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
+    filters = [
+        QuotaFilter(each.entity_type, each.match_type, each.match)
+        for each in request.components
+    ]
+    found = describe_client_quotas(context.broker.image, filters, strict=request.strict)
+    return {
+        "error_code": ErrorCode.NONE,
+        "error_message": "",  # not null, as in Kafka
+        "entries": [
+            {
+                "entity": [
+                    {"entity_type": kind, "entity_name": name}
+                    for kind, name in entity_names(entity).items()
+                ],
+                "values": [{"key": key, "value": value} for key, value in quotas.items()],
+            }
+            for entity, quotas in found
+        ],
+    }

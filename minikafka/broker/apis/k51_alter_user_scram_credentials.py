@@ -1,0 +1,62 @@
+"""AlterUserScramCredentials (api key 51).
+
+Behaviour
+    The active controller stores and deletes SCRAM credentials; other brokers forward the request.
+    Each user succeeds or fails on its own, and can have one change per request.
+
+Versions
+    0   KIP-554
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.metadata.scram_credentials import (
+    AlterScramCredentials,
+    ScramDeletion,
+    ScramUpsertion,
+    ScramUser,
+    alter_scram_credentials,
+)
+from minikafka.core.security.authorization import Operation
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["alter"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    users = dict.fromkeys(each.name for each in (*request.deletions, *request.upsertions))
+    return {"results": [_result(ScramUser(user, error.code, error.message)) for user in users]}
+
+
+@api(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, controller=True, on_error=_error_shape)
+async def alter(request: Any, context: RequestContext) -> Shape:
+    """Change SCRAM credentials; return a result for each user."""
+    require_cluster(context, Operation.ALTER)
+    command = AlterScramCredentials(
+        tuple(ScramDeletion(each.name, each.mechanism) for each in request.deletions),
+        tuple(
+            ScramUpsertion(
+                each.name,
+                each.mechanism,
+                each.iterations,
+                bytes(each.salt),
+                bytes(each.salted_password),
+            )
+            for each in request.upsertions
+        ),
+    )
+    results = await context.broker.quorum.decide(
+        lambda controller, _: alter_scram_credentials(controller.image, command)
+    )
+    return {"results": [_result(each) for each in results]}
+
+
+def _result(user: ScramUser) -> Shape:
+    return {"user": user.user, "error_code": user.error, "error_message": user.message}

@@ -1,0 +1,67 @@
+"""Vote (api key 52), from a candidate for the leadership of the metadata quorum.
+
+Behaviour
+    Grants at most one vote per epoch, and only to a candidate whose log is complete; the vote
+    is durable before the response. A pre-vote changes no state, and is rejected while this node
+    has a leader. The response has this node's current leader and epoch. If the last epoch
+    in the candidate's log is not below the epoch of the candidacy, the request is invalid:
+    INVALID_REQUEST.
+
+Versions
+    0   KIP-595
+    1   directory ids of the candidate and of the voter (KIP-853)
+    2   pre-votes (KIP-996)
+
+Not done
+    DIVERGENCE(quorum-addresses): endpoints of the leader, because voters already have each
+    other's endpoints.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.quorum.quorum_messages import (
+    check_cluster,
+    is_meant_for,
+    only_partition,
+    quorum_response,
+    vote_asked,
+)
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["vote"]
+
+
+@api(ApiKey.VOTE, on_error=error_only)
+def vote(request: Any, context: RequestContext) -> Shape:
+    """Grant or reject a vote."""
+    quorum = context.broker.quorum
+    check_cluster(request, context.broker.cluster_id)
+    partition = only_partition(request)
+    asked = vote_asked(partition)
+    error = ErrorCode.NONE
+    if not _makes_sense(partition, pre_vote=asked.pre_vote):
+        error = ErrorCode.INVALID_REQUEST
+    elif asked.epoch < quorum.machine.epoch:
+        error = ErrorCode.FENCED_LEADER_EPOCH
+    elif not is_meant_for(request, partition, quorum.machine):
+        error = ErrorCode.INVALID_VOTER_KEY
+    if error is not ErrorCode.NONE:
+        return quorum_response(
+            quorum.machine.epoch, quorum.machine.leader_id, error, vote_granted=False
+        )
+    answer = quorum.vote(asked)
+    return quorum_response(answer.epoch, answer.leader_id, vote_granted=answer.granted)
+
+
+def _makes_sense(partition: Any, *, pre_vote: bool) -> bool:
+    """Return True if a candidate of this epoch can have such a log."""
+    log_epoch, epoch = partition.last_offset_epoch, partition.replica_epoch
+    is_earlier = log_epoch <= epoch if pre_vote else log_epoch < epoch
+    return bool(is_earlier and partition.last_offset >= 0 and log_epoch >= 0)

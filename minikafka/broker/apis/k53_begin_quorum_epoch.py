@@ -1,0 +1,48 @@
+"""BeginQuorumEpoch (api key 53), from the new leader of the metadata quorum to the voters.
+
+Behaviour
+    The voter follows the leader if its epoch is current or newer. An older epoch is
+    FENCED_LEADER_EPOCH; the response has this node's current leader and epoch. A request
+    for another directory id than this node's is INVALID_VOTER_KEY.
+
+Versions
+    0   KIP-595
+    1   directory ids and endpoints (KIP-853)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.quorum.quorum_messages import (
+    check_cluster,
+    is_meant_for,
+    only_partition,
+    quorum_response,
+)
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["begin_quorum_epoch"]
+
+
+@api(ApiKey.BEGIN_QUORUM_EPOCH, on_error=error_only)
+def begin_quorum_epoch(request: Any, context: RequestContext) -> Shape:
+    """Follow the new leader."""
+    quorum = context.broker.quorum
+    check_cluster(request, context.broker.cluster_id)
+    asked = only_partition(request)
+    fenced = asked.leader_epoch < quorum.machine.epoch
+    quorum.on_leader(asked.leader_id, asked.leader_epoch)
+    error = ErrorCode.FENCED_LEADER_EPOCH if fenced else ErrorCode.NONE
+    if not fenced and not is_meant_for(request, asked, quorum.machine):
+        # Like Kafka, follow the leader in spite of this error.
+        error = ErrorCode.INVALID_VOTER_KEY
+    return quorum_response(quorum.machine.epoch, quorum.machine.leader_id, error)

@@ -1,0 +1,46 @@
+"""EndQuorumEpoch (api key 54), from a leader of the metadata quorum that resigns.
+
+Behaviour
+    Starts an election without waiting for a timeout: the first preferred candidate becomes a
+    candidate at once, the others each a little later. An older epoch is FENCED_LEADER_EPOCH.
+
+Versions
+    0   KIP-595; preferred successors without directory ids
+    1   directory ids and endpoints (KIP-853)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.quorum.quorum_messages import (
+    check_cluster,
+    only_partition,
+    quorum_response,
+)
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["end_quorum_epoch"]
+
+
+@api(ApiKey.END_QUORUM_EPOCH, on_error=error_only)
+def end_quorum_epoch(request: Any, context: RequestContext) -> Shape:
+    """Start an election soon."""
+    quorum = context.broker.quorum
+    check_cluster(request, context.broker.cluster_id)
+    asked = only_partition(request)
+    preferred = tuple(optional(asked, "preferred_successors", ())) or tuple(
+        each.candidate_id for each in optional(asked, "preferred_candidates", ())
+    )
+    fenced = asked.leader_epoch < quorum.machine.epoch
+    quorum.on_end_epoch(asked.leader_id, asked.leader_epoch, preferred)
+    error = ErrorCode.FENCED_LEADER_EPOCH if fenced else ErrorCode.NONE
+    return quorum_response(quorum.machine.epoch, quorum.machine.leader_id, error)

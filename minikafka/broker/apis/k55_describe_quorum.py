@@ -1,0 +1,127 @@
+"""DescribeQuorum (api key 55).
+
+Behaviour
+    Returns the leader of the metadata quorum, its epoch and high watermark, and the progress of
+    every voter and observer. The leader responds; other brokers forward the request. Every
+    partition is an error unless the request names exactly partition 0 of the metadata log.
+
+Versions
+    0   KIP-595
+    1   times of the last fetch and of the last time caught up (KIP-836)
+    2   directory ids, listeners, error messages (KIP-853)
+
+Not done
+    DIVERGENCE(quorum-addresses): the controller listeners of voters in one process.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from msgspec.structs import asdict
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.registry import api
+from minikafka.broker.broker import Broker
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.addresses import DEFAULT_LISTENER, AdvertisedListener
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC
+from minikafka.core.quorum.leading import FetcherState, ReplicaKey
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["describe_quorum"]
+
+
+@api(ApiKey.DESCRIBE_QUORUM, controller=True, on_error=error_and_message)
+def describe_quorum(request: Any, context: RequestContext) -> Shape:
+    """Describe the metadata quorum."""
+    context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
+    asked = [
+        (each.topic_name, [of.partition_index for of in each.partitions])
+        for each in request.topics
+    ]
+    known = asked == [(CLUSTER_METADATA_TOPIC, [0])]
+    broker = context.broker
+    topics = [
+        {
+            "topic_name": name,
+            "partitions": [
+                _partition(broker) if known else _unknown(index) for index in indexes
+            ],
+        }
+        for name, indexes in asked
+    ]
+    return {
+        "error_code": ErrorCode.NONE,
+        "error_message": "",
+        "topics": topics,
+        "nodes": _nodes(broker) if known else [],
+    }
+
+
+def _unknown(index: int) -> Shape:
+    return {
+        "partition_index": index,
+        "error_code": ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+        "error_message": "The request must name only partition 0 of __cluster_metadata.",
+    }
+
+
+def _partition(broker: Broker) -> Shape:
+    machine, clock = broker.quorum.machine, broker.clock
+    leadership = machine.leadership
+    if leadership is None:
+        raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    now_ms, timestamp_ms = clock.steady_ms(), clock.wall_ms()
+    own = FetcherState(
+        machine.log.log_end_offset, now_ms, timestamp_ms, caught_up_timestamp_ms=timestamp_ms
+    )
+    return {
+        "partition_index": 0,
+        "error_code": ErrorCode.NONE,
+        "error_message": "",
+        "leader_id": machine.node_id,
+        "leader_epoch": machine.epoch,
+        "high_watermark": machine.high_watermark,
+        "current_voters": [
+            _replica(
+                (voter.voter_id, voter.directory_id),
+                own
+                if voter.voter_id == machine.node_id
+                else leadership.fetchers[voter.voter_id],
+            )
+            for voter in machine.voter_set
+        ],
+        "observers": [_replica(*each) for each in leadership.observers(now_ms)],
+    }
+
+
+def _replica(replica: ReplicaKey, state: FetcherState) -> Shape:
+    return {
+        "replica_id": replica[0],
+        "replica_directory_id": replica[1],
+        "log_end_offset": state.log_end_offset,
+        "last_fetch_timestamp": state.fetch_timestamp_ms,
+        "last_caught_up_timestamp": state.caught_up_timestamp_ms,
+    }
+
+
+def _nodes(broker: Broker) -> list[Shape]:
+    """Return the registered voters, with their listener for brokers or those for clients."""
+    nodes: list[Shape] = []
+    for voter in broker.quorum.machine.voters:
+        found = broker.image.brokers.get(voter)
+        if found is not None:
+            listeners: Sequence[AdvertisedListener] = found.listeners or [
+                AdvertisedListener(DEFAULT_LISTENER, found.host, found.port)
+            ]
+            if found.broker_port:
+                listeners = [
+                    AdvertisedListener("CONTROLLER", found.broker_host, found.broker_port)
+                ]
+            nodes.append({"node_id": voter, "listeners": [asdict(each) for each in listeners]})
+    return nodes

@@ -1,0 +1,91 @@
+"""AlterPartition (api key 56), from partition leaders to the controller.
+
+Behaviour
+    A leader requests a new ISR for partitions that it leads. The controller accepts or rejects
+    each change on its own, and responds with the state of the partition. The leader applies the
+    new ISR when it reads the change from the metadata log, not from this response. A stale
+    broker epoch fails the whole request.
+
+Versions
+    2   topic ids (KIP-841)
+    3   broker epochs of the requested ISR (KIP-903)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import ZERO_ID, TopicId
+from minikafka.core.metadata.controller_commands import (
+    AlterPartition,
+    IsrChange,
+    IsrChangeResult,
+)
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["alter_partition"]
+
+_RECOVERING = 1
+_UNKNOWN_BROKER_EPOCH = -1
+
+
+@api(ApiKey.ALTER_PARTITION, controller=True, on_error=error_only)
+async def alter_partition(request: Any, context: RequestContext) -> Shape:
+    """Change ISRs as a leader requests."""
+    command = AlterPartition(
+        request.broker_id,
+        request.broker_epoch,
+        tuple(
+            _change(topic.topic_id or ZERO_ID, asked, context.api_version)
+            for topic in request.topics
+            for asked in topic.partitions
+        ),
+    )
+    results = await context.broker.quorum.decide(
+        lambda controller, _: controller.alter_partition(command)
+    )
+    topics: dict[TopicId, list[Shape]] = {}
+    for result in results:
+        topics.setdefault(result.topic_id, []).append(_result(result))
+    return {
+        "error_code": ErrorCode.NONE,
+        "topics": [
+            {"topic_id": topic_id, "partitions": partitions}
+            for topic_id, partitions in topics.items()
+        ],
+    }
+
+
+def _change(topic_id: TopicId, asked: Any, version: int) -> IsrChange:
+    if version < 3:
+        isr = tuple((broker_id, _UNKNOWN_BROKER_EPOCH) for broker_id in asked.new_isr)
+    else:
+        isr = tuple((each.broker_id, each.broker_epoch) for each in asked.new_isr_with_epochs)
+    return IsrChange(
+        topic_id,
+        asked.partition_index,
+        asked.leader_epoch,
+        asked.partition_epoch,
+        isr,
+        recovering=asked.leader_recovery_state == _RECOVERING,
+    )
+
+
+def _result(result: IsrChangeResult) -> Shape:
+    return {
+        "partition_index": result.partition,
+        "error_code": result.error,
+        "leader_id": result.leader,
+        "leader_epoch": result.leader_epoch,
+        "isr": result.isr,
+        "leader_recovery_state": int(result.recovering),
+        "partition_epoch": result.partition_epoch,
+    }

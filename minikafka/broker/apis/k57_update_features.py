@@ -1,0 +1,58 @@
+"""UpdateFeatures (api key 57).
+
+Behaviour
+    The active controller changes the levels of features, all or none; other brokers forward the
+    request. ApiVersions then returns the new levels. A lower level has to be requested as a
+    downgrade. metadata.version cannot go below a level that added records to the metadata log.
+
+Versions
+    0   upgrades only: like Kafka, ignore the flag that allows downgrades (KIP-584)
+    1   the type of the upgrade, and a dry run (KIP-778)
+    2   the response has no result for each feature (KIP-1022)
+
+Not done
+    DIVERGENCE(features): some levels have no effect.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.metadata import features
+from minikafka.core.metadata.features import FeatureUpdate, UpgradeType
+from minikafka.core.security.authorization import Operation
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["update_features"]
+
+
+@api(ApiKey.UPDATE_FEATURES, controller=True, on_error=error_and_message)
+async def update_features(request: Any, context: RequestContext) -> Shape:
+    """Change the levels of features."""
+    require_cluster(context, Operation.ALTER)
+    updates = [
+        FeatureUpdate(each.feature, each.max_version_level, _upgrade_type(each))
+        for each in request.feature_updates
+    ]
+    validate_only = optional(request, "validate_only", False)
+    await context.broker.quorum.decide(
+        lambda controller, _: features.update_features(
+            controller.image, updates, validate_only=validate_only
+        )
+    )
+    done = {"error_code": ErrorCode.NONE, "error_message": "NONE"}
+    results = [{"feature": each.feature, **done} for each in request.feature_updates]
+    return {"error_code": ErrorCode.NONE, "error_message": None, "results": results}
+
+
+def _upgrade_type(update: Any) -> UpgradeType:
+    code = optional(update, "upgrade_type", UpgradeType.UPGRADE)
+    return (
+        UpgradeType(code) if code in UpgradeType.__members__.values() else UpgradeType.UNKNOWN
+    )

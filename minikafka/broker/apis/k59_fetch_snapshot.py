@@ -1,0 +1,86 @@
+"""FetchSnapshot (api key 59), from a node whose log ends before the start of the leader's log.
+
+Behaviour
+    Returns a part of a snapshot from `position` on, and the total size. SNAPSHOT_NOT_FOUND
+    means that a later snapshot has replaced this one; the response to the next Fetch names it.
+    Only the leader has snapshots to send; other nodes respond with the leader's id.
+
+Versions
+    0   KIP-630
+    1   directory id of the replica (KIP-853)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.broker import Broker
+from minikafka.broker.context import RequestContext
+from minikafka.broker.quorum.quorum_messages import check_cluster
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, ZERO_ID
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.snapshots import SnapshotId
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["fetch_snapshot"]
+
+
+@api(ApiKey.FETCH_SNAPSHOT, on_error=error_only)
+def fetch_snapshot(request: Any, context: RequestContext) -> Shape:
+    """Return a part of a snapshot."""
+    check_cluster(request, context.broker.cluster_id)
+    topics = [
+        {
+            "name": topic.name,
+            "partitions": [
+                _partition(context.broker, request, topic.name, asked)
+                for asked in topic.partitions
+            ],
+        }
+        for topic in request.topics
+    ]
+    return {"error_code": ErrorCode.NONE, "topics": topics}
+
+
+def _partition(broker: Broker, request: Any, topic: str, asked: Any) -> Shape:
+    machine = broker.quorum.machine
+    snapshot = SnapshotId(asked.snapshot_id.end_offset, asked.snapshot_id.epoch)
+    result: dict[str, object] = {
+        "index": asked.partition,
+        "error_code": ErrorCode.NONE,
+        "snapshot_id": {"end_offset": snapshot.end_offset, "epoch": snapshot.epoch},
+        "current_leader": {"leader_id": machine.leader_id, "leader_epoch": machine.epoch},
+        "size": 0,
+        "position": asked.position,
+        "unaligned_records": b"",
+    }
+    try:
+        if topic != CLUSTER_METADATA_TOPIC or asked.partition != 0:
+            raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        _check_leader(machine, asked.current_leader_epoch)
+        piece = machine.snapshots.read(snapshot, asked.position, request.max_bytes)
+        result["size"] = machine.snapshots.size(snapshot)
+        result["unaligned_records"] = piece
+        replica = (request.replica_id, optional(asked, "replica_directory_id", None) or ZERO_ID)
+        clock = broker.clock
+        machine.on_snapshot_fetch(replica, clock.steady_ms(), clock.wall_ms())
+    except KafkaError as error:
+        # DIVERGENCE(snapshot-refusals): Kafka fails to encode this response.
+        result["error_code"] = error.code
+    return result
+
+
+def _check_leader(machine: QuorumMachine, epoch: int) -> None:
+    if 0 <= epoch < machine.epoch:
+        raise KafkaError(ErrorCode.FENCED_LEADER_EPOCH)
+    if epoch > machine.epoch:
+        raise KafkaError(ErrorCode.UNKNOWN_LEADER_EPOCH)
+    if not machine.is_leader:
+        raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)

@@ -1,0 +1,81 @@
+"""DescribeCluster (api key 60).
+
+Behaviour
+    Returns the live brokers, sorted by id, and one of them as controller; any broker forwards
+    requests to the active controller. Addresses are those of the listener that the client uses,
+    and brokers without this listener are left out. Only the endpoint type for brokers is accepted.
+
+Versions
+    0   brokers, controller, authorized operations of the cluster if requested (KIP-700)
+    1   endpoint type (KIP-919)
+    2   also fenced brokers, if requested (KIP-1073)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.permissions import cluster_operations
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.topic_shapes import shown_controller
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.image import BrokerImage
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["describe_cluster"]
+
+_BROKERS, _CONTROLLERS = 1, 2
+
+
+@api(ApiKey.DESCRIBE_CLUSTER, on_error=error_and_message)
+def describe_cluster(request: Any, context: RequestContext) -> Shape:
+    """Return the brokers of the cluster."""
+    _check_endpoint_type(optional(request, "endpoint_type", _BROKERS))
+    image = context.broker.image
+    brokers = image.alive_brokers()
+    if optional(request, "include_fenced_brokers", False):
+        brokers = [broker for _, broker in sorted(image.brokers.items())]
+    addresses = image.addresses(context.listener)
+    asked = request.include_cluster_authorized_operations
+    return {
+        "error_code": ErrorCode.NONE,
+        "error_message": None,
+        "endpoint_type": _BROKERS,
+        "cluster_id": context.broker.cluster_id,
+        "controller_id": shown_controller(image, context.broker.metadata.controller_id),
+        "brokers": [
+            _broker(each, addresses[each.broker_id])
+            for each in brokers
+            if each.broker_id in addresses
+        ],
+        "cluster_authorized_operations": cluster_operations(context, asked=asked),
+    }
+
+
+def _broker(broker: BrokerImage, address: tuple[str, int]) -> Shape:
+    return {
+        "broker_id": broker.broker_id,
+        "host": address[0],
+        "port": address[1],
+        "rack": broker.rack,
+        "is_fenced": broker.fenced,
+    }
+
+
+def _check_endpoint_type(endpoint_type: int) -> None:
+    if endpoint_type == _CONTROLLERS:
+        raise KafkaError(
+            ErrorCode.MISMATCHED_ENDPOINT_TYPE,
+            "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of "
+            "type CONTROLLER",
+        )
+    if endpoint_type != _BROKERS:
+        raise KafkaError(
+            ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, f"Unsupported endpoint type {endpoint_type}"
+        )

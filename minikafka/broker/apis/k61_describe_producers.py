@@ -1,0 +1,103 @@
+"""DescribeProducers (api key 61).
+
+Behaviour
+    Returns the producer state of partitions, from leaders and followers alike. Each partition
+    succeeds or fails on its own.
+
+Versions
+    0   KIP-664
+
+Not done
+    Producers are sorted by id; Kafka returns them in the order of a hash table.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
+from minikafka.core.base.ids import ProducerId
+from minikafka.core.log.producer_state import ProducerEntry
+from minikafka.core.metadata.names import topic_name_problem
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["describe_producers"]
+
+_NO_OFFSET = -1
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {
+        "topics": [
+            {
+                "name": topic.name,
+                "partitions": [
+                    _partition(index, error.code) for index in topic.partition_indexes
+                ],
+            }
+            for topic in request.topics
+        ]
+    }
+
+
+@api(ApiKey.DESCRIBE_PRODUCERS, on_error=_error_shape)
+def describe_producers(request: Any, context: RequestContext) -> Shape:
+    """Return the producers of each partition, from this replica's producer state."""
+    return {
+        "topics": [
+            {
+                "name": topic.name,
+                "partitions": [
+                    _described(topic.name, index, context) for index in topic.partition_indexes
+                ],
+            }
+            for topic in request.topics
+        ]
+    }
+
+
+def _described(name: str, index: int, context: RequestContext) -> Shape:
+    problem = topic_name_problem(name)
+    if problem is not None:
+        return _partition(index, ErrorCode.INVALID_TOPIC_EXCEPTION, problem)
+    if not context.may(Operation.READ, ResourceType.TOPIC, name):
+        code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+        return _partition(index, code, DEFAULT_MESSAGES[code])
+    if name not in context.broker.image.topics:
+        code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        return _partition(index, code, DEFAULT_MESSAGES[code])
+    try:
+        partition = context.broker.replicas.leading(name, index, or_following=True)
+    except KafkaError as error:
+        return _partition(index, error.code)
+    shape = _partition(index, ErrorCode.NONE)
+    shape["active_producers"] = [
+        _producer(producer_id, entry)
+        for producer_id, entry in sorted(partition.log.producers.entries.items())
+    ]
+    return shape
+
+
+def _partition(index: int, code: int, message: str | None = None) -> dict[str, object]:
+    return {
+        "partition_index": index,
+        "error_code": code,
+        "error_message": message,
+        "active_producers": [],
+    }
+
+
+def _producer(producer_id: ProducerId, entry: ProducerEntry) -> Shape:
+    opened = entry.transaction_start
+    return {
+        "producer_id": producer_id,
+        "producer_epoch": entry.producer_epoch,
+        "last_sequence": entry.last_sequence,
+        "last_timestamp": entry.last_timestamp_ms,
+        "coordinator_epoch": entry.coordinator_epoch,
+        "current_txn_start_offset": _NO_OFFSET if opened is None else opened,
+    }

@@ -1,0 +1,67 @@
+"""BrokerRegistration (api key 62), from a starting broker to the controller.
+
+Behaviour
+    Reserves the broker id for this process, and returns the broker epoch, which later requests
+    of the broker contain. The broker stays fenced until its heartbeats report that it has
+    applied the metadata. If another live process has the id, the error is
+    DUPLICATE_BROKER_REGISTRATION; for a broker of another cluster it is
+    INCONSISTENT_CLUSTER_ID.
+    The listener named `replication` is for other brokers, and clients never see it.
+    A broker that sends its previous broker epoch shut down cleanly. Any other broker has been
+    removed from every ISR and ELR when the response arrives.
+
+Versions
+    0   KIP-631
+    2   log directories (KIP-858): the first one identifies the successor of a killed process
+    3   previous broker epoch (KIP-966); before, every shutdown counts as unclean
+
+Not done
+    DIVERGENCE(older-releases): the features that the broker supports are not checked.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.lifecycle import BROKER_LISTENER
+from minikafka.core.base.addresses import DEFAULT_LISTENER, AdvertisedListener
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.metadata.controller_commands import RegisterBroker
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["broker_registration"]
+
+
+@api(ApiKey.BROKER_REGISTRATION, controller=True, on_error=error_only)
+async def broker_registration(request: Any, context: RequestContext) -> Shape:
+    """Register a broker after its start."""
+    if request.cluster_id != context.broker.cluster_id:
+        raise KafkaError(ErrorCode.INCONSISTENT_CLUSTER_ID)
+    found = {each.name: each for each in request.listeners}
+    for_brokers = found.pop(BROKER_LISTENER, None)
+    if not found:
+        raise KafkaError(ErrorCode.INVALID_REGISTRATION)
+    listeners = tuple(
+        AdvertisedListener(each.name, each.host, each.port) for each in found.values()
+    )
+    command = RegisterBroker(
+        request.broker_id,
+        request.incarnation_id or ZERO_ID,
+        listeners[0].host,
+        listeners[0].port,
+        request.rack,
+        "" if for_brokers is None else for_brokers.host,
+        0 if for_brokers is None else for_brokers.port,
+        request.previous_broker_epoch if context.api_version >= 3 else -1,
+        () if list(found) == [DEFAULT_LISTENER] else listeners,
+        next(iter(optional(request, "log_dirs", ())), None) or ZERO_ID,
+    )
+    registration = await context.broker.quorum.decide(
+        lambda controller, now_ms: controller.register_broker(command, now_ms)
+    )
+    return {"error_code": ErrorCode.NONE, "broker_epoch": registration.broker_epoch}

@@ -1,0 +1,50 @@
+"""BrokerHeartbeat (api key 63), from every broker to the controller.
+
+Behaviour
+    Extends the broker's session. Unfences the broker after it has applied the metadata up to
+    its own registration. Fences it, or permits its shutdown, if it requests that. If the broker
+    epoch is not that of the registration, the error is STALE_BROKER_EPOCH, and the broker must
+    register again.
+
+Versions
+    0   KIP-631
+    1   offline log directories (KIP-858), which are ignored
+
+Not done
+    Log directories.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.metadata.controller_commands import BrokerHeartbeat
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["broker_heartbeat"]
+
+
+@api(ApiKey.BROKER_HEARTBEAT, controller=True, on_error=error_only)
+async def broker_heartbeat(request: Any, context: RequestContext) -> Shape:
+    """Extend a broker's session, and return its state."""
+    command = BrokerHeartbeat(
+        request.broker_id,
+        request.broker_epoch,
+        request.current_metadata_offset,
+        want_fence=request.want_fence,
+        want_shut_down=request.want_shut_down,
+    )
+    result = await context.broker.quorum.decide(
+        lambda controller, now_ms: controller.heartbeat(command, now_ms)
+    )
+    return {
+        "error_code": ErrorCode.NONE,
+        "is_caught_up": result.is_caught_up,
+        "is_fenced": result.is_fenced,
+        "should_shut_down": result.should_shut_down,
+    }

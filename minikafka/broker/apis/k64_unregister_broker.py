@@ -1,0 +1,40 @@
+"""UnregisterBroker (api key 64).
+
+Behaviour
+    The active controller removes the broker from every ISR and leadership, and deletes its
+    registration; other brokers forward the request. An unknown id is BROKER_ID_NOT_REGISTERED.
+    The broker remains a replica of its partitions, so reassign them first. A broker that is
+    still running registers again.
+
+Versions
+    0   KIP-500
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.security.authorization import Operation
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["unregister_broker"]
+
+
+@api(ApiKey.UNREGISTER_BROKER, controller=True, on_error=error_and_message)
+async def unregister_broker(request: Any, context: RequestContext) -> Shape:
+    """Delete the registration of a broker."""
+    require_cluster(context, Operation.ALTER)
+    broker_id = request.broker_id
+    await context.broker.quorum.decide(
+        lambda controller, _: controller.unregister_broker(broker_id)
+    )
+    return {"error_code": ErrorCode.NONE, "error_message": None}

@@ -1,0 +1,77 @@
+"""ListTransactions (api key 66).
+
+Behaviour
+    Returns the transactional ids that this broker coordinates, filtered by states, producer ids
+    and duration. The response lists unknown states of the filter; if the filter has no known
+    state, no transaction matches.
+
+Versions
+    0   KIP-664
+    1   a duration (KIP-994)
+    2   an RE2 expression for transactional ids (KIP-1152)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.re2 import RegexError, compile_regex
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.transactions.transaction_states import TransactionState
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["list_transactions"]
+
+_STATES = {state.text: state for state in TransactionState}
+
+
+@api(ApiKey.LIST_TRANSACTIONS, on_error=error_only)
+def list_transactions(request: Any, context: RequestContext) -> Shape:
+    """Return the transactional ids that match the filters."""
+    names = request.state_filters
+    states = [_STATES[name] for name in names if name in _STATES] if names else None
+    duration_ms = optional(request, "duration_filter", -1)
+    pattern = optional(request, "transactional_id_pattern", None)
+    matches = _matcher(pattern) if pattern else None
+    timestamp_ms = context.broker.clock.wall_ms()
+    listed = [
+        each
+        for coordinator in context.broker.transactions.all()
+        for each in coordinator.read(
+            lambda machine: machine.list_transactions(
+                request.producer_id_filters, states, duration_ms, timestamp_ms
+            )
+        )
+    ]
+    return {
+        "error_code": ErrorCode.NONE,
+        "unknown_state_filters": [name for name in names if name not in _STATES],
+        "transaction_states": [
+            {
+                "transactional_id": each.transactional_id,
+                "producer_id": each.producer_id,
+                "transaction_state": each.state,
+            }
+            for each in listed
+            if (matches is None or matches(each.transactional_id))
+            and context.may(
+                Operation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, each.transactional_id
+            )
+        ],
+    }
+
+
+def _matcher(pattern: str) -> Callable[[str], bool]:
+    try:
+        return compile_regex(pattern).matches
+    except RegexError as error:
+        raise KafkaError(ErrorCode.INVALID_REGULAR_EXPRESSION, str(error)) from error

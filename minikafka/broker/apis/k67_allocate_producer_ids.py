@@ -1,0 +1,43 @@
+"""AllocateProducerIds (api key 67), from a broker that needs producer ids.
+
+Behaviour
+    Assigns a unique block of producer ids to the broker. The response means that the assignment
+    is committed.
+
+Versions
+    0   KIP-730
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.controller_commands import AllocateProducerIds
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["allocate_producer_ids"]
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {"error_code": error.code, "producer_id_start": -1, "producer_id_len": 0}
+
+
+@api(ApiKey.ALLOCATE_PRODUCER_IDS, controller=True, on_error=_error_shape)
+async def allocate_producer_ids(request: Any, context: RequestContext) -> Shape:
+    """Assign the next block of producer ids to a broker."""
+    command = AllocateProducerIds(request.broker_id, request.broker_epoch)
+    block = await context.broker.quorum.decide(
+        lambda controller, _: controller.allocate_producer_ids(command)
+    )
+    return {
+        "error_code": ErrorCode.NONE,
+        "producer_id_start": block.first,
+        "producer_id_len": block.count,
+    }

@@ -1,0 +1,86 @@
+"""ConsumerGroupHeartbeat (api key 68).
+
+Behaviour
+    The only request that members of the consumer protocol send to their group. Epoch 0 joins,
+    -1 leaves, and -2 is a static member that will return; other epochs extend the session. The
+    response has the member's epoch and, if it has changed, the assignment.
+    No member waits for another: a partition that another member has to revoke first is assigned
+    in a later heartbeat.
+    UNSUPPORTED_VERSION if the protocol is off: group.version is 0, or
+    group.coordinator.rebalance.protocols lacks `consumer`.
+
+Versions
+    0   the coordinator can create the member id
+    1   the member creates its id; subscriptions by regular expression (KIP-848, KIP-1082)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.group_requests import (
+    check_protocol,
+    check_subscription,
+    heartbeat_shape,
+    note_member,
+    shown_host,
+    topic_filter,
+)
+from minikafka.broker.apis.permissions import check_permission
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.groups.assignable_topics import Partitions, partitions_of
+from minikafka.core.groups.group_commands import ConsumerHeartbeat
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["consumer_group_heartbeat"]
+
+
+@api(ApiKey.CONSUMER_GROUP_HEARTBEAT, on_error=error_and_message)
+def consumer_group_heartbeat(request: Any, context: RequestContext) -> Deferred[Shape]:
+    """Let a member join, stay or leave."""
+    check_protocol(context, "consumer")
+    check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
+    check_subscription(context, request.subscribed_topic_names)
+    command = ConsumerHeartbeat(
+        request.group_id,
+        request.member_id,
+        request.member_epoch,
+        request.instance_id,
+        request.rack_id,
+        to_ms(request.rebalance_timeout),
+        _names(request.subscribed_topic_names),
+        optional(request, "subscribed_topic_regex", None),
+        request.server_assignor,
+        _owned(request.topic_partitions),
+        context.client_id or "",
+        shown_host(context),
+        makes_own_id=context.api_version >= 1,
+        may_describe=topic_filter(context),
+    )
+    groups = context.broker.groups
+    groups.check_heartbeat(command)
+    note_member(context, request.group_id, request.member_id)
+    answer = groups.write(
+        request.group_id, lambda coordinator, now: coordinator.consumer_heartbeat(command, now)
+    )
+    return mapped(answer, heartbeat_shape)
+
+
+def _names(names: Sequence[str] | None) -> tuple[str, ...] | None:
+    return None if names is None else tuple(names)
+
+
+def _owned(topics: Sequence[Any] | None) -> Partitions | None:
+    if topics is None:
+        return None
+    return partitions_of((topic.topic_id or ZERO_ID, topic.partitions) for topic in topics)

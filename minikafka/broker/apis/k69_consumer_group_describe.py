@@ -1,0 +1,55 @@
+"""ConsumerGroupDescribe (api key 69).
+
+Behaviour
+    Each group has its own error; an unknown or classic group is GROUP_ID_NOT_FOUND.
+    Each member has its current and its target assignment, without deleted topics.
+
+Versions
+    0   groups of the consumer protocol (KIP-848)
+    1   the protocol of each member (KIP-1099)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.group_requests import (
+    assigned_topics,
+    check_protocol,
+    describe_groups,
+    describe_refused,
+)
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.core.groups.assignable_topics import NO_PARTITIONS
+from minikafka.core.groups.group_coordinator import GroupCoordinator
+from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["consumer_group_describe"]
+
+_CLASSIC_MEMBER, _CONSUMER_MEMBER = 0, 1
+
+
+@api(ApiKey.CONSUMER_GROUP_DESCRIBE, on_error=describe_refused)
+def consumer_group_describe(request: Any, context: RequestContext) -> Shape:
+    """Return the state and the members of consumer groups."""
+    check_protocol(context, "consumer")
+    return describe_groups(
+        request, context, GroupCoordinator.describe_consumer_group, _member_fields
+    )
+
+
+def _member_fields(group: ConsumerGroup, member: ConsumerMember, image: MetadataImage) -> Shape:
+    target = group.targets.get(member.member_id, NO_PARTITIONS)
+    return {
+        "instance_id": member.instance_id,
+        "subscribed_topic_regex": member.regex,
+        "target_assignment": assigned_topics(target, image),
+        "member_type": _CONSUMER_MEMBER if member.classic is None else _CLASSIC_MEMBER,
+    }

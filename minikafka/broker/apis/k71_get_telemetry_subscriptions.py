@@ -1,0 +1,53 @@
+"""GetTelemetrySubscriptions (api key 71).
+
+Behaviour
+    Returns the metrics that the client is to push, and the interval: the union of the client
+    metrics subscriptions that match it. A client without an instance id gets one. A client that
+    asks again before its interval has passed gets THROTTLING_QUOTA_EXCEEDED.
+    ApiVersions lists this API while there is a subscription. A Kafka broker lists it if it has a
+    plugin for these metrics.
+
+Versions
+    0   KIP-714
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.telemetry_clients import identity
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.records.compressors import Codec
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["get_telemetry_subscriptions"]
+
+_CODECS = (Codec.ZSTD, Codec.LZ4, Codec.GZIP, Codec.SNAPPY)
+
+
+@api(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, on_error=error_only)
+def get_telemetry_subscriptions(request: Any, context: RequestContext) -> Shape:
+    """Return the client's metrics subscription."""
+    broker = context.broker
+    telemetry = broker.telemetry
+    telemetry.apply(broker.image.client_metrics)
+    found = telemetry.subscribe(
+        request.client_instance_id, identity(context), broker.clock.monotonic_ms()
+    )
+    return {
+        "error_code": ErrorCode.NONE,
+        "client_instance_id": found.instance_id,
+        "subscription_id": found.subscription_id,
+        "accepted_compression_types": _CODECS,
+        "push_interval": found.interval_ms,
+        "telemetry_max_bytes": broker.config.whole("telemetry.max.bytes"),
+        "delta_temporality": True,
+        "requested_metrics": found.metrics,
+    }

@@ -1,0 +1,52 @@
+"""PushTelemetry (api key 72).
+
+Behaviour
+    Stores the metrics of a client; `cluster.client_metrics()` returns them. The client needs
+    the id of its subscription, and sends at most once per interval.
+
+Versions
+    0   KIP-714
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+import uuid
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.telemetry_clients import identity
+from minikafka.broker.context import RequestContext
+from minikafka.broker.requests.client_metric import PushedMetrics
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["push_telemetry"]
+
+
+@api(ApiKey.PUSH_TELEMETRY, on_error=error_only)
+def push_telemetry(request: Any, context: RequestContext) -> Shape:
+    """Keep the metrics of a client."""
+    broker = context.broker
+    telemetry = broker.telemetry
+    telemetry.apply(broker.image.client_metrics)
+    metrics = PushedMetrics(
+        broker.node_id,
+        context.client_id,
+        request.client_instance_id or uuid.UUID(int=0),
+        broker.clock.wall_ms(),
+        request.terminating,
+        bytes(request.metrics or b""),
+    )
+    telemetry.push(
+        metrics,
+        request.compression_type,
+        request.subscription_id,
+        identity(context),
+        broker.clock.monotonic_ms(),
+    )
+    return {"error_code": ErrorCode.NONE}

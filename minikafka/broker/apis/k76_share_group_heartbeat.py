@@ -1,0 +1,60 @@
+"""ShareGroupHeartbeat (api key 76).
+
+Behaviour
+    Epoch 0 joins a share group, -1 leaves it, other epochs extend the session. The response has
+    the member's epoch and, if it has changed, the assignment. Only partitions with initialized
+    share state are assigned, so the first assignment is empty.
+    UNSUPPORTED_VERSION unless the feature `share.version` enables share groups.
+
+Versions
+    1   share groups (KIP-932); only Kafka 4.0 had version 0
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.group_requests import (
+    check_subscription,
+    heartbeat_shape,
+    note_member,
+    shown_host,
+)
+from minikafka.broker.apis.permissions import check_permission
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_requests import MEMBER_ID_MAX, check_enabled
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.group_commands import ShareHeartbeat
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["share_group_heartbeat"]
+
+
+@api(ApiKey.SHARE_GROUP_HEARTBEAT, on_error=error_and_message)
+def share_group_heartbeat(request: Any, context: RequestContext) -> Deferred[Shape]:
+    """Let a member join, stay or leave."""
+    check_enabled(context)
+    check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
+    if not request.member_id or len(request.member_id) > MEMBER_ID_MAX:
+        raise KafkaError(ErrorCode.INVALID_REQUEST)
+    check_subscription(context, request.subscribed_topic_names)
+    note_member(context, request.group_id, request.member_id)
+    names = request.subscribed_topic_names
+    command = ShareHeartbeat(
+        request.group_id,
+        request.member_id,
+        request.member_epoch,
+        request.rack_id,
+        None if names is None else tuple(names),
+        context.client_id or "",
+        shown_host(context),
+    )
+    return mapped(context.broker.share_groups.heartbeat(command), heartbeat_shape)

@@ -1,0 +1,34 @@
+"""ShareGroupDescribe (api key 77).
+
+Behaviour
+    Each group has its own error; a group that does not exist or has another type is
+    GROUP_ID_NOT_FOUND. The assignments of members omit deleted topics. UNSUPPORTED_VERSION
+    unless the feature `share.version` enables share groups.
+
+Versions
+    1   share groups (KIP-932); only Kafka 4.0 had version 0
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.group_requests import describe_groups, describe_refused
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_requests import check_enabled
+from minikafka.broker.context import RequestContext
+from minikafka.core.groups.group_coordinator import GroupCoordinator
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["share_group_describe"]
+
+
+@api(ApiKey.SHARE_GROUP_DESCRIBE, on_error=describe_refused)
+def share_group_describe(request: Any, context: RequestContext) -> Shape:
+    """Return the state and the members of share groups."""
+    check_enabled(context)
+    return describe_groups(request, context, GroupCoordinator.describe_share_group)

@@ -1,0 +1,255 @@
+"""ShareFetch (api key 78).
+
+Behaviour
+    Delivers records that no other member holds. The member holds them until it acknowledges
+    them or their lock ends. Whole batches are sent, and `acquired_records` lists the delivered
+    records in them. The fetch waits up to `max_wait_ms` for `min_bytes`. Acknowledgements in
+    the same request are handled first.
+    Epoch 0 begins a share session, which stores the partitions that the member reads. Epoch -1
+    ends it and releases the records that the member still holds.
+    A share-partition that is read for the first time starts at the high watermark, or at the
+    offset that the group's `share.auto.offset.reset` selects.
+    With `share.isolation.level=read_committed`, records of open transactions wait, and those of
+    aborted ones are archived.
+    A request that renews locks fetches nothing.
+    UNSUPPORTED_VERSION unless the feature `share.version` enables share groups.
+
+Versions
+    1   share groups (KIP-932); only Kafka 4.0 had version 0
+    2   strict limit of records (KIP-1206), renewed locks (KIP-1222)
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_requests import (
+    Place,
+    acknowledged,
+    begin_acknowledging,
+    check_enabled,
+    check_member,
+    leader_shape,
+    partition_refusal,
+    session_key,
+    shown_nodes,
+)
+from minikafka.broker.context import RequestContext
+from minikafka.broker.fetch.fetch_targets import is_unknown
+from minikafka.broker.purgatory import settled
+from minikafka.broker.shares.share_fetch import (
+    ShareFetch,
+    ShareFetchLimits,
+    ShareFetchResult,
+    ShareFetchTarget,
+)
+from minikafka.broker.shares.share_group_config import record_lock_duration_ms
+from minikafka.broker.shares.share_sessions import ShareSession
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ZERO_ID, TopicId
+from minikafka.core.shares.acquisition import AcquireMode
+from minikafka.core.shares.share_state_records import ShareKey
+from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
+from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["share_fetch"]
+
+
+@api(ApiKey.SHARE_FETCH, on_error=error_only)
+async def share_fetch(request: Any, context: RequestContext) -> Shape:
+    """Handle acknowledgements, then deliver records to a member."""
+    check_enabled(context)
+    check_member(request, context)
+    renews = bool(optional(request, "is_renew_ack", False))
+    if renews:
+        _check_renewal(request)
+    session = await _session(request, context)
+    acknowledging = begin_acknowledging(request, context) if _has_batches(request) else []
+    found: list[ShareFetchResult] = []
+    if session is not None and not renews:
+        found = await _fetch(request, context, session)
+    errors = await acknowledged(acknowledging)
+    shape = _shape(found, errors, session, request, context)
+    if request.share_session_epoch == FINAL_EPOCH:
+        context.broker.shares.end_session(session_key(request))
+    return shape
+
+
+def _check_renewal(request: Any) -> None:
+    """Raise KafkaError INVALID_REQUEST if a request that renews locks would also fetch."""
+    limits = {
+        "maxBytes": request.max_bytes,
+        "minBytes": request.min_bytes,
+        "maxRecords": request.max_records,
+        "maxWaitMs": to_ms(request.max_wait),
+    }
+    wrong = "".join(f"{name} must be set to 0, " for name, limit in limits.items() if limit)
+    if wrong:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, f"{wrong}if isRenewAck is true.")
+
+
+def _has_batches(request: Any) -> bool:
+    return any(
+        each.acknowledgement_batches for topic in request.topics for each in topic.partitions
+    )
+
+
+async def _session(request: Any, context: RequestContext) -> ShareSession | None:
+    """Return the member's session, or None if the request ends it."""
+    sessions, key = context.broker.shares.sessions, session_key(request)
+    epoch, places = request.share_session_epoch, list(_places(request.topics))
+    if epoch == FINAL_EPOCH:
+        sessions.find(key, epoch)
+        return None
+    if epoch != INITIAL_EPOCH:
+        session = sessions.find(key, epoch)
+        session.go_on(places, _forgotten(request.forgotten_topics_data))
+        return session
+    if _has_batches(request):
+        raise KafkaError(ErrorCode.INVALID_REQUEST)
+    try:
+        return sessions.begin(key, places, context.connection_id)
+    except KafkaError:
+        # The client retries at once, so delay the error as long as an empty fetch.
+        deadline_ms = context.received_ms + to_ms(request.max_wait)
+        await settled(context.broker.purgatory.wait(lambda: False, [], deadline_ms))
+        raise
+
+
+def _places(topics: Iterable[Any]) -> Iterable[Place]:
+    for topic in topics:
+        for each in topic.partitions:
+            yield topic.topic_id or ZERO_ID, each.partition_index
+
+
+def _forgotten(topics: Iterable[Any]) -> Iterable[Place]:
+    for topic in topics:
+        for index in topic.partitions:
+            yield topic.topic_id or ZERO_ID, index
+
+
+async def _fetch(
+    request: Any, context: RequestContext, session: ShareSession
+) -> list[ShareFetchResult]:
+    """Fetch all partitions in the session, each time from another first partition.
+
+    Partitions that the client cannot see do not shorten the wait for the others.
+    """
+    broker = context.broker
+    places = list(session.places)
+    if places:
+        turn = max(0, request.share_session_epoch) % len(places)
+        places = [*places[turn:], *places[:turn]]
+    max_bytes = min(request.max_bytes, broker.config.fetch_max_bytes)
+    strict = optional(request, "share_acquire_mode", 0) == AcquireMode.RECORD_LIMIT
+    limits = ShareFetchLimits(
+        min(request.min_bytes, max_bytes),
+        max_bytes,
+        request.max_records,
+        request.batch_size,
+        AcquireMode.RECORD_LIMIT if strict else AcquireMode.BATCH_OPTIMIZED,
+    )
+    if not (max_bytes and request.max_records):
+        places = []
+    asked = [_target(session.key.group_id, place, context) for place in places]
+    unknown = [
+        ShareFetchResult(each, each.error)
+        for each in asked
+        if each.error is not None and is_unknown(each.error.code)
+    ]
+    targets = [each for each in asked if each.error is None or not is_unknown(each.error.code)]
+    fetch = ShareFetch(session.key.member_id, targets, limits, broker.replicas)
+    if not targets or fetch.try_complete():
+        fetch.done = True
+        if not targets:
+            fetch.answer.set([])
+    else:
+        deadline_ms = context.received_ms + to_ms(request.max_wait)
+        broker.purgatory.watch(fetch, fetch.waits_for(), deadline_ms)
+    return [*await settled(fetch.answer), *unknown]
+
+
+def _target(group_id: str, place: Place, context: RequestContext) -> ShareFetchTarget:
+    topic_id, index = place
+    topic = context.broker.image.topic_names.get(topic_id)
+    refusal = partition_refusal(place, context)
+    if topic is None or refusal is not None:
+        return ShareFetchTarget(topic_id, index, topic, error=refusal)
+    try:
+        live = context.broker.shares.open(ShareKey(group_id, topic_id, index), topic)
+    except KafkaError as error:
+        return ShareFetchTarget(topic_id, index, topic, error=error)
+    return ShareFetchTarget(topic_id, index, topic, live)
+
+
+def _shape(
+    found: Sequence[ShareFetchResult],
+    errors: Mapping[Place, KafkaError | None],
+    session: ShareSession | None,
+    request: Any,
+    context: RequestContext,
+) -> Shape:
+    epoch, group_id = request.share_session_epoch, request.group_id or ""
+    topics: dict[TopicId, list[Shape]] = {}
+    owed = dict(errors)
+    for each in found:
+        place = each.target.place
+        is_included = True
+        if session is not None and epoch != INITIAL_EPOCH:
+            is_included = session.includes(
+                place, has_records=bool(each.acquired), has_error=each.error is not None
+            )
+        if is_included:
+            shape = _partition(each, owed.pop(place, None), context)
+            topics.setdefault(place[0], []).append(shape)
+    for place, error in owed.items():
+        topics.setdefault(place[0], []).append(_acknowledged(place, error))
+    refused = [(each.target.place, each.error) for each in found]
+    return {
+        "error_code": ErrorCode.NONE,
+        "error_message": None,
+        "acquisition_lock_timeout": record_lock_duration_ms(context.broker.image, group_id),
+        "responses": [
+            {"topic_id": topic_id, "partitions": partitions}
+            for topic_id, partitions in topics.items()
+        ],
+        "node_endpoints": shown_nodes(refused, context),
+    }
+
+
+def _partition(
+    each: ShareFetchResult, refused: KafkaError | None, context: RequestContext
+) -> Shape:
+    error = each.error
+    place = each.target.place
+    return {
+        "partition_index": place[1],
+        "error_code": ErrorCode.NONE if error is None else error.code,
+        "error_message": None if error is None else error.message,
+        "acknowledge_error_code": 0 if refused is None else int(refused.code),
+        "acknowledge_error_message": None if refused is None else refused.message,
+        "current_leader": leader_shape(place, error, context),
+        "records": b"".join(batch.view for batch in each.batches),
+        "acquired_records": [
+            {"first_offset": first, "last_offset": last, "delivery_count": count}
+            for first, last, count in each.acquired
+        ],
+    }
+
+
+def _acknowledged(place: Place, error: KafkaError | None) -> Shape:
+    """Return a partition that has only acknowledgements and no records."""
+    return {
+        "partition_index": place[1],
+        "error_code": ErrorCode.NONE,
+        "error_message": None,
+        "acknowledge_error_code": 0 if error is None else int(error.code),
+        "acknowledge_error_message": None if error is None else error.message,
+        "current_leader": {"leader_id": 0, "leader_epoch": 0},
+        "records": b"",
+        "acquired_records": [],
+    }

@@ -1,0 +1,80 @@
+"""ShareAcknowledge (api key 79).
+
+Behaviour
+    Acknowledges records without fetching more. The request continues the member's share
+    session, or ends it with epoch -1, which releases the records that the member still holds.
+    The response waits until the share coordinator has stored the new states.
+    If the request has `is_renew_ack`, the member can also renew the locks of records.
+    UNSUPPORTED_VERSION unless the feature `share.version` enables share groups.
+
+Versions
+    1   share groups (KIP-932); only Kafka 4.0 had version 0
+    2   renewed locks (KIP-1222)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_only
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_requests import (
+    Place,
+    acknowledged,
+    begin_acknowledging,
+    check_enabled,
+    check_member,
+    leader_shape,
+    session_key,
+    shown_nodes,
+)
+from minikafka.broker.context import RequestContext
+from minikafka.broker.shares.share_group_config import record_lock_duration_ms
+from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.ids import TopicId
+from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["share_acknowledge"]
+
+
+@api(ApiKey.SHARE_ACKNOWLEDGE, on_error=error_only)
+async def share_acknowledge(request: Any, context: RequestContext) -> Shape:
+    """Acknowledge records that a member holds."""
+    check_enabled(context)
+    check_member(request, context)
+    epoch = request.share_session_epoch
+    if epoch == INITIAL_EPOCH:
+        raise described(ErrorCode.INVALID_SHARE_SESSION_EPOCH)
+    shares, key = context.broker.shares, session_key(request)
+    shares.sessions.find(key, epoch)
+    errors = await acknowledged(begin_acknowledging(request, context))
+    if epoch == FINAL_EPOCH:
+        shares.end_session(key)
+    topics: dict[TopicId, list[Shape]] = {}
+    for place, error in errors.items():
+        topics.setdefault(place[0], []).append(_partition(place, error, context))
+    return {
+        "error_code": ErrorCode.NONE,
+        "error_message": None,
+        "acquisition_lock_timeout": record_lock_duration_ms(
+            context.broker.image, request.group_id
+        ),
+        "responses": [
+            {"topic_id": topic_id, "partitions": found} for topic_id, found in topics.items()
+        ],
+        "node_endpoints": shown_nodes(errors.items(), context),
+    }
+
+
+def _partition(place: Place, error: KafkaError | None, context: RequestContext) -> Shape:
+    return {
+        "partition_index": place[1],
+        "error_code": ErrorCode.NONE if error is None else error.code,
+        "error_message": None if error is None else error.message,
+        "current_leader": leader_shape(place, error, context),
+    }

@@ -1,0 +1,74 @@
+"""AddRaftVoter (api key 80).
+
+Behaviour
+    The leader of the metadata quorum waits until an observer has caught up, makes it a voter,
+    and responds when that is committed. Other brokers forward the request.
+    Only one change can be pending. REQUEST_TIMED_OUT means that another change or the leader's
+    first record is not committed yet, or that the observer did not catch up in time.
+    DUPLICATE_VOTER means that a voter has this id, with any directory id; UNSUPPORTED_VERSION
+    that the voters are fixed by config.
+
+Versions
+    0   KIP-853
+    1   a client can ask for a response before the change is committed (KIP-1186)
+
+Not done
+    The kraft.version that the new voter supports is not checked; every node supports both
+    versions.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.purgatory import settled
+from minikafka.broker.quorum.quorum_messages import check_cluster
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.quorum.voter_changes import added
+from minikafka.core.quorum.voters import Endpoint, Voter
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["add_raft_voter"]
+
+
+@api(ApiKey.ADD_RAFT_VOTER, controller=True, on_error=error_and_message)
+async def add_raft_voter(request: Any, context: RequestContext) -> Shape:
+    """Make an observer a voter."""
+    context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
+    broker = context.broker
+    quorum, clock = broker.quorum, broker.clock
+    check_cluster(request, broker.cluster_id)
+    directory_id = request.voter_directory_id or ZERO_ID
+    if request.voter_id < 0 or not request.listeners or directory_id == ZERO_ID:
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST, "A voter needs an id, a directory id and a listener."
+        )
+    endpoints = tuple(Endpoint(each.name, each.host, each.port) for each in request.listeners)
+    voter = Voter(request.voter_id, directory_id, endpoints)
+    machine = quorum.machine
+    machine.check_voters_may_change("adding")
+    added(machine.voter_set, voter)
+    deadline_ms = clock.monotonic_ms() + max(0, to_ms(request.timeout))
+
+    def caught_up() -> bool:
+        leadership = machine.leadership
+        return leadership is None or leadership.has_caught_up((voter.voter_id, directory_id))
+
+    waits_for = [quorum.fetched, context.broker.metadata.controller_changed]
+    await settled(broker.purgatory.wait(caught_up, waits_for, deadline_ms))
+    if not caught_up():
+        raise KafkaError(
+            ErrorCode.REQUEST_TIMED_OUT, f"Node {voter.voter_id} has not caught up in time."
+        )
+    await quorum.change_voters(
+        lambda voters: added(voters, voter),
+        deadline_ms,
+        until_committed=optional(request, "ack_when_committed", True),
+    )
+    return {"error_code": ErrorCode.NONE, "error_message": None}

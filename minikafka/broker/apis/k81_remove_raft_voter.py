@@ -1,0 +1,51 @@
+"""RemoveRaftVoter (api key 81).
+
+Behaviour
+    The leader of the metadata quorum removes a voter, and responds when that is committed; if
+    it removed itself, it then resigns. Other brokers forward the request.
+    REQUEST_TIMED_OUT means that another change or the leader's first record is not committed
+    yet; VOTER_NOT_FOUND that no voter has this id and directory id; UNSUPPORTED_VERSION that
+    the voters are fixed by config.
+
+Versions
+    0   KIP-853
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.registry import api
+from minikafka.broker.context import RequestContext
+from minikafka.broker.quorum.quorum_messages import check_cluster
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.quorum.voter_changes import removed
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["remove_raft_voter"]
+
+
+@api(ApiKey.REMOVE_RAFT_VOTER, controller=True, on_error=error_and_message)
+async def remove_raft_voter(request: Any, context: RequestContext) -> Shape:
+    """Remove a voter."""
+    context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
+    broker = context.broker
+    check_cluster(request, broker.cluster_id)
+    directory_id = request.voter_directory_id or ZERO_ID
+    if request.voter_id < 0 or directory_id == ZERO_ID:
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST, "Remove voter request didn't include a valid voter"
+        )
+    broker.quorum.machine.check_voters_may_change("removing")
+    deadline_ms = broker.clock.monotonic_ms() + broker.config.request_timeout_ms
+    await broker.quorum.change_voters(
+        lambda voters: removed(voters, request.voter_id, directory_id), deadline_ms
+    )
+    return {"error_code": ErrorCode.NONE, "error_message": None}

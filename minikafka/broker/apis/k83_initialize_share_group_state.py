@@ -1,0 +1,39 @@
+"""InitializeShareGroupState (api key 83).
+
+Behaviour
+    The group coordinator creates the state of a share-partition, or resets it in a later state
+    epoch. An earlier state epoch is FENCED_STATE_EPOCH.
+
+Versions
+    0   share groups (KIP-932)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.context import RequestContext
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["initialize_share_group_state"]
+
+
+@api(ApiKey.INITIALIZE_SHARE_GROUP_STATE, on_error=refusing({}))
+async def initialize_share_group_state(request: Any, context: RequestContext) -> Shape:
+    """Create or reset the states of share-partitions."""
+    context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    return await answer_each(
+        request,
+        context,
+        lambda coordinator, key, each, now: coordinator.initialize(
+            key, each.state_epoch, each.start_offset, now
+        ),
+        lambda found: {},
+    )

@@ -1,0 +1,58 @@
+"""ReadShareGroupState (api key 84).
+
+Behaviour
+    A new partition leader reads the state of its share-partitions. Leaders of earlier epochs
+    are fenced from then on.
+
+Versions
+    0   share groups (KIP-932)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from types import MappingProxyType
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.context import RequestContext
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.shares.share_state_records import StoredShare
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["read_share_group_state"]
+
+_BLANK = MappingProxyType({"state_epoch": 0, "start_offset": 0, "state_batches": ()})
+
+
+@api(ApiKey.READ_SHARE_GROUP_STATE, on_error=refusing(_BLANK))
+async def read_share_group_state(request: Any, context: RequestContext) -> Shape:
+    """Return the states of share-partitions to their leader."""
+    context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    return await answer_each(
+        request,
+        context,
+        lambda coordinator, key, each, now: coordinator.read(key, each.leader_epoch, now),
+        _shape,
+        _BLANK,
+    )
+
+
+def _shape(found: StoredShare) -> Shape:
+    return {
+        "state_epoch": found.state_epoch,
+        "start_offset": found.start_offset,
+        "state_batches": [
+            {
+                "first_offset": first,
+                "last_offset": last,
+                "delivery_state": state,
+                "delivery_count": count,
+            }
+            for first, last, state, count in found.batches
+        ],
+    }

@@ -1,0 +1,58 @@
+"""WriteShareGroupState (api key 85).
+
+Behaviour
+    A partition leader stores new states of records. FENCED_LEADER_EPOCH means that a later
+    leader has read the state; FENCED_STATE_EPOCH that the state was reset.
+
+Versions
+    0   share groups (KIP-932)
+    1   how many records are finished (KIP-1226)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.context import RequestContext
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.shares.share_coordinator import WriteShare
+from minikafka.core.shares.share_state_records import ShareKey
+from minikafka.core.shares.state_batches import StateBatch
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["write_share_group_state"]
+
+
+@api(ApiKey.WRITE_SHARE_GROUP_STATE, on_error=refusing({}))
+async def write_share_group_state(request: Any, context: RequestContext) -> Shape:
+    """Store the states of share-partitions."""
+    context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    return await answer_each(
+        request,
+        context,
+        lambda coordinator, key, each, now: coordinator.write(_command(key, each), now),
+        lambda found: {},
+    )
+
+
+def _command(key: ShareKey, asked: Any) -> WriteShare:
+    batches = tuple(
+        StateBatch(
+            each.first_offset, each.last_offset, each.delivery_state, each.delivery_count
+        )
+        for each in asked.state_batches
+    )
+    return WriteShare(
+        key,
+        asked.state_epoch,
+        asked.leader_epoch,
+        asked.start_offset,
+        batches,
+        optional(asked, "delivery_complete_count", -1),
+    )

@@ -1,0 +1,37 @@
+"""DeleteShareGroupState (api key 86).
+
+Behaviour
+    The group coordinator deletes the state of a share-partition; if there is none, that is no
+    error.
+
+Versions
+    0   share groups (KIP-932)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.context import RequestContext
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["delete_share_group_state"]
+
+
+@api(ApiKey.DELETE_SHARE_GROUP_STATE, on_error=refusing({}))
+async def delete_share_group_state(request: Any, context: RequestContext) -> Shape:
+    """Delete the states of share-partitions."""
+    context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    return await answer_each(
+        request,
+        context,
+        lambda coordinator, key, each, now: coordinator.delete(key),
+        lambda found: {},
+    )

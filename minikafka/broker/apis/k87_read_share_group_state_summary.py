@@ -1,0 +1,57 @@
+"""ReadShareGroupStateSummary (api key 87).
+
+Behaviour
+    The group coordinator reads the start offset of a share-partition; -1 if it has none yet.
+    From version 1 on it gets the number of finished records after the start offset as well.
+    Unlike ReadShareGroupState, this fences no leader.
+
+Versions
+    0   share groups (KIP-932)
+    1   how many records are finished (KIP-1226)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from types import MappingProxyType
+from typing import Any
+
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.context import RequestContext
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.shares.share_state_records import StoredShare
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["read_share_group_state_summary"]
+
+_BLANK = MappingProxyType(
+    {"state_epoch": 0, "leader_epoch": 0, "start_offset": 0, "delivery_complete_count": -1}
+)
+
+
+@api(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, on_error=refusing(_BLANK))
+async def read_share_group_state_summary(request: Any, context: RequestContext) -> Shape:
+    """Return the start offsets of share-partitions."""
+    context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    return await answer_each(
+        request,
+        context,
+        lambda coordinator, key, each, now: coordinator.summary(key),
+        _shape,
+        _BLANK,
+    )
+
+
+def _shape(found: StoredShare | None) -> Shape:
+    if found is None:
+        return {**_BLANK, "start_offset": -1}
+    return {
+        "state_epoch": found.state_epoch,
+        "leader_epoch": found.leader_epoch,
+        "start_offset": found.start_offset,
+        "delivery_complete_count": found.complete_count,
+    }

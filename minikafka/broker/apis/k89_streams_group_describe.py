@@ -1,0 +1,212 @@
+"""StreamsGroupDescribe (api key 89).
+
+Behaviour
+    Each group has its own error; a group that does not exist or has another type is
+    GROUP_ID_NOT_FOUND. The topology has the names and the partitions of its internal topics if all
+    topics exist, and otherwise what the members sent.
+
+Versions
+    0   streams groups (KIP-1071)
+    1   the assignor; a description of the topology, which is never stored here (KIP-1331)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from minikafka.broker.apis.group_requests import check_description, check_protocol
+from minikafka.broker.apis.permissions import NOT_ASKED, refused_topics, shown_operations
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.streams_requests import task_shapes
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.records.streams_group_records import (
+    InternalTopic,
+    Subtopology,
+    TargetTasks,
+    TaskId,
+    Topology,
+)
+from minikafka.core.groups.state.streams_group import (
+    ConfiguredTopology,
+    StreamsGroup,
+    StreamsMember,
+    TaskOffsets,
+)
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["streams_group_describe"]
+
+_NOT_REQUESTED, _NOT_STORED = 0, 1
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {"groups": [_refused(group_id, error) for group_id in request.group_ids]}
+
+
+@api(ApiKey.STREAMS_GROUP_DESCRIBE, on_error=_error_shape)
+def streams_group_describe(request: Any, context: RequestContext) -> Shape:
+    """Return the state, the topology and the members of streams groups."""
+    check_protocol(context, "streams")
+    wanted = optional(request, "include_topology_description", False)
+    status = {"topology_description_status": _NOT_STORED if wanted else _NOT_REQUESTED}
+    asked = request.include_authorized_operations
+
+    def described(group_id: str) -> Shape:
+        try:
+            check_description(context, group_id)
+            runner = context.broker.groups.of(group_id)
+            group = runner.read(
+                lambda coordinator: _group(*coordinator.describe_streams_group(group_id))
+            )
+            _check_topics(group["topology"], context)
+        except KafkaError as error:
+            return _refused(group_id, error)
+        operations = shown_operations(context, ResourceType.GROUP, group_id, asked=asked)
+        return {**group, **status, "authorized_operations": operations}
+
+    return {"groups": [described(group_id) for group_id in request.group_ids]}
+
+
+def _check_topics(topology: Any, context: RequestContext) -> None:
+    """Raise KafkaError if the client may not describe a topic of the topology."""
+    names = [
+        name
+        for each in topology["subtopologies"]
+        for name in (
+            *each["source_topics"],
+            *each["repartition_sink_topics"],
+            *(topic["name"] for topic in each["repartition_source_topics"]),
+            *(topic["name"] for topic in each["state_changelog_topics"]),
+        )
+    ]
+    if refused_topics(context, Operation.DESCRIBE, names):
+        raise KafkaError(
+            ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+            "The described group uses topics that the client is not authorized to describe.",
+        )
+
+
+def _refused(group_id: str, error: KafkaError) -> Shape:
+    return {
+        "error_code": error.code,
+        "error_message": error.message,
+        "group_id": group_id,
+        "topology": None,
+        "members": [],
+        "authorized_operations": NOT_ASKED,
+        "topology_description": None,
+        "assignor_name": None,
+    }
+
+
+def _group(group: StreamsGroup, latest: StreamsGroup) -> dict[str, Any]:
+    assert group.topology is not None
+    return {
+        "error_code": ErrorCode.NONE,
+        "error_message": None,
+        "group_id": group.group_id,
+        "group_state": group.state_name,
+        "group_epoch": group.epoch,
+        "assignment_epoch": group.assignment_epoch,
+        "topology": _topology(group.topology, latest.configured),
+        "members": [
+            _member(
+                member,
+                group.targets.get(member.member_id, TargetTasks()),
+                latest.task_offsets.get(member.member_id, TaskOffsets()),
+            )
+            for member in group.members.values()
+        ],
+        "topology_description": None,
+        "assignor_name": "sticky",
+    }
+
+
+# --- the topology ------------------------------------------------------------------------
+
+
+def _topology(topology: Topology, configured: ConfiguredTopology | None) -> Shape:
+    parts = [
+        (each, each.repartition_source_topics, each.state_changelog_topics)
+        for each in sorted(topology.subtopologies, key=lambda each: each.subtopology_id)
+    ]
+    if configured is not None and configured.subtopologies and configured.problem is None:
+        parts = [
+            (each.source, each.repartition_source_topics, each.state_changelog_topics)
+            for each in configured.subtopologies.values()
+        ]
+    return {"epoch": topology.epoch, "subtopologies": [_subtopology(*part) for part in parts]}
+
+
+def _subtopology(
+    source: Subtopology,
+    repartition_topics: Iterable[InternalTopic],
+    changelog_topics: Iterable[InternalTopic],
+) -> Shape:
+    return {
+        "subtopology_id": source.subtopology_id,
+        "source_topics": sorted(source.source_topics),
+        "repartition_sink_topics": sorted(source.repartition_sink_topics),
+        "state_changelog_topics": _internal_topics(changelog_topics),
+        "repartition_source_topics": _internal_topics(repartition_topics),
+    }
+
+
+def _internal_topics(topics: Iterable[InternalTopic]) -> list[Shape]:
+    return [
+        {
+            "name": each.name,
+            "partitions": each.partitions,
+            "replication_factor": each.replication_factor,
+            "topic_configs": [{"key": name, "value": value} for name, value in each.configs],
+        }
+        for each in sorted(topics, key=lambda each: each.name)
+    ]
+
+
+# --- the members -------------------------------------------------------------------------
+
+
+def _member(member: StreamsMember, target: TargetTasks, offsets: TaskOffsets) -> Shape:
+    assigned, endpoint = member.assigned, member.endpoint
+    return {
+        "member_id": member.member_id,
+        "member_epoch": member.epoch,
+        "instance_id": member.instance_id,
+        "rack_id": member.rack_id,
+        "client_id": member.client_id,
+        "client_host": member.client_host,
+        "topology_epoch": member.topology_epoch,
+        "process_id": member.process_id,
+        "user_endpoint": (
+            None if endpoint is None else {"host": endpoint[0], "port": endpoint[1]}
+        ),
+        "client_tags": [{"key": name, "value": value} for name, value in member.tags],
+        "task_offsets": _offsets(offsets.offsets),
+        "task_end_offsets": _offsets(offsets.end_offsets),
+        "assignment": {
+            "active_tasks": task_shapes(assigned.active),
+            "standby_tasks": task_shapes(assigned.standby),
+            "warmup_tasks": task_shapes(assigned.warmup),
+        },
+        "target_assignment": {
+            "active_tasks": task_shapes(target.active),
+            "standby_tasks": task_shapes(target.standby),
+            "warmup_tasks": task_shapes(target.warmup),
+        },
+        "is_classic": False,
+    }
+
+
+def _offsets(offsets: Mapping[TaskId, int]) -> list[Shape]:
+    return [
+        {"subtopology_id": task.subtopology_id, "partition": task.partition, "offset": offset}
+        for task, offset in sorted(offsets.items())
+    ]

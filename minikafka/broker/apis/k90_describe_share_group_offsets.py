@@ -1,0 +1,143 @@
+"""DescribeShareGroupOffsets (api key 90).
+
+Behaviour
+    Returns the start offset of share-partitions, below which all records are finished; -1 if a
+    share-partition has none yet. Without topics in the request, returns all partitions for
+    which the group has share state. As in Kafka the offset may lag, because it is stored only
+    with the next state.
+    The lag is the number of records that are not finished; -1 if the start offset was never set.
+    UNSUPPORTED_VERSION unless the feature `share.version` enables share groups.
+
+Versions
+    0   share groups (KIP-932)
+    1   lag (KIP-1226)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from contextlib import suppress
+from typing import Any
+
+from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_requests import check_enabled
+from minikafka.broker.context import RequestContext
+from minikafka.broker.shares.latest_offset import latest_offset
+from minikafka.broker.shares.persister import ShareSummary
+from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.ids import NO_OFFSET, ZERO_ID, TopicPartition
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.shares.share_state_records import ShareKey
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["describe_share_group_offsets"]
+
+
+_NO_STATE = ShareSummary(NO_OFFSET, 0, -1)
+# The values that Kafka returns if the leader of the partition does not answer.
+_NO_ANSWER = ShareSummary(0, 0, -1)
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return {"groups": [_refused(group.group_id, error) for group in request.groups]}
+
+
+def _refused(group_id: str, error: KafkaError) -> Shape:
+    return {
+        "group_id": group_id,
+        "topics": [],
+        "error_code": error.code,
+        "error_message": error.message,
+    }
+
+
+@api(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, on_error=_error_shape)
+async def describe_share_group_offsets(request: Any, context: RequestContext) -> Shape:
+    """Return the start offsets of share groups."""
+    check_enabled(context)
+    return {"groups": [await _group(group, context) for group in request.groups]}
+
+
+async def _group(group: Any, context: RequestContext) -> Shape:
+    if not context.may(Operation.DESCRIBE, ResourceType.GROUP, group.group_id):
+        # Kafka sends no message here.
+        return _refused(group.group_id, KafkaError(ErrorCode.GROUP_AUTHORIZATION_FAILED))
+    try:
+        asked = list(_asked(group, context))
+        refused = refused_topics(context, Operation.DESCRIBE, [name for name, _ in asked])
+        topics = [
+            await _topic(group.group_id, name, numbers, context)
+            for name, numbers in asked
+            if name not in refused
+        ]
+        if group.topics is not None:
+            topics += [_hidden(name, numbers) for name, numbers in asked if name in refused]
+    except KafkaError as error:
+        return _refused(group.group_id, error)
+    return {
+        "group_id": group.group_id,
+        "topics": topics,
+        "error_code": ErrorCode.NONE,
+        "error_message": None,
+    }
+
+
+def _hidden(name: str, numbers: Iterable[int]) -> Shape:
+    """Return the error result for a topic that the client may not describe."""
+    error = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    partitions = [_partition(number, _NO_STATE, -1, error) for number in numbers]
+    return {"topic_name": name, "topic_id": ZERO_ID, "partitions": partitions}
+
+
+def _asked(group: Any, context: RequestContext) -> Iterable[tuple[str, Iterable[int]]]:
+    if group.topics is not None:
+        return [(topic.topic_name, topic.partitions) for topic in group.topics]
+    names = context.broker.image.topic_names
+    found = context.broker.share_groups.initialized(group.group_id)
+    return [(names[each], numbers) for each, numbers in found.items() if each in names]
+
+
+async def _topic(
+    group_id: str, name: str, numbers: Iterable[int], context: RequestContext
+) -> Shape:
+    topic = context.broker.image.topics.get(name)
+    partitions: list[Shape] = []
+    for number in numbers:
+        found, error, lag = _NO_STATE, None, -1
+        if topic is not None:
+            place = TopicPartition(name, number)
+            # Like Kafka, send -1 if the share coordinator returns an error.
+            with suppress(KafkaError):
+                found = await context.broker.persister.summary(
+                    ShareKey(group_id, topic.topic_id, number)
+                )
+            try:
+                lag = await _lag(place, found, context)
+            except KafkaError as refusal:
+                found, error = _NO_ANSWER, refusal
+        partitions.append(_partition(number, found, lag, error))
+    topic_id = ZERO_ID if topic is None else topic.topic_id
+    return {"topic_name": name, "topic_id": topic_id, "partitions": partitions}
+
+
+def _partition(number: int, found: ShareSummary, lag: int, error: KafkaError | None) -> Shape:
+    return {
+        "partition_index": number,
+        "start_offset": found.start_offset,
+        "leader_epoch": found.leader_epoch,
+        "lag": lag,
+        "error_code": ErrorCode.NONE if error is None else error.code,
+        "error_message": None if error is None else error.message,
+    }
+
+
+async def _lag(place: TopicPartition, found: ShareSummary, context: RequestContext) -> int:
+    if found.start_offset == NO_OFFSET or found.complete_count == -1:
+        return -1
+    end = await latest_offset(context.broker.services, place)
+    return end - found.start_offset - found.complete_count

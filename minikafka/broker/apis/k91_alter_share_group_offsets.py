@@ -1,0 +1,83 @@
+"""AlterShareGroupOffsets (api key 91).
+
+Behaviour
+    Resets a share group without members to other offsets, from which all records are delivered
+    again. A group that does not exist is created. Each partition has its own error.
+    UNSUPPORTED_VERSION unless the feature `share.version` enables share groups.
+
+Versions
+    0   share groups (KIP-932)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_requests import check_enabled
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.ids import ZERO_ID, Offset, TopicId, TopicPartition
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["alter_share_group_offsets"]
+
+_UNKNOWN = described(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+_REFUSED = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+
+
+@api(ApiKey.ALTER_SHARE_GROUP_OFFSETS, on_error=error_and_message)
+async def alter_share_group_offsets(request: Any, context: RequestContext) -> Shape:
+    """Reset a share group to other offsets."""
+    check_enabled(context)
+    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    if not request.group_id:
+        raise described(ErrorCode.INVALID_GROUP_ID)
+    image = context.broker.image
+    refused = refused_topics(
+        context, Operation.READ, [each.topic_name for each in request.topics]
+    )
+    offsets: dict[tuple[TopicId, int], Offset] = {}
+    for topic in request.topics:
+        known = image.topics.get(topic.topic_name)
+        for each in topic.partitions:
+            place = TopicPartition(topic.topic_name, each.partition_index)
+            if (
+                known is not None
+                and topic.topic_name not in refused
+                and image.partition(place) is not None
+            ):
+                offsets[known.topic_id, each.partition_index] = each.start_offset
+    found: dict[tuple[TopicId, int], KafkaError | None] = {}
+    if request.topics:
+        found = await context.broker.share_groups.reset_offsets(request.group_id, offsets)
+    responses: list[Shape] = []
+    for topic in request.topics:
+        known = image.topics.get(topic.topic_name)
+        topic_id = ZERO_ID if known is None else known.topic_id
+        missing = _REFUSED if topic.topic_name in refused else _UNKNOWN
+        partitions = [
+            _partition(
+                each.partition_index, found.get((topic_id, each.partition_index), missing)
+            )
+            for each in topic.partitions
+        ]
+        responses.append(
+            {"topic_name": topic.topic_name, "topic_id": topic_id, "partitions": partitions}
+        )
+    return {"error_code": ErrorCode.NONE, "error_message": None, "responses": responses}
+
+
+def _partition(index: int, error: KafkaError | None) -> Shape:
+    return {
+        "partition_index": index,
+        "error_code": ErrorCode.NONE if error is None else error.code,
+        "error_message": None if error is None else error.message,
+    }

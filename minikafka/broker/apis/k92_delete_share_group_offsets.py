@@ -1,0 +1,70 @@
+"""DeleteShareGroupOffsets (api key 92).
+
+Behaviour
+    Deletes the share state of topics, for a share group without members. Each topic has its own
+    error.
+    UNSUPPORTED_VERSION unless the feature `share.version` enables share groups.
+
+Versions
+    0   share groups (KIP-932)
+
+Not done
+    Nothing known.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.broker.apis.error_responses import error_and_message
+from minikafka.broker.apis.group_requests import check_group_id
+from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.share_requests import check_enabled
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["delete_share_group_offsets"]
+
+_UNKNOWN = described(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+_REFUSED = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+_NOTHING = KafkaError(
+    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete."
+)
+
+
+@api(ApiKey.DELETE_SHARE_GROUP_OFFSETS, on_error=error_and_message)
+async def delete_share_group_offsets(request: Any, context: RequestContext) -> Shape:
+    """Delete a share group's state of topics."""
+    check_enabled(context)
+    context.require(Operation.DELETE, ResourceType.GROUP, request.group_id)
+    check_group_id(request.group_id)
+    topics = context.broker.image.topics
+    names = [topic.topic_name for topic in request.topics]
+    refused = refused_topics(context, Operation.READ, names)
+    ids = {
+        name: topics[name].topic_id for name in names if name in topics and name not in refused
+    }
+    responses: list[Shape] = []
+    if names:
+        found = await context.broker.share_groups.delete_topics(
+            request.group_id, list(ids.values())
+        )
+        for name in names:
+            topic_id = ids.get(name, ZERO_ID)
+            error = found.get(topic_id, _NOTHING if name in ids else _UNKNOWN)
+            if name in refused:
+                error = _REFUSED
+            responses.append(
+                {
+                    "topic_name": name,
+                    "topic_id": topic_id if topic_id in found else ZERO_ID,
+                    "error_code": ErrorCode.NONE if error is None else error.code,
+                    "error_message": None if error is None else error.message,
+                }
+            )
+    return {"error_code": ErrorCode.NONE, "error_message": None, "responses": responses}

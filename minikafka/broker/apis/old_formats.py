@@ -1,0 +1,52 @@
+"""Lets clients of the record formats v0 and v1 produce and fetch, as Kafka before 4.0 does.
+
+Counterpart: org.apache.kafka.storage.internals.log.LogValidator and
+org.apache.kafka.common.record.LazyDownConversionRecords. KIP-724.
+"""
+
+from __future__ import annotations
+
+from typing import cast
+
+from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.records.batch import MAGIC_POSITION, MAGIC_V2, Batch
+from minikafka.core.records.message_sets import batch_of, message_set
+from minikafka.core.wire.fetch import FetchResponse
+from minikafka.core.wire.produce import ProduceRequest
+
+__all__ = ["convert_produced", "in_old_format"]
+
+_FETCH_WITH_TIMESTAMPS = 2
+
+
+def convert_produced(request: ProduceRequest) -> None:
+    """Replace the message sets of a request by batches; leave malformed ones for the validation."""
+    for topic in request.topics:
+        for partition in topic.partitions:
+            records = partition.records
+            if records and len(records) > MAGIC_POSITION and records[MAGIC_POSITION] < MAGIC_V2:
+                try:
+                    partition.records = batch_of(records).view
+                except KafkaError:
+                    continue
+
+
+def in_old_format(
+    answer: FetchResponse | Deferred[FetchResponse], version: int
+) -> FetchResponse | Deferred[FetchResponse]:
+    """Return a response with message sets instead of batches, now or later."""
+    magic = 0 if version < _FETCH_WITH_TIMESTAMPS else 1
+
+    def convert(response: FetchResponse) -> FetchResponse:
+        for topic in response.topics:
+            for partition in topic.partitions:
+                try:
+                    records = message_set(cast("list[Batch]", partition.batches), magic)
+                except KafkaError:
+                    partition.error_code, records = ErrorCode.CORRUPT_MESSAGE, b""
+                partition.batches = ()
+                partition.records, partition.size = memoryview(records), len(records)
+        return response
+
+    return mapped(answer, convert) if isinstance(answer, Deferred) else convert(answer)

@@ -1,0 +1,107 @@
+"""Checks the permissions of clients, for the handlers of several APIs.
+
+Counterpart: org.apache.kafka.server.AuthHelper.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from types import MappingProxyType
+
+from minikafka.broker.context import RequestContext
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.image_parts import GROUP_RESOURCE, TOPIC_RESOURCE
+from minikafka.core.security.authorization import (
+    CLUSTER_NAME,
+    Operation,
+    ResourceType,
+    not_authorized,
+)
+
+__all__ = [
+    "NOT_ASKED",
+    "check_permission",
+    "cluster_operations",
+    "config_refusal",
+    "refused_topics",
+    "require_cluster",
+    "shown_operations",
+]
+
+_CONFIG_OWNERS = MappingProxyType(
+    {TOPIC_RESOURCE: ResourceType.TOPIC, GROUP_RESOURCE: ResourceType.GROUP}
+)
+NOT_ASKED = -(1 << 31)
+"""The value of authorized operations if the client did not request them (KIP-430)."""
+
+
+def require_cluster(context: RequestContext, *operations: Operation) -> None:
+    """Raise KafkaError unless one of the operations on the cluster is allowed.
+
+    The message is that of Kafka's controller, without a dump of the request.
+    """
+    if not any(context.may(each, ResourceType.CLUSTER, CLUSTER_NAME) for each in operations):
+        raise KafkaError(
+            ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+            f"Request needs {operations[-1].name} permission.",
+        )
+
+
+def check_permission(
+    context: RequestContext, operation: Operation, resource_type: ResourceType, name: str
+) -> None:
+    """Raise KafkaError as `RequestContext.require` does, but without a message.
+
+    Some of Kafka's responses have only the code.
+    """
+    if not context.may(operation, resource_type, name):
+        raise KafkaError(not_authorized(resource_type).code)
+
+
+def refused_topics(
+    context: RequestContext, operation: Operation, names: Iterable[str]
+) -> Collection[str]:
+    """Return the topics for which the client lacks a permission; none without an authorizer."""
+    if context.authorizer is None:
+        return ()
+    return {
+        name: None
+        for name in dict.fromkeys(names)
+        if not context.may(operation, ResourceType.TOPIC, name)
+    }
+
+
+def config_refusal(
+    context: RequestContext, operation: Operation, config_type: int, name: str
+) -> KafkaError | None:
+    """Return the error if the client may not do this with the configs of a resource, or None.
+
+    Args:
+        config_type: Kafka's number for resources that have configs. Those of brokers, loggers and
+            client metrics belong to the cluster.
+    """
+    resource_type = _CONFIG_OWNERS.get(config_type, ResourceType.CLUSTER)
+    if resource_type is ResourceType.CLUSTER:
+        name = CLUSTER_NAME
+    return (
+        None if context.may(operation, resource_type, name) else not_authorized(resource_type)
+    )
+
+
+# --- authorized operations (KIP-430) -------------------------------------------------------
+
+
+def cluster_operations(context: RequestContext, *, asked: bool) -> int:
+    """Return the client's authorized operations on the cluster; 0 without DESCRIBE."""
+    if not asked:
+        return NOT_ASKED
+    if not context.may(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME):
+        return 0
+    return context.authorized_operations(ResourceType.CLUSTER, CLUSTER_NAME)
+
+
+def shown_operations(
+    context: RequestContext, resource_type: ResourceType, name: str, *, asked: bool = True
+) -> int:
+    """Return the client's authorized operations on a topic or group, if it requested them."""
+    return context.authorized_operations(resource_type, name) if asked else NOT_ASKED

@@ -1,0 +1,199 @@
+"""Helpers for the APIs of share groups. KIP-932."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from minikafka.broker.apis.leader_hints import current_leader, endpoints
+from minikafka.broker.context import RequestContext
+from minikafka.broker.purgatory import settled
+from minikafka.broker.shares.share_sessions import SessionKey
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.ids import ZERO_ID, BrokerId, LeaderEpoch, TopicId, TopicPartition
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.shares.share_partition import RENEW, AcknowledgementBatch
+from minikafka.core.shares.share_state_records import ShareKey
+from minikafka.core.wire.fetch import NodeEndpoint
+from minikafka.core.wire.shapes import Shape, optional
+
+__all__ = [
+    "MEMBER_ID_MAX",
+    "Place",
+    "acknowledged",
+    "begin_acknowledging",
+    "check_enabled",
+    "check_member",
+    "leader_shape",
+    "partition_refusal",
+    "session_key",
+    "shown_nodes",
+]
+
+Place = tuple[TopicId, int]
+MEMBER_ID_MAX = 36
+_HINTED = (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.FENCED_LEADER_EPOCH)
+
+
+def check_enabled(context: RequestContext) -> None:
+    """Raise KafkaError UNSUPPORTED_VERSION unless share groups are enabled.
+
+    Either the feature `share.version` enables them, or the config with which they were a preview.
+    """
+    broker = context.broker
+    if not (
+        broker.image.feature_level("share.version") or broker.config.value("group.share.enable")
+    ):
+        raise described(ErrorCode.UNSUPPORTED_VERSION)
+
+
+def check_member(request: Any, context: RequestContext) -> None:
+    """Raise KafkaError unless a request names a valid member of a group that the client may read."""
+    if request.group_id is None:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, "Invalid group id in the request.")
+    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    if not request.member_id or len(request.member_id) > MEMBER_ID_MAX:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, "Invalid member id in the request.")
+
+
+def session_key(request: Any) -> SessionKey:
+    """Return the key of the session to which a request belongs."""
+    return SessionKey(request.group_id or "", request.member_id or "")
+
+
+# --- acknowledging -----------------------------------------------------------------------
+
+
+def begin_acknowledging(
+    request: Any, context: RequestContext
+) -> list[tuple[Place, Deferred[None]]]:
+    """Start to acknowledge records; each partition succeeds or fails on its own.
+
+    Members can renew locks only if the request sets `is_renew_ack` (KIP-1222). As in Kafka,
+    partitions without acknowledgements succeed if another partition has some, and are left out
+    otherwise.
+    """
+    key = session_key(request)
+    types_max = RENEW if optional(request, "is_renew_ack", False) else RENEW - 1
+    partitions = [
+        ((topic.topic_id or ZERO_ID, each.partition_index), each.acknowledgement_batches)
+        for topic in request.topics
+        for each in topic.partitions
+    ]
+    some = any(batches for _, batches in partitions)
+    return [
+        (place, _asked(key, place, batches, types_max, context))
+        for place, batches in partitions
+        if some or partition_refusal(place, context) is not None
+    ]
+
+
+async def acknowledged(
+    asked: Iterable[tuple[Place, Deferred[None]]],
+) -> dict[Place, KafkaError | None]:
+    """Return each partition's error, after all acknowledgements are stored or rejected."""
+    errors: dict[Place, KafkaError | None] = {}
+    for place, answer in asked:
+        try:
+            await settled(answer)
+        except KafkaError as error:
+            errors[place] = error
+        else:
+            errors[place] = None
+    return errors
+
+
+def _asked(
+    key: SessionKey,
+    place: Place,
+    batches: Sequence[Any],
+    types_max: int,
+    context: RequestContext,
+) -> Deferred[None]:
+    answer: Deferred[None] = Deferred()
+    try:
+        refusal = partition_refusal(place, context)
+        if refusal is not None and refusal.code is ErrorCode.UNKNOWN_TOPIC_ID:
+            raise refusal
+        _check_batches(batches, types_max)
+        if refusal is not None:
+            raise refusal
+        if batches:
+            return context.broker.shares.acknowledge(
+                ShareKey(key.group_id, *place),
+                key.member_id,
+                [
+                    AcknowledgementBatch(
+                        each.first_offset, each.last_offset, tuple(each.acknowledge_types)
+                    )
+                    for each in batches
+                ],
+            )
+        answer.set(None)
+    except KafkaError as error:
+        answer.fail(error)
+    return answer
+
+
+def _check_batches(batches: Iterable[Any], types_max: int) -> None:
+    """Reject batches that are out of order or have invalid types; two may share an offset."""
+    end = -1
+    for each in batches:
+        first, last, types = each.first_offset, each.last_offset, each.acknowledge_types
+        fits = len(types) == 1 or (len(types) > 1 and len(types) == last - first + 1)
+        if not (end <= first <= last and fits and all(0 <= t <= types_max for t in types)):
+            raise KafkaError(ErrorCode.INVALID_REQUEST)
+        end = last
+
+
+def partition_refusal(place: Place, context: RequestContext) -> KafkaError | None:
+    """Return the error of a partition that does not exist or that the client may not read.
+
+    DIVERGENCE(server-errors): with an authorizer, Kafka fails on an unknown topic id.
+    """
+    image = context.broker.image
+    name = image.topic_names.get(place[0])
+    if name is None:
+        return KafkaError(ErrorCode.UNKNOWN_TOPIC_ID)
+    if not context.may(Operation.READ, ResourceType.TOPIC, name):
+        return KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    if image.partition(TopicPartition(name, place[1])) is None:
+        return KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    return None
+
+
+# --- answering ---------------------------------------------------------------------------
+
+
+def leader_shape(place: Place, error: KafkaError | None, context: RequestContext) -> Shape:
+    """Return the current leader if the error means that another broker leads."""
+    leader_id, leader_epoch = _leader(place, error, context)
+    return {"leader_id": leader_id, "leader_epoch": leader_epoch}
+
+
+def _leader(
+    place: Place, error: KafkaError | None, context: RequestContext
+) -> tuple[BrokerId, LeaderEpoch]:
+    image = context.broker.image
+    name = image.topic_names.get(place[0])
+    found = None
+    if error is not None and error.code in _HINTED and name is not None:
+        found = current_leader(image, TopicPartition(name, place[1]))
+    return (0, 0) if found is None else found
+
+
+def shown_nodes(
+    refused: Iterable[tuple[Place, KafkaError | None]], context: RequestContext
+) -> list[Shape]:
+    """Return the addresses of the leaders that a response names."""
+    image = context.broker.image
+    nodes: Sequence[NodeEndpoint] = ()
+    for place, error in refused:
+        if error is not None and error.code in _HINTED:
+            leader = _leader(place, error, context)
+            nodes = endpoints(image, nodes, leader[0], context.listener)
+    return [
+        {"node_id": node.node_id, "host": node.host, "port": node.port, "rack": node.rack}
+        for node in nodes
+    ]

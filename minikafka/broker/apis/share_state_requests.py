@@ -1,0 +1,101 @@
+"""Helpers for the APIs of the share coordinator. KIP-932."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from types import MappingProxyType
+from typing import Any, TypeVar
+
+from minikafka.broker.apis.registry import ErrorShape
+from minikafka.broker.context import RequestContext
+from minikafka.broker.purgatory import settled
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.shares.share_coordinator import ShareCoordinator
+from minikafka.core.shares.share_state_records import ShareKey
+from minikafka.core.wire.shapes import Shape
+
+__all__ = ["Asked", "answer_each", "refusing"]
+
+T = TypeVar("T")
+Asked = Callable[[ShareCoordinator, ShareKey, Any, Moment], Decision[T]]
+"""Calls the coordinator for one share-partition, with its part of the request."""
+
+
+def refusing(blank: Shape) -> ErrorShape:
+    """Return a function that builds a response with an error for every share-partition.
+
+    Args:
+        blank: the other fields that this API requires, with their defaults.
+    """
+
+    def refuse(request: Any, error: KafkaError, version: int) -> Shape:
+        return {
+            "results": [
+                {
+                    "topic_id": topic.topic_id,
+                    "partitions": [
+                        _refused(each.partition, error, blank) for each in topic.partitions
+                    ],
+                }
+                for topic in request.topics
+            ]
+        }
+
+    return refuse
+
+
+def _refused(partition: int, error: KafkaError, blank: Shape) -> Shape:
+    fields = {"partition": partition, "error_code": error.code, "error_message": error.message}
+    return {**fields, **blank}
+
+
+async def answer_each(
+    request: Any,
+    context: RequestContext,
+    ask: Asked[T],
+    shape: Callable[[T], Shape],
+    blank: Shape = MappingProxyType({}),
+) -> Shape:
+    """Return the response; `shape` builds the fields of each success.
+
+    As in Kafka the response is empty if there is no group id, or if a topic has no partitions.
+    """
+    if not request.group_id or any(not topic.partitions for topic in request.topics):
+        return {"results": []}
+    asked = [
+        (topic.topic_id, each, _asked(request.group_id, topic, each, context, ask))
+        for topic in request.topics
+        for each in topic.partitions
+    ]
+    results: dict[object, list[Shape]] = {}
+    for topic_id, each, answer in asked:
+        partitions = results.setdefault(topic_id, [])
+        try:
+            found = await settled(answer)
+        except KafkaError as error:
+            partitions.append(_refused(each.partition, error, blank))
+            continue
+        fields = {"partition": each.partition, "error_code": ErrorCode.NONE}
+        partitions.append({**fields, "error_message": None, **shape(found)})
+    return {
+        "results": [
+            {"topic_id": topic_id, "partitions": found} for topic_id, found in results.items()
+        ]
+    }
+
+
+def _asked(
+    group_id: str, topic: Any, each: Any, context: RequestContext, ask: Asked[T]
+) -> Deferred[T]:
+    key = ShareKey(group_id, topic.topic_id or ZERO_ID, each.partition)
+    try:
+        return context.broker.share_state.write(
+            str(key), lambda coordinator, now: ask(coordinator, key, each, now)
+        )
+    except KafkaError as error:
+        refused: Deferred[T] = Deferred()
+        refused.fail(error)
+        return refused

@@ -1,0 +1,90 @@
+"""Helpers for the APIs of streams groups. KIP-1071."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from minikafka.broker.apis.auto_topics import request_topics
+from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.context import RequestContext
+from minikafka.core.groups.records.streams_group_records import (
+    InternalTopic,
+    TaskId,
+    by_subtopology,
+)
+from minikafka.core.groups.streams.streams_commands import StreamsHeartbeatAnswer
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
+
+__all__ = ["create_internal_topics", "task_shapes"]
+
+_SHOWN_MAX = 3
+
+
+def create_internal_topics(answer: StreamsHeartbeatAnswer, context: RequestContext) -> str:
+    """Start to create the missing topics, and return a text about earlier failures.
+
+    If the client may not create one of them, none is created. A refused topic is requested again after two heartbeat intervals.
+    """
+    if not answer.missing:
+        return ""
+    if not context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
+        refused = refused_topics(
+            context, Operation.CREATE, [each.name for each in answer.missing]
+        )
+        if refused:
+            return f"; Unauthorized to CREATE on topics {', '.join(refused)}."
+    state = context.broker.groups.internal_topics
+    now_ms = context.broker.clock.monotonic_ms()
+    failures = state.failures(now_ms)
+    wanted = [
+        each
+        for each in answer.missing
+        if each.name not in failures and each.name not in state.requested
+    ]
+    if wanted:
+        retry_ms = 2 * answer.heartbeat_interval_ms
+        context.broker.work.spawn(_create(wanted, context, retry_ms))
+    found = [
+        f"{each.name} ({failures[each.name]})"
+        for each in answer.missing
+        if each.name in failures
+    ]
+    if not found:
+        return ""
+    more = len(found) - _SHOWN_MAX
+    text = ", ".join(found[:_SHOWN_MAX]) + (f" and {more} more" if more > 0 else "")
+    return f"; Creation failed: {text}."
+
+
+async def _create(
+    topics: Sequence[InternalTopic], context: RequestContext, retry_ms: int
+) -> None:
+    state = context.broker.groups.internal_topics
+    names = dict.fromkeys(each.name for each in topics)
+    state.requested |= names
+    try:
+        refused = await request_topics([_creatable(each) for each in topics], context)
+    finally:
+        for name in names:
+            del state.requested[name]
+    until_ms = context.broker.clock.monotonic_ms() + retry_ms
+    state.refused |= {name: (reason, until_ms) for name, reason in refused.items()}
+
+
+def _creatable(topic: InternalTopic) -> Shape:
+    return {
+        "name": topic.name,
+        "num_partitions": topic.partitions,
+        "replication_factor": topic.replication_factor or -1,
+        "assignments": [],
+        "configs": [{"name": name, "value": value} for name, value in topic.configs],
+    }
+
+
+def task_shapes(tasks: Iterable[TaskId]) -> list[Shape]:
+    """Return tasks by subtopology."""
+    return [
+        {"subtopology_id": subtopology_id, "partitions": numbers}
+        for subtopology_id, numbers in by_subtopology(tasks).items()
+    ]

@@ -1,0 +1,207 @@
+"""Requests from one broker to another, as objects in this process.
+
+A channel sends requests in order and delivers responses in order. If a response does not arrive
+within the timeout, the channel fails this request and all later ones, as a closed socket does.
+It never retries; that is up to the caller. `tcp_channel` has the channel between processes.
+Counterpart: NetworkClient as brokers use it.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from typing import Any, Protocol
+
+from minikafka.broker.net.links import Endpoint, LinkTable
+from minikafka.core.base.clock import Timer, TimeSource
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import KafkaError
+
+__all__ = ["Channel", "ChannelClosed", "MemoryChannel", "ObjectHandler", "PendingRequest"]
+
+
+class ChannelClosed(ConnectionError):
+    """No response will come: the channel timed out, lost its connection or was closed.
+
+    The broker may have handled the request nevertheless.
+    """
+
+
+class ObjectHandler(Protocol):
+    """Handles requests as objects, in this process."""
+
+    def call(
+        self,
+        api_key: int,
+        version: int,
+        request: object,
+        *,
+        client_id: str,
+        from_broker: bool = False,
+    ) -> Deferred[Any]:
+        """Handle one request; the result may be a `KafkaError`."""
+        ...
+
+
+class PendingRequest(Deferred[Any]):
+    """A request without a response yet."""
+
+    __slots__ = ("api_key", "came", "deadline", "version")
+
+    def __init__(self, api_key: int, version: int, deadline: float) -> None:
+        super().__init__()
+        self.api_key = api_key
+        self.version = version
+        self.deadline = deadline
+        # The response, if it arrived before that of an earlier request.
+        self.came: Deferred[Any] | None = None
+
+
+class Channel:
+    """The common part of both channels: order, timeouts, closing.
+
+    Args:
+        source: the sender, as a name for the links.
+        target: the receiver.
+        timeout_ms: how long to wait for a response.
+    """
+
+    def __init__(
+        self,
+        source: Endpoint,
+        target: Endpoint,
+        links: LinkTable,
+        time: TimeSource,
+        timeout_ms: int,
+    ) -> None:
+        self.source = source
+        self.target = target
+        self.links = links
+        self._time = time
+        self._timeout = timeout_ms / 1000
+        self._pending: deque[PendingRequest] = deque()
+        self._watchdog: Timer | None = None
+        # Counts resets, so that responses from before a reset are ignored.
+        self._incarnation = 0
+        self._closed = False
+
+    def request(self, api_key: int, version: int, request: object) -> Deferred[Any]:
+        """Send one request, and return its future response in the same version.
+
+        It fails with `ChannelClosed`, or with the `KafkaError` that the handler raised.
+        """
+        pending = PendingRequest(api_key, version, self._time.time() + self._timeout)
+        if self._closed:
+            pending.fail(ChannelClosed(f"channel to {self.target} is closed"))
+            return pending
+        self._pending.append(pending)
+        if self._watchdog is None:
+            self._watchdog = self._time.call_at(pending.deadline, self._on_watchdog)
+        self._transmit(pending, request)
+        return pending
+
+    @property
+    def closed(self) -> bool:
+        """True after `close`."""
+        return self._closed
+
+    def close(self) -> None:
+        """Fail all pending requests, and every later one."""
+        self._closed = True
+        if self._watchdog is not None:
+            self._watchdog.cancel()
+            self._watchdog = None
+        self.reset("closed")
+
+    def reset(self, why: str) -> None:
+        """Fail all pending requests; later ones use a new connection."""
+        self._incarnation += 1
+        failed, self._pending = self._pending, deque()
+        for pending in failed:
+            if not pending.done:
+                pending.fail(ChannelClosed(f"channel to {self.target}: {why}"))
+
+    def _transmit(self, pending: PendingRequest, request: object) -> None:
+        raise NotImplementedError
+
+    def _take(self, pending: PendingRequest) -> bool:
+        """Remove a request from the queue; return False if it already failed."""
+        waiting = self._pending
+        if waiting and waiting[0] is pending:
+            waiting.popleft()
+            return True
+        if pending in waiting:
+            waiting.remove(pending)
+            return True
+        return False
+
+    def _on_watchdog(self) -> None:
+        self._watchdog = None
+        now = self._time.time()
+        if self._pending and self._pending[0].deadline <= now:
+            self.reset("timed out")
+        # A listener of a failed request may have sent another one, which sets the timer.
+        if self._pending and not self._closed and self._watchdog is None:
+            self._watchdog = self._time.call_at(self._pending[0].deadline, self._on_watchdog)
+
+
+class MemoryChannel(Channel):
+    """Passes requests and responses as objects; record batches are shared, not copied."""
+
+    def __init__(
+        self,
+        source: Endpoint,
+        target: Endpoint,
+        links: LinkTable,
+        time: TimeSource,
+        timeout_ms: int,
+        find: Callable[[], ObjectHandler | None],
+    ) -> None:
+        super().__init__(source, target, links, time, timeout_ms)
+        self._find = find
+        self._client_id = f"broker-{source}"
+
+    def _transmit(self, pending: PendingRequest, request: object) -> None:
+        self.links.deliver(
+            self.source, self.target, self._arrive, pending, request, self._incarnation
+        )
+
+    def _arrive(self, pending: PendingRequest, request: object, incarnation: int) -> None:
+        if incarnation != self._incarnation:
+            return
+        handler = self._find()
+        if handler is None:
+            self.reset("connection refused")
+            return
+        answer = handler.call(
+            pending.api_key,
+            pending.version,
+            request,
+            client_id=self._client_id,
+            from_broker=True,
+        )
+        answer.on_done(
+            lambda done: self.links.deliver(
+                self.target, self.source, self._return, pending, done, incarnation
+            )
+        )
+
+    def _return(self, pending: PendingRequest, done: Deferred[Any], incarnation: int) -> None:
+        if incarnation != self._incarnation:
+            return
+        pending.came = done
+        # A listener may reset the channel, which replaces the queue.
+        while self._pending and (came := self._pending[0].came) is not None:
+            answer = self._pending.popleft()
+            # Break the reference cycle, so that both are freed at once.
+            answer.came = None
+            try:
+                value = came.result()
+            except (KafkaError, ChannelClosed) as error:
+                answer.fail(error)
+            except Exception as error:  # noqa: BLE001 - over TCP it would close the connection
+                why = f"the broker closed the connection: {error}"
+                answer.fail(ChannelClosed(f"channel to {self.target}: {why}"))
+                self.reset(why)
+            else:
+                answer.set(value)

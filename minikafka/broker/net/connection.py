@@ -1,0 +1,435 @@
+"""The server side of a client connection: reads frames and writes responses in request order.
+
+Handlers may respond in any order and at any time; the responses leave in the order of the
+requests (W1). All responses that are ready leave in one write. Counterpart: SocketServer.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import sys
+from collections import deque
+from collections.abc import Callable, Sequence
+from functools import cache
+from struct import Struct
+from typing import Protocol, TypeAlias
+
+from minikafka.broker.net.frame_memory import new_memory
+from minikafka.broker.net.socket_writer import SocketWriter
+from minikafka.broker.net.turns import Turns
+from minikafka.core.security.session import OPEN_SESSION, Session
+
+__all__ = ["LENGTH", "Buffer", "Connection", "FrameHandler", "Slot"]
+
+Buffer: TypeAlias = bytes | bytearray | memoryview
+
+LENGTH = Struct(">i")
+RESET_ON_CLOSE = Struct("ii").pack(1, 0)
+# Size of the read buffer: small at first, because most connections are idle, and larger after a
+# read has filled it.
+SCRATCH_BYTES_MIN = 8 * 1024
+SCRATCH_BYTES = 128 * 1024
+# The number of pending requests at which a connection stops reading.
+PENDING_MAX = 1_000
+# Approximate limit of one write; the next one waits if the client does not read.
+WRITE_BYTES = 256 * 1024
+# Descriptors that clients cannot use: modules are imported and logs opened when they are needed.
+_OWN_DESCRIPTORS = 64
+_HTTP_METHODS = (
+    b"GET ",
+    b"HEAD",
+    b"POST",
+    b"PUT ",
+    b"DELE",
+    b"OPTI",
+    b"PATC",
+    b"CONN",
+    b"PRI ",
+)
+
+
+def _nothing() -> None:
+    pass
+
+
+@cache
+def _descriptors_for_clients() -> int:
+    """Return the limit for the descriptors of clients; the broker's files need the rest."""
+    try:
+        from resource import RLIM_INFINITY, RLIMIT_NOFILE, getrlimit
+    except ImportError:  # Windows
+        return sys.maxsize
+    limit = getrlimit(RLIMIT_NOFILE)[0]
+    return sys.maxsize if limit == RLIM_INFINITY else limit - min(_OWN_DESCRIPTORS, limit // 4)
+
+
+def _bad_frame(data: bytes, frame_bytes_max: int) -> str:
+    """Describe what a client sent instead of a frame with a valid length."""
+    if data.startswith(_HTTP_METHODS):
+        return "it sent an HTTP request; the HTTP API has a port of its own"
+    if data[:2] == b"\x16\x03":
+        return "it began TLS, and this listener is plaintext: use security.protocol=PLAINTEXT"
+    (length,) = LENGTH.unpack_from(data)
+    return (
+        f"it sent a request of {length} bytes; "
+        f"the limit is socket.request.max.bytes={frame_bytes_max}"
+    )
+
+
+class Slot:
+    """The place of one response in the order of its connection."""
+
+    __slots__ = ("_connection", "buffers", "done")
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self.buffers: Sequence[Buffer] = ()
+        self.done = False
+
+    @property
+    def closed(self) -> bool:
+        """True if the connection is closed, so that a response would be dropped."""
+        return self._connection.closed
+
+    def answer(self, buffers: Sequence[Buffer]) -> None:
+        """Set the response, length included; empty if the request has none (acks=0)."""
+        self.buffers = buffers
+        self.done = True
+        self._connection.answered()
+
+    def close(self) -> None:
+        """Close the connection instead of responding."""
+        self._connection.close()
+
+    def refuse(self, reason: str) -> None:
+        """Close the connection because of what the client sent."""
+        self._connection.refuse(reason)
+
+    def hang_up(self) -> None:
+        """Close the connection instead of responding, after the responses to earlier requests."""
+        self._connection.close_at(self)
+
+
+class FrameHandler(Protocol):
+    """Receives the frames of a connection."""
+
+    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+        """Handle one frame, without its length. The handler may keep the memory."""
+        ...
+
+
+class Connection(asyncio.BufferedProtocol):
+    """The server side of one client connection.
+
+    Args:
+        handler: receives each frame.
+        number: identifies this connection in logs and contexts; counts from 1 per broker.
+        frame_bytes_max: a longer frame closes the connection (socket.request.max.bytes).
+        on_lost: called once when the connection has closed.
+
+    Attributes:
+        peer_host: address of the client.
+        peer_port: port of the client.
+        client_id: from the first request; None before.
+        refusal: why the broker closed the connection, if the client made a mistake.
+        on_made: called once when the connection is open; may be None.
+        session: the authenticated state of the client.
+    """
+
+    def __init__(
+        self,
+        handler: FrameHandler,
+        number: int,
+        frame_bytes_max: int,
+        turns: Turns,
+        on_lost: Callable[[Connection], None],
+    ) -> None:
+        self.number = number
+        self.peer_host = ""
+        self.peer_port = 0
+        self.client_id: str | None = None
+        self.refusal = ""
+        self.session: Session = OPEN_SESSION
+        self.closed = False
+        self.on_made: Callable[[Connection], None] | None = None
+        self._handler = handler
+        self._frame_bytes_max = frame_bytes_max
+        self._turns = turns
+        self._on_lost = on_lost
+        self._transport: asyncio.Transport | None = None
+        self._writer: SocketWriter | None = None
+        self._scratch = memoryview(bytearray(SCRATCH_BYTES_MIN))
+        self._filled = 0
+        self._large: memoryview | None = None
+        self._large_filled = 0
+        self._slots: deque[Slot] = deque()
+        self._corked = False
+        self._flush_scheduled = False
+        self._reading_paused = False
+        self._writing_paused = False
+        self._held = False
+        self._mutes = 0
+        self._last: Slot | None = None
+        self._postponed: deque[Callable[[], None]] = deque()
+
+    # called by asyncio
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        assert isinstance(transport, asyncio.Transport)
+        self._transport = transport
+        self._writer = SocketWriter.of(transport)
+        peer = transport.get_extra_info("peername")
+        if peer:
+            self.peer_host, self.peer_port = str(peer[0]), int(peer[1])
+        sock = transport.get_extra_info("socket")
+        if self.closed:
+            # The listener stopped after it accepted this connection.
+            transport.close()
+        elif sock is not None and sock.fileno() >= _descriptors_for_clients():
+            self.refuse(
+                "the process has no file descriptors left; raise the limit with ulimit -n"
+            )
+        elif self._held:
+            self._check_reading()
+        if self.on_made is not None and not self.closed:
+            self.on_made(self)
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self.closed = True
+        self._slots.clear()
+        self._large = None
+        self._writer = None
+        self._on_lost(self)
+
+    def get_buffer(self, sizehint: int) -> memoryview:
+        if self._large is not None:
+            return self._large[self._large_filled :]
+        return self._scratch[self._filled :]
+
+    def buffer_updated(self, nbytes: int) -> None:
+        self._turns.entered(self._received, nbytes)
+
+    def _received(self, nbytes: int) -> None:
+        self._corked = True
+        try:
+            if self._large is not None:
+                self._large_filled += nbytes
+                if self._large_filled == len(self._large):
+                    frame, self._large = self._large, None
+                    self._take(frame)
+            else:
+                self._filled += nbytes
+                grow = self._filled == len(self._scratch) < SCRATCH_BYTES
+                self._split()
+                if grow:
+                    self._grow()
+                if self._mutes:
+                    self._check_reading()
+        finally:
+            self._corked = False
+            if self._slots and self._slots[0].done:
+                self._flush()
+
+    def pause_writing(self) -> None:
+        self._writing_paused = True
+        self._check_reading()
+
+    def resume_writing(self) -> None:
+        self._writing_paused = False
+        self._go_on()
+        self._check_reading()
+        self.answered()
+
+    def eof_received(self) -> bool:
+        return False
+
+    # called by the broker
+
+    def close(self) -> None:
+        """Close the connection after the pending writes; drop later responses."""
+        if not self.closed:
+            self.closed = True
+            self._slots.clear()
+            if self._transport is not None:
+                if self._writer is not None:
+                    self._writer.finish()
+                self._transport.close()
+
+    def refuse(self, reason: str) -> None:
+        """Close the connection because of what the client sent."""
+        self.refusal = reason
+        self.close()
+
+    def close_at(self, slot: Slot) -> None:
+        """Close the connection when all responses before this slot have been written."""
+        self._last = slot
+        if self._slots and self._slots[0] is slot:
+            self.close()
+
+    def end(self) -> None:
+        """Close the connection after the responses to all requests that have arrived."""
+        slot = Slot(self)
+        self._slots.append(slot)
+        self.close_at(slot)
+
+    def mute(self) -> None:
+        """Handle no further request until `unmute`, as Kafka does while a request is under way.
+
+        Each call needs an `unmute` of its own. Reading goes on until the buffer is full, so that a
+        closed connection is noticed.
+        """
+        self._mutes += 1
+
+    def when_unmuted(self, step: Callable[[], None]) -> None:
+        """Call `step` now, or after `unmute`: for a request that a slow link has delayed."""
+        if self._mutes or self._postponed:
+            self._postponed.append(step)
+        else:
+            step()
+
+    def unmute(self) -> None:
+        """Handle the requests that arrived meanwhile, and continue to read.
+
+        This begins after the present step, because the handler of an earlier request may be in the
+        middle of its responses.
+        """
+        if self._mutes:
+            self._mutes -= 1
+            if not self._mutes:
+                self._turns.soon(self._after_mute)
+
+    def _after_mute(self) -> None:
+        while self._postponed and not self._mutes:
+            self._postponed.popleft()()
+        if not self.closed and not self._mutes:
+            self._check_reading()
+            self._received(0)
+
+    def abort(self) -> None:
+        """Reset the connection, as the kernel does if a process dies."""
+        self.closed = True
+        self._slots.clear()
+        if self._transport is not None:
+            sock = self._transport.get_extra_info("socket")
+            if sock is not None:
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
+            self._transport.abort()
+
+    def hold(self) -> None:
+        """Stop reading and writing until `release`."""
+        self._held = True
+        self._check_reading()
+
+    def release(self) -> None:
+        """Continue after `hold`."""
+        self._held = False
+        self._go_on()
+        self._check_reading()
+        self.answered()
+
+    def _go_on(self) -> None:
+        """Send the rest of a large response, if the socket takes it."""
+        if self._writer is not None and not self._held and not self._writing_paused:
+            self._writer.go_on()
+
+    def answered(self) -> None:
+        """Schedule a write, because a slot has its response."""
+        if self._corked or self._flush_scheduled or self.closed:
+            return
+        if not self._slots or not self._slots[0].done:
+            return
+        self._flush_scheduled = True
+        self._turns.soon(self._scheduled_flush)
+
+    def _scheduled_flush(self) -> None:
+        self._flush_scheduled = False
+        if not self.closed:
+            self._flush()
+
+    def _flush(self) -> None:
+        """Write the responses that are due, unless the client reads too slowly.
+
+        Unwritten responses need little memory: they refer to batches of the log.
+        """
+        slots = self._slots
+        while slots and slots[0].done and not self._writing_paused and not self.closed:
+            if self._held:
+                break
+            buffers = list(slots.popleft().buffers)
+            size = 0
+            while slots and slots[0].done and size < WRITE_BYTES:
+                more = slots.popleft().buffers
+                size += sum(map(len, more))
+                buffers += more
+            if buffers and self._transport is not None:
+                if len(buffers) == 1:
+                    self._transport.write(buffers[0])
+                elif self._writer is not None:
+                    self._writer.write(buffers)
+                elif not self._transport.is_closing():
+                    # On a closing transport `write` does nothing, but in CPython 3.12 and 3.13
+                    # `writelines` fails, or leaves the descriptor registered with the selector.
+                    self._transport.writelines(buffers)
+                    # Some releases of CPython 3.12 and 3.13 omit this call after `writelines`,
+                    # and queue without limit for a client that does not read.
+                    getattr(self._transport, "_maybe_pause_protocol", _nothing)()
+        if self._last is not None and slots and slots[0] is self._last:
+            self.close()
+        elif self._reading_paused:
+            self._check_reading()
+
+    def _split(self) -> None:
+        """Split the read buffer into frames, and move the rest to its start."""
+        scratch, filled, position = self._scratch, self._filled, 0
+        while filled - position >= 4 and not self.closed and not self._mutes:
+            (length,) = LENGTH.unpack_from(scratch, position)
+            if not 0 < length <= self._frame_bytes_max:
+                self.refuse(_bad_frame(bytes(scratch[position:filled]), self._frame_bytes_max))
+                return
+            start, end = position + 4, position + 4 + length
+            if end > filled:
+                if length + 4 > len(scratch) // 4:
+                    self._begin_large(length, start, filled)
+                    return
+                break
+            # Copy exactly the frame, because the log keeps its memory.
+            self._take(memoryview(bytearray(scratch[start:end])))
+            position = end
+        if position:
+            rest = filled - position
+            if rest:
+                scratch[:rest] = bytes(scratch[position:filled])
+            self._filled = rest
+
+    def _grow(self) -> None:
+        """Enlarge the read buffer after a read has filled it."""
+        scratch = memoryview(bytearray(SCRATCH_BYTES))
+        scratch[: self._filled] = self._scratch[: self._filled]
+        self._scratch = scratch
+
+    def _begin_large(self, length: int, start: int, filled: int) -> None:
+        """Receive a large frame directly into its own memory."""
+        self._large = new_memory(length)
+        self._large_filled = filled - start
+        self._large[: self._large_filled] = self._scratch[start:filled]
+        self._filled = 0
+
+    def _take(self, frame: memoryview) -> None:
+        slot = Slot(self)
+        self._slots.append(slot)
+        if len(self._slots) >= PENDING_MAX:
+            self._check_reading()
+        self._handler.on_frame(frame, self, slot)
+
+    def _check_reading(self) -> None:
+        """Pause reading if the client reads too slowly or has too many pending requests."""
+        full = self._mutes > 0 and self._filled == len(self._scratch)
+        busy = self._writing_paused or self._held or full or len(self._slots) >= PENDING_MAX
+        if busy == self._reading_paused or self._transport is None or self.closed:
+            return
+        self._reading_paused = busy
+        if busy:
+            self._transport.pause_reading()
+        else:
+            self._transport.resume_reading()

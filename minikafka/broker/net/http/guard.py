@@ -1,0 +1,110 @@
+"""Protects the HTTP API by rules on request headers.
+
+Any web page can make a browser send requests to this machine. The server therefore rejects
+requests from pages of other origins (Origin, Sec-Fetch-Site), and requests for a host name that
+an attacker could resolve to this machine (Host: DNS rebinding). IP addresses are safe. If other
+machines can reach the server, it also needs a token.
+"""
+
+from __future__ import annotations
+
+import hmac
+import ipaddress
+from collections.abc import Mapping
+from urllib.parse import urlsplit
+
+from msgspec import Struct
+
+from minikafka.broker.net.http.errors import HttpError
+from minikafka.broker.net.http.limits import Limits, is_loopback
+from minikafka.core.base.errors import ErrorCode
+
+__all__ = ["Admission", "Limits", "is_loopback"]
+
+FORBIDDEN, UNAUTHORIZED = 403, 401
+
+
+class Admission(Struct, frozen=True):
+    """The rules on headers of one server.
+
+    Args:
+        token: required in `Authorization: Bearer`; None requires no token.
+        hosts: host names to accept besides localhost and IP addresses.
+    """
+
+    token: str | None = None
+    hosts: tuple[str, ...] = ()
+
+    def check(
+        self, method: str, headers: Mapping[str, str], *, open_to_all: bool = False
+    ) -> None:
+        """Raise an error if the request is not allowed.
+
+        Args:
+            headers: a mapping that ignores the case of names, as aiohttp's does.
+            open_to_all: do not require the token; the other rules still hold.
+
+        Raises:
+            HttpError: 401 or 403.
+        """
+        host = headers.get("Host", "")
+        if not self._is_ours(host):
+            message = (
+                "the Host header must be localhost, an IP address or a name that the server "
+                "allows: minikafka up --http-allowed-host NAME, or hosts= in Python"
+            )
+            raise HttpError(FORBIDDEN, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, message)
+        if _is_cross_origin(method, headers, host):
+            message = "this server rejects requests from web pages of other origins"
+            raise HttpError(FORBIDDEN, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, message)
+        if self.token is not None and not open_to_all:
+            scheme, _, given = headers.get("Authorization", "").partition(" ")
+            ours = self.token.encode("utf-8")
+            theirs = given.strip().encode("utf-8", "surrogateescape")
+            # compare_digest takes the same time however much of the token is right.
+            if scheme.lower() != "bearer" or not hmac.compare_digest(theirs, ours):
+                raise HttpError(
+                    UNAUTHORIZED,
+                    ErrorCode.SASL_AUTHENTICATION_FAILED,
+                    "this server needs the header Authorization: Bearer TOKEN, with its token",
+                    {"WWW-Authenticate": "Bearer"},
+                )
+
+    def _is_ours(self, host: str) -> bool:
+        name = _name_of(host)
+        if name is None:
+            return False
+        if name == "localhost" or name in (each.lower() for each in self.hosts):
+            return True
+        return _address(name) is not None
+
+
+def _address(name: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+    try:
+        return ipaddress.ip_address(name)
+    except ValueError:
+        return None
+
+
+def _name_of(host: str) -> str | None:
+    """Return the host name in a Host header, or None if the header is invalid."""
+    try:
+        parts = urlsplit(f"//{host}")
+        _ = parts.port  # raises ValueError if the port is invalid
+    except ValueError:
+        return None
+    return None if parts.netloc != host or "@" in host else parts.hostname
+
+
+def _is_cross_origin(method: str, headers: Mapping[str, str], host: str) -> bool:
+    origin = headers.get("Origin")
+    if origin is not None:
+        try:
+            parts = urlsplit(origin)
+        except ValueError:
+            return True
+        return parts.scheme not in ("http", "https") or parts.netloc.lower() != host.lower()
+    site = headers.get("Sec-Fetch-Site", "none")
+    # A user may follow a link from another site: that site cannot read the response.
+    followed = method == "GET" and headers.get("Sec-Fetch-Mode") == "navigate"
+    return site in ("cross-site", "same-site") and not followed

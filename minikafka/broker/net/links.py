@@ -1,0 +1,161 @@
+"""The links between hosts, which tests can cut and delay.
+
+All traffic between brokers passes here, whether over objects or over TCP. A cut link behaves as
+a broken network does for TCP: data is kept and arrives in order after `heal`, unless the sender
+times out first.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Iterable
+from typing import TypeAlias
+
+from minikafka.broker.net.turns import Turns
+
+__all__ = ["Endpoint", "LinkTable"]
+
+Endpoint: TypeAlias = int | str
+"""A broker id, or the name of a client."""
+
+CLIENTS_MAX = 10_000
+"""The number of client ids that a cluster keeps."""
+
+
+class _Link:
+    """One direction between two hosts."""
+
+    __slots__ = ("cut", "in_flight", "latency_ms", "waiting")
+
+    def __init__(self) -> None:
+        self.cut = False
+        self.latency_ms = 0.0
+        self.waiting: deque[tuple[Callable[..., None], tuple[object, ...]]] = deque()
+        self.in_flight = 0
+
+
+class LinkTable:
+    """All links, one per direction. Deliveries over one link always keep their order.
+
+    Attributes:
+        clients: ids of the clients that have sent a request, newest last.
+        has_client_links: True if the data of clients must pass here. It stays True after `heal`,
+            so that new data does not overtake data that is being delivered.
+    """
+
+    __slots__ = ("_frozen", "_links", "_turns", "clients", "has_client_links")
+
+    def __init__(self, turns: Turns) -> None:
+        self.clients: dict[str, None] = {}
+        self.has_client_links = False
+        self._links: dict[tuple[Endpoint, Endpoint], _Link] = {}
+        self._frozen: dict[Endpoint, None] = {}
+        self._turns = turns
+
+    def deliver(
+        self,
+        source: Endpoint,
+        target: Endpoint,
+        callback: Callable[..., None],
+        *args: object,
+    ) -> None:
+        """Run `callback(*args)` when data that `source` sends now reaches `target`."""
+        # In most clusters no link is ever cut or delayed.
+        link = self._links.get((source, target)) if self._links else None
+        if self._frozen and self._is_frozen(source, target):
+            self._link(source, target).waiting.append((callback, args))
+        elif link is None:
+            self._turns.soon(callback, *args)
+        elif link.cut or link.in_flight or link.latency_ms:
+            link.waiting.append((callback, args))
+            if not link.cut:
+                self._depart(source, target, link)
+        else:
+            self._turns.soon(callback, *args)
+
+    def partition(
+        self, a: Iterable[Endpoint], b: Iterable[Endpoint], *, oneway: bool = False
+    ) -> None:
+        """Cut every link from `a` to `b`, and also the way back unless `oneway`."""
+        others = sorted(b, key=str)
+        for source in sorted(a, key=str):
+            for target in others:
+                self._link(source, target).cut = True
+                if not oneway:
+                    self._link(target, source).cut = True
+
+    def set_link(self, a: Endpoint, b: Endpoint, *, latency: float) -> None:
+        """Delay data between `a` and `b` by `latency` seconds in each direction.
+
+        Raises:
+            ValueError: the latency is negative.
+        """
+        if latency < 0:
+            raise ValueError(f"latency must not be negative: {latency}")
+        for pair in ((a, b), (b, a)):
+            self._link(*pair).latency_ms = latency * 1000
+
+    def heal(self) -> None:
+        """Remove all cuts and delays, and deliver the data that was kept."""
+        for link in self._links.values():
+            link.cut = False
+            link.latency_ms = 0.0
+        self._let_go()
+
+    def freeze(self, host: Endpoint) -> None:
+        """Keep all data from and to a host, as if its process were suspended.
+
+        `heal` does not end this, `thaw` does.
+        """
+        self._frozen[host] = None
+
+    def thaw(self, host: Endpoint) -> None:
+        """Deliver the data that was kept for a frozen host, in order."""
+        self._frozen.pop(host, None)
+        self._let_go()
+
+    def is_cut(self, source: Endpoint, target: Endpoint) -> bool:
+        """Return True if the link from `source` to `target` is cut."""
+        link = self._links.get((source, target))
+        return link is not None and link.cut
+
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is frozen, and neither direction is cut."""
+        return not (self._is_frozen(a, b) or self.is_cut(a, b) or self.is_cut(b, a))
+
+    def meet(self, client_id: str) -> None:
+        """Note a client that has sent a request."""
+        self.clients[client_id] = None
+        if len(self.clients) > CLIENTS_MAX:
+            del self.clients[next(iter(self.clients))]
+
+    def _link(self, source: Endpoint, target: Endpoint) -> _Link:
+        if isinstance(source, str) or isinstance(target, str):
+            self.has_client_links = True
+        return self._links.setdefault((source, target), _Link())
+
+    def _is_frozen(self, source: Endpoint, target: Endpoint) -> bool:
+        return source in self._frozen or target in self._frozen
+
+    def _let_go(self) -> None:
+        """Deliver the waiting data of links that are neither cut nor frozen any more."""
+        for (source, target), link in self._links.items():
+            if not link.cut and not self._is_frozen(source, target):
+                while link.in_flight < len(link.waiting):
+                    self._depart(source, target, link)
+
+    def _depart(self, source: Endpoint, target: Endpoint, link: _Link) -> None:
+        link.in_flight += 1
+        if link.latency_ms:
+            later = self._turns.later
+            later(link.latency_ms / 1000, self._arrive, source, target, link)
+        else:
+            self._turns.soon(self._arrive, source, target, link)
+
+    def _arrive(self, source: Endpoint, target: Endpoint, link: _Link) -> None:
+        link.in_flight -= 1
+        # A cut also stops data that is already under way; `heal` sends it again.
+        if link.cut or not link.waiting or self._is_frozen(source, target):
+            return
+        callback, args = link.waiting.popleft()
+        callback(*args)

@@ -1,0 +1,138 @@
+"""The network of one cluster: the addresses of its brokers, and the channels between them.
+
+Brokers in one process exchange objects ("memory") or Kafka's bytes over loopback ("tcp").
+Brokers in several processes use "tcp" (docs/design/0007).
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection, Iterable
+from typing import TYPE_CHECKING, Literal, TypeAlias
+
+from minikafka.broker.net.channel import Channel, MemoryChannel, ObjectHandler
+from minikafka.broker.net.links import Endpoint, LinkTable
+from minikafka.broker.net.turns import Turns
+from minikafka.core.base.clock import TimeSource
+
+if TYPE_CHECKING:
+    from minikafka.broker.net.tcp_channel import Opener
+
+__all__ = ["Network", "Transport"]
+
+Transport: TypeAlias = Literal["memory", "tcp"]
+
+
+class Network:
+    """The addresses, links and channels of a cluster.
+
+    Args:
+        transport: how brokers of this process communicate.
+        addresses: where brokers listen to each other; networks of the same cluster share it.
+        time: for timeouts and delays; the default is the loop.
+        opener: opens connections with TLS or SASL to other brokers; None is plaintext.
+    """
+
+    def __init__(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        transport: Transport = "memory",
+        addresses: dict[int, tuple[str, int]] | None = None,
+        time: TimeSource | None = None,
+        opener: Opener | None = None,
+    ) -> None:
+        self._opener = opener
+        self.time: TimeSource = time or loop
+        self.turns = Turns(loop, time)
+        self.links = LinkTable(self.turns)
+        self.transport = transport
+        self._handlers: dict[int, ObjectHandler] = {}
+        self._channels: list[MemoryChannel] = []
+        self._addresses = {} if addresses is None else addresses
+        self._learnt: dict[int, tuple[int, str, int]] = {}
+
+    def register(self, broker_id: int, handler: ObjectHandler, host: str, port: int) -> None:
+        """Set the address of a broker of this process."""
+        self._handlers[broker_id] = handler
+        self._addresses[broker_id] = (host, port)
+
+    def learn(self, broker_id: int, broker_epoch: int, host: str, port: int) -> None:
+        """Set the address of a broker of another process, from the metadata.
+
+        Addresses that were given or registered have precedence, and a higher broker epoch
+        replaces a lower one.
+        """
+        known = self._learnt.get(broker_id)
+        if known is None or known[0] <= broker_epoch:
+            self._learnt[broker_id] = (broker_epoch, host, port)
+
+    def _address(self, broker_id: int) -> tuple[str, int] | None:
+        address = self._addresses.get(broker_id)
+        if address is None and (learnt := self._learnt.get(broker_id)) is not None:
+            address = learnt[1:]
+        return address
+
+    def unregister(self, broker_id: int) -> None:
+        """Remove a broker: new requests to it are refused, and pending ones fail."""
+        self._handlers.pop(broker_id, None)
+        self._addresses.pop(broker_id, None)
+        for channel in self._channels:
+            if channel.target == broker_id:
+                self.turns.soon(channel.reset, "connection lost")
+
+    def channel(self, source: int, target: int, timeout_ms: int) -> Channel:
+        """Return a new channel; a broker always reaches itself through memory."""
+        if self.transport == "memory" or source == target:
+            channel = MemoryChannel(
+                source,
+                target,
+                self.links,
+                self.time,
+                timeout_ms,
+                lambda: self._handlers.get(target),
+            )
+            self._channels = [known for known in self._channels if not known.closed]
+            self._channels.append(channel)
+            return channel
+        from minikafka.broker.net.tcp_channel import TcpChannel  # only if brokers use TCP
+
+        return TcpChannel(
+            source,
+            target,
+            self.links,
+            self.time,
+            timeout_ms,
+            lambda: self._address(target),
+            self._opener,
+        )
+
+    @property
+    def clients(self) -> Collection[str]:
+        """Ids of the clients that have sent a request."""
+        return self.links.clients
+
+    def freeze(self, broker_id: int) -> None:
+        """Keep all data from and to a broker, as if its process were suspended."""
+        self.links.freeze(broker_id)
+
+    def thaw(self, broker_id: int) -> None:
+        """End `freeze`."""
+        self.links.thaw(broker_id)
+
+    def partition(
+        self, a: Iterable[Endpoint], b: Iterable[Endpoint], *, oneway: bool = False
+    ) -> None:
+        """Cut the links from `a` to `b`, and also the way back unless `oneway`."""
+        self.links.partition(a, b, oneway=oneway)
+
+    def set_link(self, a: Endpoint, b: Endpoint, *, latency: float) -> None:
+        """Delay data between `a` and `b` by `latency` seconds in each direction."""
+        self.links.set_link(a, b, latency=latency)
+
+    def heal(self) -> None:
+        """Remove all cuts and delays."""
+        self.links.heal()
+
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is frozen, and neither direction is cut."""
+        return self.links.are_connected(a, b)

@@ -1,0 +1,289 @@
+"""The listener of one broker. Counterpart: kafka.network.SocketServer's acceptor."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import logging
+import os
+import socket
+from collections.abc import Callable, Iterator
+from functools import partial
+from itertools import count
+from typing import Any, Protocol
+
+from minikafka.broker.net.connection import Connection, FrameHandler
+from minikafka.broker.net.turns import Turns
+
+__all__ = [
+    "Protection",
+    "Server",
+    "accept_no_more",
+    "all_interfaces",
+    "report_lack_of_descriptors",
+]
+
+_ACCEPT_TURNS = 2
+
+_MISTAKES_MAX = 1000
+
+FLUSH_S = 1.0
+"""How long `stop` waits for clients that do not read their responses."""
+
+logger = logging.getLogger(__name__)
+
+
+class Protection(Protocol):
+    """The security of a listener."""
+
+    def protect(self, connection: Connection) -> asyncio.BaseProtocol:
+        """Return the protocol for the socket of a new connection."""
+        ...
+
+
+class Server:
+    """Accepts connections, and tracks them until they have closed.
+
+    Args:
+        handler: receives the frames of every connection.
+        frame_bytes_max: socket.request.max.bytes.
+        turns: shared by all connections and links of this process.
+        on_lost: called with the number of a connection that has closed.
+        numbers: gives each connection its number; several servers may share it.
+        protection: None for a plaintext listener without authentication.
+        on_made: called with each connection that has been opened.
+
+    Attributes:
+        handler: as above.
+        port: the port that is bound, after `start`.
+    """
+
+    def __init__(
+        self,
+        handler: FrameHandler,
+        frame_bytes_max: int,
+        turns: Turns,
+        on_lost: Callable[[int], None] | None = None,
+        numbers: Iterator[int] | None = None,
+        protection: Protection | None = None,
+        on_made: Callable[[Connection], None] | None = None,
+    ) -> None:
+        self.handler = handler
+        self._on_made = on_made
+        self._on_lost = on_lost
+        self._protection = protection
+        self._frame_bytes_max = frame_bytes_max
+        self._turns = turns
+        self._server: asyncio.Server | None = None
+        self._refused: OSError | None = None
+        self._stopped = False
+        self._connections: dict[Connection, None] = {}
+        self._numbers = numbers or count(1)
+        self._all_gone: asyncio.Future[None] | None = None
+        self._held = False
+        self._mistakes: set[tuple[str, str]] = set()  # reported already
+        self.port = 0
+
+    def protect(self, handler: FrameHandler, protection: Protection) -> None:
+        """Replace the handler and the protection, before `start`."""
+        self.handler, self._protection = handler, protection
+
+    @property
+    def connections(self) -> tuple[Connection, ...]:
+        """The open connections."""
+        return tuple(self._connections)
+
+    @property
+    def connection_count(self) -> int:
+        """The number of open connections."""
+        return len(self._connections)
+
+    async def start(
+        self,
+        host: str,
+        port: int,
+        *,
+        accept_now: bool = True,
+        listener: socket.socket | None = None,
+    ) -> None:
+        """Bind the address.
+
+        Args:
+            host: "" and "::" stand for all interfaces, IPv4 and IPv6.
+            accept_now: if False, connections are refused until `open`.
+            listener: a socket that is bound already, from `listener` of an earlier server. If it
+                listens, connections wait until `open`.
+
+        Raises:
+            OSError: the address cannot be bound.
+        """
+        loop = asyncio.get_running_loop()
+
+        def accept() -> asyncio.BaseProtocol:
+            connection = Connection(
+                self.handler,
+                next(self._numbers),
+                self._frame_bytes_max,
+                self._turns,
+                self._lost,
+            )
+            if self._stopped:
+                # Accepted just before the listener stopped.
+                connection.close()
+                return connection
+            self._connections[connection] = None
+            connection.on_made = self._on_made
+            if self._held:
+                connection.hold()
+            return (
+                connection if self._protection is None else self._protection.protect(connection)
+            )
+
+        if listener is None and host in ("", "::"):
+            listener = all_interfaces(port)
+        if listener is None:
+            create = partial(loop.create_server, accept, host, port)
+        else:
+            create = partial(loop.create_server, accept, sock=listener)
+        self._server = await create(backlog=1024, start_serving=accept_now)
+        self.port = self._server.sockets[0].getsockname()[1]
+
+    def listener(self) -> socket.socket | None:
+        """Return a second reference to the listening socket, which stays open after `stop`.
+
+        None if the host has several addresses, each with a socket of its own.
+        """
+        sockets = () if self._server is None else self._server.sockets
+        return socket.socket(fileno=os.dup(sockets[0].fileno())) if len(sockets) == 1 else None
+
+    async def open(self) -> None:
+        """Accept connections from now on. Further calls do nothing, or raise the same error.
+
+        Raises:
+            OSError: another process has bound the address meanwhile.
+        """
+        if self._refused is not None:
+            # asyncio would ignore a second call.
+            raise self._refused
+        if self._server is not None:
+            try:
+                await self._server.start_serving()
+            except OSError as error:
+                self._refused = error
+                raise
+
+    def hold(self) -> None:
+        """Accept connections, but read and write nothing until `release`."""
+        self._held = True
+        for connection in list(self._connections):
+            connection.hold()
+
+    def release(self) -> None:
+        """Continue after `hold`."""
+        self._held = False
+        for connection in list(self._connections):
+            connection.release()
+
+    async def stop(self, *, reset: bool = False) -> None:
+        """Stop listening, close every connection, and return when all have closed.
+
+        Safe to cancel: the listener is closed by then.
+
+        Args:
+            reset: reset the connections, and drop unsent data.
+        """
+        self._stopped = True
+        if self._server is None:
+            return
+        server, self._server = self._server, None
+        try:
+            await accept_no_more(server)
+        finally:
+            server.close()
+        for connection in list(self._connections):
+            if reset:
+                connection.abort()
+            else:
+                connection.close()
+        if self._connections:
+            loop = asyncio.get_running_loop()
+            self._all_gone = loop.create_future()
+            late = loop.call_later(FLUSH_S, self._abort_all)
+            try:
+                await self._all_gone
+            finally:
+                late.cancel()
+
+    def _abort_all(self) -> None:
+        for connection in list(self._connections):
+            connection.abort()
+
+    def _lost(self, connection: Connection) -> None:
+        self._connections.pop(connection, None)
+        mistake = (connection.peer_host, connection.refusal)
+        if connection.refusal and mistake not in self._mistakes:
+            if len(self._mistakes) < _MISTAKES_MAX:
+                self._mistakes.add(mistake)
+            logger.warning("closed the connection of %s: %s", *mistake)
+        if self._on_lost is not None and not self._stopped:
+            self._on_lost(connection.number)
+        if not self._connections and self._all_gone is not None and not self._all_gone.done():
+            self._all_gone.set_result(None)
+
+
+def report_lack_of_descriptors(loop: asyncio.AbstractEventLoop) -> None:
+    """Report once that the process has no file descriptors left for connections.
+
+    asyncio would print a traceback for each attempt to accept one. Other errors of the loop are
+    reported as usual.
+    """
+    reported = False
+
+    def handle(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+        nonlocal reported
+        error = context.get("exception")
+        if not isinstance(error, OSError) or error.errno not in (errno.EMFILE, errno.ENFILE):
+            loop.default_exception_handler(context)
+        elif not reported:
+            reported = True
+            logger.error(
+                "no file descriptors are left, so new connections wait: raise the limit with "
+                "ulimit -n, or close connections"
+            )
+
+    loop.set_exception_handler(handle)
+
+
+def all_interfaces(port: int) -> socket.socket:
+    """Return a socket that is bound to all interfaces, IPv4 and IPv6 if the machine has both.
+
+    asyncio would bind a socket for each family, with two different ports if `port` is 0.
+
+    Raises:
+        OSError: the port cannot be bound.
+    """
+    dual = socket.has_dualstack_ipv6()
+    bound = socket.socket(socket.AF_INET6 if dual else socket.AF_INET)
+    try:
+        if dual:
+            bound.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
+        if os.name == "posix":
+            # As asyncio does, so that a restarted broker gets its port again.
+            bound.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        bound.bind(("::" if dual else "0.0.0.0", port))
+    except BaseException:
+        bound.close()
+        raise
+    return bound
+
+
+async def accept_no_more(server: asyncio.Server) -> None:
+    """Finish the connections that were accepted in this turn, before the listener closes.
+
+    Otherwise asyncio loses their sockets and leaves them open.
+    """
+    loop = asyncio.get_running_loop()
+    for listening in server.sockets:
+        loop.remove_reader(listening.fileno())
+    for _ in range(_ACCEPT_TURNS):
+        await asyncio.sleep(0)

@@ -1,0 +1,181 @@
+"""Requests from one broker to another over TCP; see `channel`."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from struct import Struct
+from typing import TypeAlias
+
+from minikafka.broker.net.channel import Channel, PendingRequest
+from minikafka.broker.net.frame_memory import new_memory
+from minikafka.broker.net.links import Endpoint, LinkTable
+from minikafka.core.base.clock import TimeSource
+from minikafka.core.wire.codec import decode_response, encode_request
+from minikafka.core.wire.framing import FrameError
+
+__all__ = ["Opener", "TcpChannel"]
+
+Opener: TypeAlias = Callable[[str, int], Awaitable[asyncio.StreamWriter]]
+"""Returns a connection to a host and a port that is ready for requests, or raises OSError."""
+
+LENGTH = Struct(">i")
+RESPONSE_BYTES_MAX = 1 << 30
+# Size of the read buffer; most responses fit and arrive in one read.
+SCRATCH_BYTES = 8 * 1024
+
+
+class TcpChannel(Channel, asyncio.BufferedProtocol):
+    """Sends Kafka's bytes over a socket; connects for the first request after a reset."""
+
+    def __init__(
+        self,
+        source: Endpoint,
+        target: Endpoint,
+        links: LinkTable,
+        time: TimeSource,
+        timeout_ms: int,
+        address: Callable[[], tuple[str, int] | None],
+        opener: Opener | None = None,
+    ) -> None:
+        super().__init__(source, target, links, time, timeout_ms)
+        self._address = address
+        self._opener = opener
+        # Kept, because a stream closes its transport when it is freed.
+        self._stream: asyncio.StreamWriter | None = None
+        self._transport: asyncio.WriteTransport | None = None
+        self._connecting: asyncio.Task[None] | None = None
+        self._outbox: list[bytes | bytearray | memoryview] = []
+        self._correlation_id = 0
+        self._by_correlation: dict[int, PendingRequest] = {}
+        self._scratch = memoryview(bytearray(SCRATCH_BYTES))
+        self._large: memoryview | None = None
+        self._filled = 0
+
+    def reset(self, why: str) -> None:
+        """Close the connection and fail all pending requests."""
+        if self._transport is not None:
+            self._transport.abort()
+            self._transport = None
+        if self._connecting is not None:
+            self._connecting.cancel()
+            self._connecting = None
+        self._outbox.clear()
+        self._by_correlation.clear()
+        self._large, self._filled = None, 0
+        super().reset(why)
+
+    def _transmit(self, pending: PendingRequest, request: object) -> None:
+        self._correlation_id = (self._correlation_id + 1) & 0x7FFFFFFF
+        correlation_id = self._correlation_id
+        self._by_correlation[correlation_id] = pending
+        buffers = encode_request(
+            pending.api_key, pending.version, correlation_id, f"broker-{self.source}", request
+        )
+        self.links.deliver(self.source, self.target, self._write, buffers, self._incarnation)
+
+    def _write(self, buffers: list[bytes | bytearray | memoryview], incarnation: int) -> None:
+        if incarnation != self._incarnation:
+            return
+        if self._transport is not None:
+            # In CPython 3.12 and 3.13 `writelines` fails on a closing transport. The request then
+            # fails with the others in `connection_lost`.
+            if not self._transport.is_closing():
+                self._transport.writelines(buffers)
+            return
+        self._outbox.extend(buffers)
+        if self._connecting is None:
+            self._connecting = asyncio.get_running_loop().create_task(
+                self._connect(incarnation)
+            )
+
+    async def _connect(self, incarnation: int) -> None:
+        address = self._address()
+        try:
+            if address is None:
+                raise OSError("address unknown")
+            transport = await self._open(*address)
+        except OSError as error:
+            if incarnation == self._incarnation:
+                self._connecting = None
+                self.reset(f"cannot connect: {error}")
+            return
+        if incarnation != self._incarnation:
+            transport.abort()
+            return
+        self._connecting = None
+        if transport.is_closing():
+            # The connection was lost at once: `connection_lost` has run already.
+            self.reset("connection lost")
+            return
+        self._transport = transport
+        outbox, self._outbox = self._outbox, []
+        transport.writelines(outbox)
+
+    async def _open(self, host: str, port: int) -> asyncio.WriteTransport:
+        if self._opener is None:
+            loop = asyncio.get_running_loop()
+            return (await loop.create_connection(lambda: self, host, port))[0]
+        self._stream = await self._opener(host, port)
+        self._stream.transport.set_protocol(self)
+        return self._stream.transport
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        if self._transport is not None:
+            self._transport = None
+            self.reset("connection lost")
+
+    def get_buffer(self, sizehint: int) -> memoryview:
+        return (self._scratch if self._large is None else self._large)[self._filled :]
+
+    def buffer_updated(self, nbytes: int) -> None:
+        self._filled += nbytes
+        if self._large is None:
+            self._split()
+        elif self._filled == len(self._large):
+            frame, self._large, self._filled = self._large, None, 0
+            self._came(frame)
+
+    def _split(self) -> None:
+        """Split the read buffer into frames, and move the rest to its start."""
+        scratch, filled, position = self._scratch, self._filled, 0
+        while filled - position >= LENGTH.size:
+            (length,) = LENGTH.unpack_from(scratch, position)
+            if not LENGTH.size <= length <= RESPONSE_BYTES_MAX:
+                self.reset("malformed response")
+                return
+            start = position + LENGTH.size
+            end = start + length
+            if end > filled:
+                if LENGTH.size + length > len(scratch):
+                    # Receive the rest directly into the frame.
+                    self._large = new_memory(length)
+                    self._filled = filled - start
+                    self._large[: self._filled] = scratch[start:filled]
+                    return
+                break
+            # Copy exactly the frame, because the log may keep its memory.
+            self._came(memoryview(bytearray(scratch[start:end])))
+            position = end
+        rest = self._filled = filled - position
+        if rest and position:
+            scratch[:rest] = bytes(scratch[position:filled])
+
+    def _came(self, frame: memoryview) -> None:
+        self.links.deliver(self.target, self.source, self._on_frame, frame, self._incarnation)
+
+    def _on_frame(self, frame: memoryview, incarnation: int) -> None:
+        if incarnation != self._incarnation:
+            return
+        (correlation_id,) = LENGTH.unpack_from(frame, 0)
+        pending = self._by_correlation.pop(correlation_id, None)
+        if pending is None:
+            self.reset("response without a request")
+            return
+        try:
+            _, response = decode_response(pending.api_key, pending.version, frame)
+        except FrameError as error:
+            self.reset(f"malformed response: {error}")
+            return
+        if self._take(pending):
+            pending.set(response)

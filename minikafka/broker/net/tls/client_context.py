@@ -1,0 +1,38 @@
+"""The TLS settings of a client. Counterparts: SslFactory, DefaultSslEngineFactory."""
+
+from __future__ import annotations
+
+import ssl
+
+from minikafka.broker.net.tls.keystores import read_keystore, read_truststore
+from minikafka.broker.net.tls.server_context import limit_versions, load_key, load_trusted
+from minikafka.core.base.config import ConfigError
+from minikafka.core.security.listener_configs import ListenerConfigs
+
+__all__ = ["client_context"]
+
+_ENDPOINT = "ssl.endpoint.identification.algorithm"
+
+
+def client_context(configs: ListenerConfigs) -> ssl.SSLContext:
+    """Return the settings for TLS connections to brokers.
+
+    Args:
+        configs: the `ssl.*` configs, which clients and brokers have in common.
+
+    Raises:
+        ConfigError: a store cannot be read, or its key does not fit its certificate.
+    """
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    limit_versions(context, configs)
+    algorithm = (configs.text(_ENDPOINT) or "").lower()
+    if algorithm not in ("", "https"):
+        raise ConfigError(
+            f"{_ENDPOINT} must be https, or empty to accept every host name, not {algorithm!r}"
+        )
+    context.check_hostname = algorithm != ""
+    load_trusted(context, read_truststore(configs), ssl.Purpose.SERVER_AUTH)
+    keystore = read_keystore(configs)
+    if keystore is not None:
+        load_key(context, keystore)
+    return context

@@ -1,0 +1,178 @@
+"""Reads keys and certificates from the stores that Kafka's configs name.
+
+The format is recognized by the content: keytool writes PKCS#12 even to files named `.jks`.
+Counterpart: org.apache.kafka.common.security.ssl.DefaultSslEngineFactory; KIP-651.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from msgspec import Struct
+
+from minikafka.core.base.config import ConfigError
+from minikafka.core.base.properties import decoded_text
+from minikafka.core.security.extra import require_cryptography
+from minikafka.core.security.listener_configs import ListenerConfigs
+from minikafka.core.security.tls.pem_blocks import pem_blocks
+
+if TYPE_CHECKING:
+    from cryptography.hazmat.primitives.serialization.pkcs12 import PKCS12KeyAndCertificates
+
+__all__ = ["KeyStore", "read_keystore", "read_truststore"]
+
+_JKS = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
+_CERTIFICATES = ("CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE")
+
+
+class KeyStore(Struct, frozen=True):
+    """A private key with its certificate chain, as PEM; `password` decrypts the key."""
+
+    pem: bytes
+    password: str | None
+
+
+def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
+    """Return the key and the certificates of a listener, or None if none are configured.
+
+    Raises:
+        ConfigError: the store cannot be read.
+    """
+    key, chain = (
+        configs.text("ssl.keystore.key"),
+        configs.text("ssl.keystore.certificate.chain"),
+    )
+    key_password = configs.text("ssl.key.password")
+    if key and not chain:
+        raise ConfigError(
+            "SSL private key is specified, but certificate chain is not specified."
+        )
+    if chain and not key:
+        raise ConfigError(
+            "SSL certificate chain is specified, but private key is not specified"
+        )
+    location = configs.text("ssl.keystore.location")
+    if key and location:
+        raise ConfigError("Both SSL key store location and separate private key are specified.")
+    if key and chain:
+        pem = _keys(key, "ssl.keystore.key") + _certificates(
+            chain, "ssl.keystore.certificate.chain"
+        )
+        return KeyStore(pem.encode(), key_password)
+    if not location:
+        return None
+    data = _read("ssl.keystore.location", location)
+    text = _pem_text(data)
+    if text is not None:
+        pem = _keys(text, location) + _certificates(text, location)
+        return KeyStore(pem.encode(), key_password)
+    found = _pkcs12(location, data, configs, "ssl.keystore.password")
+    if found.key is None or found.cert is None:
+        raise ConfigError(f"{location} has no private key with a certificate")
+    if key_password and key_password != configs.text("ssl.keystore.password"):
+        raise ConfigError(
+            f"ssl.key.password does not decrypt the key in {location}, which has the password of "
+            "the store; leave ssl.key.password out"
+        )
+    from cryptography.hazmat.primitives.serialization import (
+        Encoding,
+        NoEncryption,
+        PrivateFormat,
+    )
+
+    private = found.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+    certificates = [found.cert, *found.additional_certs]
+    chain_pem = b"".join(each.certificate.public_bytes(Encoding.PEM) for each in certificates)
+    return KeyStore(private + chain_pem, None)
+
+
+def read_truststore(configs: ListenerConfigs) -> str | None:
+    """Return the certificates that a listener trusts, as PEM, or None if none are configured.
+
+    Raises:
+        ConfigError: the store cannot be read.
+    """
+    text = configs.text("ssl.truststore.certificates")
+    location = configs.text("ssl.truststore.location")
+    if text and location:
+        raise ConfigError(
+            "Both SSL trust store location and separate trust certificates are specified."
+        )
+    if text:
+        return _trusted(text, "ssl.truststore.certificates")
+    if not location:
+        return None
+    data = _read("ssl.truststore.location", location)
+    text = _pem_text(data)
+    if text is not None:
+        return _trusted(text, location)
+    found = _pkcs12(location, data, configs, "ssl.truststore.password")
+    from cryptography.hazmat.primitives.serialization import Encoding
+
+    certificates = [*([found.cert] if found.cert else []), *found.additional_certs]
+    return b"".join(
+        each.certificate.public_bytes(Encoding.PEM) for each in certificates
+    ).decode()
+
+
+def _pem_text(data: bytes) -> str | None:
+    """Return the text of a file in the format PEM; None for other files."""
+    try:
+        text = decoded_text(data)
+    except ValueError:
+        return None
+    return text if "-BEGIN" in text or "-END" in text else None
+
+
+def _keys(text: str, source: str) -> str:
+    keys = [
+        each.text for each in pem_blocks(text, source) if each.label.endswith("PRIVATE KEY")
+    ]
+    if len(keys) > 1:
+        raise ConfigError(f"{source}: Expected one private key, but found {len(keys)}")
+    return "".join(keys)
+
+
+def _certificates(text: str, source: str) -> str:
+    return "".join(
+        each.text for each in pem_blocks(text, source) if each.label in _CERTIFICATES
+    )
+
+
+def _trusted(text: str, source: str) -> str:
+    found = _certificates(text, source)
+    if not found:
+        raise ConfigError(
+            f"the truststore cannot be used: {source} has no block -----BEGIN CERTIFICATE-----"
+        )
+    # OpenSSL reads no such block from memory, and ignores the data after the certificate.
+    return found.replace("TRUSTED CERTIFICATE", "CERTIFICATE")
+
+
+def _read(name: str, location: str) -> bytes:
+    try:
+        return Path(location.strip()).read_bytes()
+    except OSError as error:
+        raise ConfigError(f"cannot read {name}={location}: {error.strerror}") from error
+
+
+def _pkcs12(
+    location: str, data: bytes, configs: ListenerConfigs, password_name: str
+) -> PKCS12KeyAndCertificates:
+    if data.startswith(_JKS):
+        raise ConfigError(
+            f"{location} has Java's old format JKS; convert it with keytool -importkeystore "
+            f"-srckeystore {location} -destkeystore {location}.p12 -deststoretype PKCS12"
+        )
+    require_cryptography(f"the PKCS#12 file {location}")
+    from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
+
+    password = configs.text(password_name)
+    try:
+        return load_pkcs12(data, None if password is None else password.encode())
+    except ValueError as error:
+        fix = f"set {password_name}" if password is None else f"check {password_name}"
+        if "password" not in str(error):
+            fix = "it must be a file in the format PEM or PKCS#12"
+        raise ConfigError(f"cannot open {location}: {error}; {fix}") from error

@@ -1,0 +1,177 @@
+"""The TLS settings of a listener, and the parts that clients share.
+
+Counterparts: SslFactory, DefaultSslEngineFactory.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import ssl
+import tempfile
+
+from minikafka.broker.net.tls.keystores import KeyStore, read_keystore, read_truststore
+from minikafka.core.base.config import ConfigError
+from minikafka.core.security.listener_configs import ListenerConfigs
+
+__all__ = [
+    "has_expired",
+    "limit_versions",
+    "load_key",
+    "load_trusted",
+    "server_context",
+    "suite_is_enabled",
+]
+
+_VERSIONS = {
+    "TLSv1.2": ssl.TLSVersion.TLSv1_2,
+    "TLSv1.3": ssl.TLSVersion.TLSv1_3,
+}
+_SUITES = "ssl.cipher.suites"
+_PREFERRED_SUITE = "TLS_AES_256_GCM_SHA384"
+"""OpenSSL chooses it for TLS 1.3, and the module ssl cannot change that."""
+_CLIENT_AUTH = {
+    "none": ssl.CERT_NONE,
+    "requested": ssl.CERT_OPTIONAL,
+    "required": ssl.CERT_REQUIRED,
+}
+
+
+def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
+    """Return the settings for new TLS connections of a listener.
+
+    Raises:
+        ConfigError: a store cannot be read, or its key does not fit its certificate.
+    """
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    limit_versions(context, configs)
+    _limit_suites(context, configs.items(_SUITES))
+    keystore = read_keystore(configs)
+    if keystore is None:
+        raise ConfigError(
+            "a listener with TLS needs a certificate: set ssl.keystore.location, or leave "
+            "`listeners` out and use security='ssl'"
+        )
+    load_key(context, keystore)
+    wanted = _CLIENT_AUTH[configs.client_auth(protocol)]
+    trusted = read_truststore(configs)
+    if wanted is not ssl.CERT_NONE or trusted is not None:
+        load_trusted(context, trusted, ssl.Purpose.CLIENT_AUTH)
+    context.verify_mode = wanted
+    return context
+
+
+def has_expired(tls: ssl.SSLObject, wall_ms: int) -> bool:
+    """Return True if the client's certificate has expired. OpenSSL checks the real time only."""
+    end = (tls.getpeercert() or {}).get("notAfter")
+    return isinstance(end, str) and wall_ms // 1000 > ssl.cert_time_to_seconds(end)
+
+
+def suite_is_enabled(name: str, configs: ListenerConfigs) -> bool:
+    """Return True if `ssl.cipher.suites` allows the suite that OpenSSL has this name for."""
+    suites = configs.items(_SUITES)
+    return not suites or name in map(_openssl_name, suites)
+
+
+def _limit_suites(context: ssl.SSLContext, suites: tuple[str, ...]) -> None:
+    """Offer these suites only. `suite_is_enabled` checks those of TLS 1.3 after the handshake."""
+    if not suites:
+        return
+    older = [_openssl_name(each) for each in suites if "_WITH_" in each]
+    newer = [each for each in suites if "_WITH_" not in each]
+    if newer and _PREFERRED_SUITE not in newer:
+        raise ConfigError(
+            f"{_SUITES} must have {_PREFERRED_SUITE} if it has suites of TLS 1.3, because "
+            "OpenSSL chooses that one; add it, or name suites of TLS 1.2 only"
+        )
+    if not newer:
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+    try:
+        context.set_ciphers(":".join(older))
+    except ssl.SSLError:
+        context.minimum_version = ssl.TLSVersion.TLSv1_3
+    if context.minimum_version > context.maximum_version:
+        raise ConfigError(
+            f"{_SUITES} has no suite that OpenSSL offers for ssl.enabled.protocols; add for "
+            "example TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"
+        )
+
+
+def _openssl_name(suite: str) -> str:
+    """Return OpenSSL's name of a suite.
+
+    >>> _openssl_name("TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256")
+    'ECDHE-RSA-AES128-SHA256'
+    """
+    if "_WITH_" not in suite:
+        return suite
+    name = re.sub(r"^TLS_(RSA_WITH_)?|WITH_|CBC_|(?<=POLY1305)_SHA256", "", suite)
+    return name.replace("AES_", "AES").replace("_", "-")
+
+
+def limit_versions(context: ssl.SSLContext, configs: ListenerConfigs) -> None:
+    """Allow the versions of TLS in `ssl.enabled.protocols`.
+
+    Raises:
+        ConfigError: it has no version that is supported.
+    """
+    enabled = [
+        _VERSIONS[each] for each in configs.items("ssl.enabled.protocols") if each in _VERSIONS
+    ]
+    if not enabled:
+        raise ConfigError(f"ssl.enabled.protocols must have one of {', '.join(_VERSIONS)}")
+    context.minimum_version, context.maximum_version = min(enabled), max(enabled)
+
+
+def load_key(context: ssl.SSLContext, keystore: KeyStore) -> None:
+    """Use a key and its certificates.
+
+    Raises:
+        ConfigError: the key cannot be decrypted, or does not fit the certificate.
+    """
+    # The module ssl reads keys from files only.
+    descriptor, name = tempfile.mkstemp(prefix="minikafka-", suffix=".pem")
+    try:
+        with open(descriptor, "wb") as file:
+            file.write(keystore.pem)
+        context.load_cert_chain(name, password=keystore.password or "")
+    except (ssl.SSLError, ValueError) as error:
+        problem = _missing_part(keystore.pem) or str(error)
+        if "MISMATCH" in str(error) or "NO_CERTIFICATE_ASSIGNED" in str(error):
+            problem = (
+                "its key does not fit its first certificate (KEY_VALUES_MISMATCH); the "
+                "certificate of the key must come before those of the authorities"
+            )
+        raise ConfigError(f"the keystore cannot be used: {problem}") from error
+    finally:
+        os.unlink(name)
+
+
+def _missing_part(pem: bytes) -> str | None:
+    """Return why a keystore is unusable; OpenSSL has the same message for all these causes."""
+    if b"PRIVATE KEY-----" not in pem:
+        return "it has no private key"
+    if b"CERTIFICATE-----" not in pem:
+        return "it has no certificate"
+    if b"ENCRYPTED" in pem:
+        return "its key is encrypted, and ssl.key.password does not decrypt it"
+    return None
+
+
+def load_trusted(
+    context: ssl.SSLContext, certificates: str | None, purpose: ssl.Purpose
+) -> None:
+    """Trust these certificates, or those of the system if there are none.
+
+    Raises:
+        ConfigError: the text has no certificates.
+    """
+    # As Java, trust each certificate in the store, not only those of root authorities.
+    context.verify_flags |= ssl.VerifyFlags.VERIFY_X509_PARTIAL_CHAIN
+    if certificates is None:
+        context.load_default_certs(purpose)
+        return
+    try:
+        context.load_verify_locations(cadata=certificates)
+    except (ssl.SSLError, ValueError) as error:
+        raise ConfigError(f"the truststore cannot be used: {error}") from error

@@ -1,0 +1,91 @@
+"""A queue of steps that run within the current turn of the event loop, in order.
+
+One produce to a cluster in one process takes half a dozen small steps: leader, link, follower,
+link, leader, response. As callbacks of the event loop each would cost a handle, a context and a
+poll of all sockets, which is more than the step itself. This queue is emptied before the turn
+ends. Steps never nest, and sockets wait for at most `STEPS_MAX` steps.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable
+from typing import Any
+
+from minikafka.core.base.clock import Timer, TimerSource
+
+__all__ = ["Turns"]
+
+# Steps in a row after which the event loop polls the sockets.
+STEPS_MAX = 256
+
+
+class Turns:
+    """A first-in, first-out queue of steps on an event loop.
+
+    Steps that are added during `entered` need no callback of the event loop.
+
+    Args:
+        timers: for `later`; the default is the loop.
+
+    Attributes:
+        later: calls a function after a number of seconds.
+    """
+
+    __slots__ = ("_entered", "_loop", "_scheduled", "_steps", "later")
+
+    def __init__(
+        self, loop: asyncio.AbstractEventLoop, timers: TimerSource | None = None
+    ) -> None:
+        self._loop = loop
+        self._steps: deque[tuple[Callable[..., Any], tuple[Any, ...]]] = deque()
+        self._entered = False
+        self._scheduled = False
+        self.later: Callable[..., Timer] = (timers or loop).call_later
+
+    def soon(self, step: Callable[..., Any], *args: Any) -> None:
+        """Run `step(*args)` after all steps that are due already, in this turn if possible."""
+        self._steps.append((step, args))
+        if not self._entered and not self._scheduled:
+            self._scheduled = True
+            self._loop.call_soon(self._run_scheduled)
+
+    def entered(self, step: Callable[..., Any], *args: Any) -> None:
+        """Run `step(*args)` now, then all steps that it added.
+
+        For callbacks of the event loop. Within another step, only `step` runs.
+        """
+        if self._entered:
+            step(*args)
+            return
+        self._entered = True
+        try:
+            step(*args)
+        finally:
+            self._run_steps()
+
+    def _run_scheduled(self) -> None:
+        self._scheduled = False
+        self._entered = True
+        self._run_steps()
+
+    def _run_steps(self) -> None:
+        """Run the queued steps, up to the limit; a step that fails does not stop the others."""
+        steps = self._steps
+        left = STEPS_MAX
+        try:
+            while steps and left:
+                left -= 1
+                step, args = steps.popleft()
+                try:
+                    step(*args)
+                except Exception as error:  # noqa: BLE001 - passed to the handler of the event loop
+                    self._loop.call_exception_handler(
+                        {"message": f"a step failed: {step!r}", "exception": error}
+                    )
+        finally:
+            self._entered = False
+            if steps and not self._scheduled:
+                self._scheduled = True
+                self._loop.call_soon(self._run_scheduled)

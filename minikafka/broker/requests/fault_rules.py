@@ -1,0 +1,246 @@
+"""The fault rules of a cluster, and the choice of the rules that apply to a request.
+
+Rules of this file
+    A request, or a part of it, gets the error or the closed connection of one rule only: the
+    oldest that matches. So two rules that fire once fail two requests, one after the other.
+    Delays, holds and throttles add up, and do not keep other rules from firing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.broker.requests.request_parts import Part
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["ActiveFault", "FaultRules", "Injection", "PartError"]
+
+# Requests that ask for topics or partitions without naming them all.
+_OPEN_ENDED = (ApiKey.METADATA, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+
+
+class ActiveFault:
+    """A fault rule of a running cluster. As a context manager, it removes the rule at the end.
+
+    Attributes:
+        number: identifies the rule in its cluster; counts from 1.
+        fired: number of requests that it has changed so far.
+    """
+
+    def __init__(
+        self,
+        rule: FaultRule,
+        number: int,
+        draw: Callable[[], float],
+        remove: Callable[[ActiveFault], None],
+    ) -> None:
+        self.rule = rule
+        self.number = number
+        self.fired = 0
+        self.released = False
+        self.on_release: list[Callable[[], None]] = []
+        self._matched = 0
+        self._draw = draw
+        self._remove = remove
+
+    def __enter__(self) -> ActiveFault:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.remove()
+
+    def remove(self) -> None:
+        """End the rule. Requests that it holds continue. Further calls do nothing."""
+        self._remove(self)
+
+    @property
+    def exhausted(self) -> bool:
+        """True if the rule has fired as often as it should."""
+        times = self.rule.times
+        if times is None and self.rule.nth is not None:
+            times = 1
+        return times is not None and self.fired >= times
+
+    def fires(self, *, free: bool) -> bool:
+        """Count a matching request, and return True if the rule applies to it.
+
+        Args:
+            free: False if another rule has decided the answer already.
+        """
+        rule = self.rule
+        if self.exhausted or (rule.when is not None and not rule.when()):
+            return False
+        self._matched += 1
+        if not free or (rule.nth is not None and self._matched < rule.nth):
+            return False
+        if rule.chance is not None and self._draw() >= rule.chance:
+            return False
+        self.fired += 1
+        return True
+
+    def let_go(self) -> None:
+        """Release the requests that this rule holds, and hold no further requests."""
+        self.released = True
+        waiting, self.on_release = self.on_release, []
+        for wake in waiting:
+            wake()
+
+
+@dataclass(frozen=True, slots=True)
+class PartError:
+    """An error for some parts of a request.
+
+    Attributes:
+        parts: None if the whole request gets it.
+        open_ended: True if the request does not name the parts, so that only the response does.
+    """
+
+    rule: FaultRule
+    code: ErrorCode
+    parts: tuple[Part, ...] | None
+    open_ended: bool = False
+
+
+@dataclass(slots=True)
+class Injection:
+    """The faults that are injected into one request."""
+
+    faults: list[ActiveFault] = field(default_factory=list)
+    errors: list[PartError] = field(default_factory=list)
+    dropped: FaultRule | None = None
+    throttle_s: float = 0.0
+
+    def delay_s(self, *, after: bool) -> float:
+        """Return the seconds to wait before or after the effect."""
+        rules = (fault.rule for fault in self.faults)
+        return sum(rule.delay or 0.0 for rule in rules if rule.after is after)
+
+    def holding(self, *, after: bool) -> list[ActiveFault]:
+        """Return the rules that hold the request before or after its effect."""
+        return [each for each in self.faults if each.rule.hold and each.rule.after is after]
+
+
+class FaultRules:
+    """The rules of one cluster, oldest first.
+
+    Args:
+        generator: returns the random numbers of a rule, by the rule's name.
+
+    Attributes:
+        active: the rules that can still fire.
+    """
+
+    def __init__(self, generator: Callable[[str], Callable[[], float]]) -> None:
+        self.active: tuple[ActiveFault, ...] = ()
+        self._generator = generator
+        self._count = 0
+
+    def add(
+        self, rule: FaultRule, remove: Callable[[ActiveFault], None] | None = None
+    ) -> ActiveFault:
+        """Apply a rule to all later requests.
+
+        Args:
+            remove: called by the rule's own `remove`; the default is the method of this object.
+        """
+        self._count += 1
+        draw = self._generator(f"fault:{self._count}")
+        fault = ActiveFault(rule, self._count, draw, remove or self.remove)
+        self.active = (*self.active, fault)
+        return fault
+
+    def remove(self, fault: ActiveFault) -> None:
+        """Remove a rule, and release the requests that it holds."""
+        self.active = tuple(each for each in self.active if each is not fault)
+        fault.let_go()
+
+    def clear(self) -> None:
+        """Remove all rules."""
+        for fault in self.active:
+            self.remove(fault)
+
+    def decide(
+        self,
+        api: ApiKey,
+        broker: int,
+        client_id: str | None,
+        find_parts: Callable[[], Sequence[Part]],
+    ) -> Injection | None:
+        """Return the faults to inject into a request, or None if no rule fires.
+
+        Args:
+            find_parts: returns the parts of the request; called only if a rule can match.
+        """
+        injection = None
+        parts: Sequence[Part] | None = None
+        free: list[Part] = []
+        taken = False
+        for fault in self.active:
+            rule = fault.rule
+            if (
+                rule.key not in (None, api)
+                or rule.broker not in (None, broker)
+                or rule.client_id not in (None, client_id)
+            ):
+                continue
+            if parts is None:
+                parts = find_parts()
+                free = list(parts)
+            matching = _matching(rule, api, parts, len(parts))
+            if matching is None:
+                continue
+            if rule.code is not None or rule.drop:
+                matching = None if taken else _matching(rule, api, free, len(parts))
+            if not fault.fires(free=matching is not None) or matching is None:
+                continue
+            if injection is None:
+                injection = Injection()
+            injection.faults.append(fault)
+            injection.throttle_s += rule.throttle or 0.0
+            if rule.drop:
+                injection.dropped = rule
+                taken = True
+            elif rule.code is not None:
+                injection.errors.append(matching)
+                free = [part for part in free if part not in (matching.parts or free)]
+                taken = not free and not matching.open_ended
+        self.active = tuple(
+            each for each in self.active if not each.exhausted or each.rule.hold
+        )
+        return injection
+
+
+def _matching(
+    rule: FaultRule, api: ApiKey, parts: Sequence[Part], count: int
+) -> PartError | None:
+    """Return the parts that a rule is for, or None if it is not for this request.
+
+    Args:
+        parts: those that no other rule has taken.
+        count: number of all parts of the request.
+    """
+    code = rule.code or ErrorCode.NONE
+    if not rule.names_part and len(parts) == count:
+        return PartError(rule, code, None)
+    found = tuple(part for part in parts if rule.wants(part))
+    if found:
+        whole = len(found) == count and not rule.names_place
+        return PartError(rule, code, None if whole else found)
+    if api not in _OPEN_ENDED or not rule.names_place:
+        return None
+    # Partitions of a topic that the request names, or topics of a request for all topics.
+    coarse = tuple(part for part in parts if _may_want(rule, part))
+    if coarse or (api == ApiKey.METADATA and count == 0):
+        return PartError(rule, code, coarse, open_ended=True)
+    return None
+
+
+def _may_want(rule: FaultRule, part: Part) -> bool:
+    filled = part._replace(
+        topic=part.topic or rule.topic,
+        partition=rule.partition if part.partition is None else part.partition,
+    )
+    return rule.wants(filled)

@@ -1,0 +1,80 @@
+"""Finds APIs and error codes by the names that people write, and names the nearest for a typo."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import SERVED, ApiKey
+
+__all__ = ["api_named", "did_you_mean", "error_named"]
+
+# Names that Kafka no longer uses, and that some clients still use.
+_FORMER_NAMES = {
+    "groupcoordinatornotavailable": ErrorCode.COORDINATOR_NOT_AVAILABLE,
+    "grouploadinprogress": ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+    "notcoordinatorforgroup": ErrorCode.NOT_COORDINATOR,
+    "notleaderforpartition": ErrorCode.NOT_LEADER_OR_FOLLOWER,
+}
+
+
+def api_named(api: str | int) -> ApiKey:
+    """Return an API that clients use: `"ListOffsets"`, `"list_offsets"`, `"LIST_OFFSETS"` or 2.
+
+    Raises:
+        ValueError: there is no such API, or only brokers use it.
+    """
+    api = _number(api)
+    if isinstance(api, str):
+        wanted = _letters(api)
+        found = next((key for key in ApiKey if _letters(key.name) == wanted), None)
+    else:
+        found = SERVED.get(api)
+    if found is None:
+        titles = [key.title for key in ApiKey if not key.internal]
+        hint = did_you_mean(api, titles) or ": use a name such as 'Produce'"
+        raise ValueError(f"there is no API {api!r}{hint}")
+    if found.internal:
+        raise ValueError(f"only brokers send {found.title}: name an API that clients use")
+    return found
+
+
+def error_named(error: str | int) -> ErrorCode:
+    """Return an error code by its name, in any letter case, or by its number.
+
+    Raises:
+        ValueError: Kafka has no such error code, or it is NONE.
+    """
+    error = _number(error)
+    codes = {_letters(code.name): code for code in ErrorCode if code is not ErrorCode.NONE}
+    if isinstance(error, str):
+        letters = _letters(error)
+        found = codes.get(letters, _FORMER_NAMES.get(letters))
+    else:
+        found = next((code for code in codes.values() if code == error), None)
+    if error == 0 or (isinstance(error, str) and _letters(error) == "none"):
+        raise ValueError(f"{error!r} is the code of success: name an error code")
+    if found is None:
+        names = [code.name for code in codes.values()]
+        hint = did_you_mean(error, names) or ": use a name such as 'NOT_LEADER_OR_FOLLOWER'"
+        raise ValueError(f"Kafka has no error {error!r}{hint}")
+    return found
+
+
+def did_you_mean(given: object, known: Iterable[str]) -> str:
+    """Return `; did you mean X?` for the nearest known name, or "" if none is near."""
+    from difflib import get_close_matches  # imported only for an error, to start faster
+
+    names = {_letters(name): name for name in known}
+    near = get_close_matches(_letters(str(given)), names, n=1, cutoff=0.5)
+    return f"; did you mean {names[near[0]]}?" if near else ""
+
+
+def _number(name: str | int) -> str | int:
+    """Return the number that a text has, or the text."""
+    is_number = isinstance(name, str) and name.removeprefix("-").isdecimal()
+    return int(name) if is_number else name
+
+
+def _letters(name: str) -> str:
+    return "".join(letter for letter in name.lower() if letter.isalnum())

@@ -1,0 +1,158 @@
+"""Records the requests of clients and their responses, cheaply and within bounds.
+
+Rules of this file
+    A recorded request costs the broker a few references: it is decoded only when it is read.
+    The journal keeps no record batch of a large request or response.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from minikafka.core.wire.codec import RequestHeader
+from minikafka.core.wire.fetch import FetchResponse
+from minikafka.core.wire.message_fields import changed
+from minikafka.core.wire.primitives import Buffer
+from minikafka.core.wire.produce import ProduceRequest
+
+if TYPE_CHECKING:
+    from minikafka.broker.requests.fault_rules import ActiveFault
+
+__all__ = ["ENTRIES_MAX", "RequestJournal"]
+
+ENTRIES_MAX = 5_000
+"""Requests that the journal keeps."""
+BYTES_MAX = 8 << 20
+"""Approximate memory of all requests and responses in the journal."""
+RECORDS_BYTES_MAX = 16 << 10
+"""A request or response above this size is kept without its records."""
+
+_OBJECT_BYTES = 1_000  # estimate for a request or response that was not sent as bytes
+
+
+class RequestJournal:
+    """The newest requests of clients to the brokers of a cluster, oldest first.
+
+    Attributes:
+        exchanges: the fields of `Exchange` for each request.
+    """
+
+    __slots__ = ("_size", "exchanges")
+
+    def __init__(self) -> None:
+        self.exchanges: deque[tuple[Any, ...]] = deque()
+        self._size = 0
+
+    def add_frame(
+        self,
+        broker: int,
+        header: RequestHeader,
+        frame: memoryview,
+        request: Any,
+        buffers: Sequence[Buffer] | None,
+        response: Any,
+        faults: Sequence[ActiveFault] = (),
+    ) -> None:
+        """Record a request from a socket.
+
+        Args:
+            buffers: the encoded response; None if the connection closes instead.
+        """
+        size = len(frame)
+        answer: Any = buffers
+        if buffers:
+            answer = buffers[0]
+            size += len(answer)
+            if len(buffers) > 1:
+                # They are views of the log, which may be much larger.
+                size += sum(map(len, buffers)) - len(answer)
+                answer = b"".join(buffers) if size <= RECORDS_BYTES_MAX else response
+        kept: Any = frame
+        if size > RECORDS_BYTES_MAX:
+            kept, answer, size = _reduced(frame, request, answer, response, size)
+        exchanges = self.exchanges
+        # A plain tuple, because this runs for each request: a named one takes three times as long.
+        exchanges.append((broker, header, kept, answer, faults, size))
+        self._size += size
+        if self._size > BYTES_MAX or len(exchanges) > ENTRIES_MAX:
+            self._trim()
+
+    def add_call(
+        self,
+        broker: int,
+        header: RequestHeader,
+        request: Any,
+        response: Any,
+        faults: Sequence[ActiveFault] = (),
+    ) -> None:
+        """Record a request from this process, which came as an object."""
+        if type(request) is ProduceRequest:
+            request = _without_records(request, RECORDS_BYTES_MAX)
+        if type(response) is FetchResponse:
+            response = _without_batches(response, RECORDS_BYTES_MAX)
+        self.exchanges.append((broker, header, request, response, faults, 2 * _OBJECT_BYTES))
+        self._size += 2 * _OBJECT_BYTES
+        self._trim()
+
+    def _trim(self) -> None:
+        """Remove the oldest requests until the journal is within its limits."""
+        exchanges = self.exchanges
+        while len(exchanges) > ENTRIES_MAX or (self._size > BYTES_MAX and len(exchanges) > 1):
+            self._size -= exchanges.popleft()[-1]
+
+    def clear(self) -> None:
+        """Remove all requests."""
+        self.exchanges.clear()
+        self._size = 0
+
+
+def _reduced(
+    frame: memoryview, request: Any, answer: Any, response: Any, size: int
+) -> tuple[Any, Any, int]:
+    """Return a large request and its response without records, and the size that is left."""
+    kept: Any = frame
+    if type(request) is ProduceRequest:
+        kept = _without_records(request, 0)
+        size -= len(frame) - _OBJECT_BYTES
+    if type(response) is FetchResponse:
+        answer = _without_batches(response, 0)
+        size = len(frame) + _OBJECT_BYTES
+    return kept, answer, size
+
+
+def _without_records(request: ProduceRequest, bytes_max: int) -> ProduceRequest:
+    """Return the request with null in place of larger records."""
+    return changed(
+        request,
+        topics=[
+            changed(
+                topic,
+                partitions=[
+                    changed(each, records=None)
+                    if len(each.records or b"") > bytes_max
+                    else each
+                    for each in topic.partitions
+                ],
+            )
+            for topic in request.topics
+        ],
+    )
+
+
+def _without_batches(response: FetchResponse, bytes_max: int) -> FetchResponse:
+    """Return the response without larger records; `size` still has their length."""
+    return changed(
+        response,
+        topics=[
+            changed(
+                topic,
+                partitions=[
+                    changed(each, batches=(), records=None) if each.size > bytes_max else each
+                    for each in topic.partitions
+                ],
+            )
+            for topic in response.topics
+        ],
+    )

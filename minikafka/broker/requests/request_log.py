@@ -1,0 +1,193 @@
+"""`cluster.requests`: the journal of requests as tests read it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import cached_property
+from typing import Any, NamedTuple, overload
+from uuid import UUID
+
+from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.broker.requests.fault_rules import ActiveFault
+from minikafka.broker.requests.hidden_secrets import without_secrets
+from minikafka.broker.requests.protocol_names import api_named
+from minikafka.broker.requests.request_journal import RequestJournal
+from minikafka.broker.requests.request_parts import parts_of
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.codec import RequestHeader, decode_request, decode_response
+from minikafka.core.wire.framing import LENGTH_BYTES
+from minikafka.core.wire.message_fields import field_names
+from minikafka.core.wire.versions import SERVED
+
+__all__ = ["Exchange", "RecordedRequest", "RequestLog"]
+
+
+class Exchange(NamedTuple):
+    """One request and its response, not decoded yet.
+
+    Args:
+        request: the frame, or the request as an object.
+        response: the encoded response, or the response as an object. None if the client got no
+            response.
+        faults: the fault rules that changed it.
+    """
+
+    broker: int
+    header: RequestHeader
+    request: Any
+    response: Any
+    faults: Sequence[ActiveFault]
+    size: int
+
+
+class RecordedRequest:
+    """One request of a client, with its response.
+
+    Attributes:
+        api: name of the API, for example "Produce".
+        version: of the request and the response.
+        client_id: the client's `client.id`; "" if it has none.
+        broker: id of the broker that got the request.
+        topics: names of the topics in the request; the id of a topic that no longer exists.
+        request: the decoded request. The records of a large Produce request are None. Passwords,
+            tokens and keys are `[hidden]`, also in the response.
+        response: the decoded response, without the records of a large Fetch response; None if the
+            client got no response.
+        errors: the different error codes in the response, without NONE.
+        faults: the fault rules that changed the request or its response.
+    """
+
+    def __init__(self, exchange: Exchange, topic_name: Callable[[UUID], str | None]) -> None:
+        self.api = SERVED[exchange.header.api_key].title
+        self.version = exchange.header.api_version
+        self.client_id = exchange.header.client_id or ""
+        self.broker = exchange.broker
+        self.faults: tuple[FaultRule, ...] = tuple(each.rule for each in exchange.faults)
+        self._exchange = exchange
+        self._topic_name = topic_name
+
+    @cached_property
+    def request(self) -> Any:
+        """Decode the request."""
+        header, request = self._exchange.header, self._exchange.request
+        if isinstance(request, memoryview):
+            key, version = header.api_key, header.api_version
+            request = decode_request(key, version, request, header.body_position)
+        return without_secrets(header.api_key, request)
+
+    @cached_property
+    def response(self) -> Any:
+        """Decode the response."""
+        header, response = self._exchange.header, self._exchange.response
+        if isinstance(response, (bytes, bytearray, memoryview)):
+            frame = memoryview(response)[LENGTH_BYTES:]
+            response = decode_response(header.api_key, header.api_version, frame)[1]
+        return without_secrets(header.api_key, response or None)
+
+    @cached_property
+    def topics(self) -> tuple[str, ...]:
+        """Collect the names of the topics in the request."""
+        names: dict[str, None] = {}
+        for part in parts_of(self.request):
+            if part.topic is not None:
+                names[part.topic] = None
+            elif part.topic_id is not None:
+                names[self._topic_name(part.topic_id) or str(part.topic_id)] = None
+        return tuple(names)
+
+    @cached_property
+    def errors(self) -> tuple[ErrorCode, ...]:
+        """Collect the error codes in the response."""
+        return tuple(dict.fromkeys(_errors_in(self.response)))
+
+    def __repr__(self) -> str:
+        """Return one line with the API, the client, the broker, the topics and the errors."""
+        text = f"{self.api} v{self.version} from {self.client_id!r} to broker {self.broker}"
+        if self.topics:
+            text += f" for {', '.join(self.topics)}"
+        if self.errors:
+            text += f": {', '.join(code.name for code in self.errors)}"
+        elif self.response is None:
+            text += ": no response"
+        return f"<{text}{' (by a fault rule)' if self.faults else ''}>"
+
+
+def _errors_in(value: Any) -> Iterator[ErrorCode]:
+    if isinstance(value, (tuple, list)):
+        for item in value:
+            yield from _errors_in(item)
+        return
+    for name in field_names(type(value)):
+        found = getattr(value, name)
+        if not name.endswith("error_code"):
+            yield from _errors_in(found)
+        elif found is not None and int(getattr(found, "value", found)) != ErrorCode.NONE:
+            yield ErrorCode(int(getattr(found, "value", found)))
+
+
+@checks_arguments
+class RequestLog(Sequence[RecordedRequest]):
+    """The newest requests of clients to the brokers of a cluster, newest last.
+
+    Requests between brokers are not included, nor those of the cluster's own methods, such as
+    `create_topic`.
+    """
+
+    def __init__(
+        self, journal: RequestJournal, topic_name: Callable[[UUID], str | None]
+    ) -> None:
+        self._journal = journal
+        self._topic_name = topic_name
+
+    def __len__(self) -> int:
+        return len(self._journal.exchanges)
+
+    @overload
+    def __getitem__(self, index: int) -> RecordedRequest: ...
+
+    @overload
+    def __getitem__(self, index: slice) -> list[RecordedRequest]: ...
+
+    def __getitem__(self, index: int | slice) -> RecordedRequest | list[RecordedRequest]:
+        found = self._exchanges()[index]
+        if isinstance(found, Exchange):
+            return self._recorded(found)
+        return [self._recorded(each) for each in found]
+
+    def __iter__(self) -> Iterator[RecordedRequest]:
+        return map(self._recorded, self._exchanges())
+
+    def _exchanges(self) -> list[Exchange]:
+        return [Exchange(*each) for each in tuple(self._journal.exchanges)]
+
+    def _recorded(self, exchange: Exchange) -> RecordedRequest:
+        return RecordedRequest(exchange, self._topic_name)
+
+    def filter(
+        self,
+        *,
+        api: str | int | None = None,
+        client_id: str | None = None,
+        topic: str | None = None,
+        broker: int | None = None,
+    ) -> list[RecordedRequest]:
+        """Return the requests that match all arguments, newest last.
+
+        Raises:
+            ValueError: there is no such API.
+        """
+        key = None if api is None else api_named(api)
+        return [
+            found
+            for exchange in self._exchanges()
+            if key in (None, exchange.header.api_key)
+            and client_id in (None, exchange.header.client_id)
+            and broker in (None, exchange.broker)
+            for found in (self._recorded(exchange),)
+            if topic is None or topic in found.topics
+        ]
+
+    def clear(self) -> None:
+        """Remove all requests that were recorded so far."""
+        self._journal.clear()

@@ -1,0 +1,184 @@
+"""Finds the topics, partitions and groups that a request or response of any API names.
+
+The functions read the fields of the message by their names, so they serve all APIs and versions.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from functools import lru_cache
+from typing import Any, NamedTuple, TypeVar
+from uuid import UUID
+
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.wire.message_fields import changed, field_names
+
+__all__ = ["ID_FIELDS", "Part", "parts_of", "without"]
+
+M = TypeVar("M")
+
+_GROUP, _TRANSACTION, _TOPIC, _TOPIC_ID, _PARTITION = range(5)
+
+ID_FIELDS = {
+    "group_id": _GROUP,
+    "transactional_id": _TRANSACTION,
+    "v3_and_below_transactional_id": _TRANSACTION,
+    "topic": _TOPIC,
+    "topic_name": _TOPIC,
+    "name": _TOPIC,
+    "topic_id": _TOPIC_ID,
+    "partition": _PARTITION,
+    "partition_index": _PARTITION,
+    "partition_id": _PARTITION,
+    "index": _PARTITION,
+}
+"""The index in `Part` of the value that a field has."""
+
+# Arrays of plain values.
+_ID_ARRAYS = {
+    "groups": _GROUP,
+    "groups_names": _GROUP,
+    "group_ids": _GROUP,
+    "transactional_ids": _TRANSACTION,
+    "topic_names": _TOPIC,
+    "partitions": _PARTITION,
+    "partition_indexes": _PARTITION,
+}
+# Structs that have a name, an index or a topic without being a part of the request.
+_OTHERS = frozenset(
+    {
+        "acquired_records",
+        "assignment",
+        "assignments",
+        "configs",
+        "cursor",
+        "finalized_features",
+        "forgotten",
+        "forgotten_topics_data",
+        "listeners",
+        "members",
+        "next_cursor",
+        "protocols",
+        "record_errors",
+        "supported_features",
+    }
+)
+_TOPIC_RESOURCE = 2
+_GROUP_KEY = 0
+
+
+class Part(NamedTuple):
+    """A partition, topic, group or transactional id in a message; other fields are None."""
+
+    group: str | None = None
+    transactional_id: str | None = None
+    topic: str | None = None
+    topic_id: UUID | None = None
+    partition: int | None = None
+
+
+def parts_of(message: Any) -> Iterator[Part]:
+    """Return the smallest parts that a message names: partitions, else topics, else groups."""
+    return _parts(message, Part())
+
+
+def without(message: M, gone: Callable[[Part], bool]) -> tuple[M, bool]:
+    """Return the message without the parts for which `gone` is true, and whether any is left."""
+    return _keep(message, Part(), gone)
+
+
+class _Fields(NamedTuple):
+    """The fields of a struct that matter here."""
+
+    ids: tuple[tuple[str, int], ...]
+    arrays: tuple[str, ...]
+
+
+@lru_cache(maxsize=2048)
+def _fields_of(struct: Any) -> _Fields:
+    names = list(field_names(struct))
+    ids = tuple((name, ID_FIELDS[name]) for name in names if name in ID_FIELDS)
+    arrays = tuple(name for name in names if name not in ID_FIELDS and name not in _OTHERS)
+    return _Fields(ids, arrays)
+
+
+def _here(message: Any, outer: Part) -> Part:
+    """Return the ids of a struct and of those around it."""
+    values: list[Any] = list(outer)
+    struct: Any = type(message)
+    for name, index in _fields_of(struct).ids:
+        value = getattr(message, name)
+        if value is not None and value != ZERO_ID:
+            values[index] = value
+    here = Part(*values)
+    resource = getattr(message, "resource_type", None)
+    if resource == _TOPIC_RESOURCE:
+        return here._replace(topic=message.resource_name)
+    if hasattr(message, "key"):
+        return _keyed(here, message, message.key)
+    return here
+
+
+def _keyed(here: Part, message: Any, key: str) -> Part:
+    """Add the key of a FindCoordinator request: a group or a transactional id."""
+    if getattr(message, "key_type", _GROUP_KEY) == _GROUP_KEY:
+        return here._replace(group=key)
+    return here._replace(transactional_id=key)
+
+
+def _inner(message: Any, here: Part) -> Iterator[tuple[str, list[tuple[Any, Part | None]]]]:
+    """Return each array of a struct: its values, with their parts if they are no structs."""
+    struct: Any = type(message)
+    for name in _fields_of(struct).arrays:
+        values = getattr(message, name)
+        if not isinstance(values, (tuple, list)) or not values:
+            continue
+        if name == "coordinator_keys":
+            yield name, [(key, _keyed(here, message, key)) for key in values]
+        elif field_names(type(values[0])):
+            if any(next(_parts(value, here), None) for value in values):
+                yield name, [(value, None) for value in values]
+        elif (index := _ID_ARRAYS.get(name)) is not None:
+            yield name, [(value, _with(here, index, value)) for value in values]
+
+
+def _with(part: Part, index: int, value: Any) -> Part:
+    values: list[Any] = list(part)
+    values[index] = value
+    return Part(*values)
+
+
+def _parts(message: Any, outer: Part) -> Iterator[Part]:
+    here = _here(message, outer)
+    found = False
+    for _, values in _inner(message, here):
+        for value, part in values:
+            for each in (part,) if part is not None else _parts(value, here):
+                found = True
+                yield each
+    if not found and here != outer:
+        yield here
+
+
+def _keep(message: Any, outer: Part, gone: Callable[[Part], bool]) -> tuple[Any, bool]:
+    """Return a struct without the `gone` parts, and whether anything is left of it."""
+    here = _here(message, outer)
+    kept_arrays: dict[str, Any] = {}
+    named = left = False
+    for name, values in _inner(message, here):
+        kept = []
+        for value, part in values:
+            if part is not None:
+                named = True
+                if not gone(part):
+                    kept.append(value)
+            else:
+                rest, some = _keep(value, here, gone)
+                named = True
+                if some:
+                    kept.append(rest)
+        left = left or bool(kept)
+        kept_arrays[name] = type(getattr(message, name))(kept)
+    if named:
+        return (changed(message, **kept_arrays) if kept_arrays else message), left
+    return message, not (here != outer and gone(here))

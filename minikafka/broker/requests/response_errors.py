@@ -1,0 +1,193 @@
+"""Writes errors of single partitions, topics or groups into the response of any API and version.
+
+The places for errors are found in the schema of the response. Produce and Fetch have values of
+their own with the same structure.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from functools import lru_cache
+from typing import Any, NamedTuple
+
+from minikafka.broker.requests.request_parts import ID_FIELDS, Part
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.wire.fetch import FetchPartitionResponse, FetchResponse, FetchTopicResponse
+from minikafka.core.wire.message_fields import changed, field_names
+from minikafka.core.wire.produce import (
+    ProducePartitionResult,
+    ProduceResponse,
+    ProduceTopicResult,
+)
+from minikafka.core.wire.schemas import EntityClass, response_class, schema_fields
+from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["INJECTED", "errors_for", "has_place_for", "merged"]
+
+INJECTED = "injected by a fault rule"
+"""The error message, in responses that have a field for it."""
+
+_TOPIC_RESOURCE = 2
+_IDENTIFYING = (*ID_FIELDS, "key", "resource_name")
+# Values of fields that have no default in the schema, in a response with an error.
+_NO_VALUES: Mapping[str, object] = {
+    "committed_offset": -1,
+    "leader_id": -1,
+    "low_watermark": -1,
+    "node_id": -1,
+    "port": -1,
+    "records": b"",
+    "transaction_start_time": -1,
+}
+
+
+class _Level(NamedTuple):
+    """An array of a response whose structs have an error each."""
+
+    array: str
+    struct: EntityClass
+    ids: tuple[tuple[str, int], ...]
+    code: str | None
+    inner: tuple[_Level, ...]
+    extra: Mapping[str, object]
+
+
+@lru_cache(maxsize=512)
+def _levels(struct: EntityClass) -> tuple[_Level, ...]:
+    """Return the arrays of a struct that have places for errors, by partition, topic or group."""
+    found = []
+    for item in schema_fields(struct):
+        if item.struct is None or not item.is_array:
+            continue
+        described = schema_fields(item.struct)
+        names = [each.name for each in described]
+        ids = tuple((name, ID_FIELDS[name]) for name in names if name in ID_FIELDS)
+        extra = {name: _NO_VALUES[name] for name in names if name in _NO_VALUES}
+        if "resource_name" in names:
+            ids = (("resource_name", ID_FIELDS["topic"]),)
+            extra["resource_type"] = _TOPIC_RESOURCE
+        elif "key" in names:
+            ids = (("key", ID_FIELDS["group_id"]),)
+        if "error_message" in names:
+            extra["error_message"] = INJECTED
+        codes = [each.name for each in described if each.kafka_type == "error_code"]
+        inner = _levels(item.struct)
+        if ids and (codes or inner):
+            code = codes[0] if codes else None
+            found.append(_Level(item.name, item.struct, ids, code, inner, extra))
+    return tuple(found)
+
+
+def _depth_fits(level: _Level, parts: Iterable[Part]) -> bool:
+    return any(part[index] is not None for part in parts for _, index in level.ids)
+
+
+def has_place_for(api_key: int, version: int, parts: Iterable[Part]) -> bool:
+    """Return True if responses of this version have an error for each of these parts."""
+    if api_key in _OWN:
+        return True
+    levels = _levels(response_class(api_key, version))
+    return any(_depth_fits(level, parts) for level in levels)
+
+
+def errors_for(api_key: int, version: int, parts: Sequence[Part], code: ErrorCode) -> Any:
+    """Return a response that has only these parts, each with the error."""
+    if api_key in _OWN:
+        return _own_errors(api_key, parts, code)
+    shape = _errors(_levels(response_class(api_key, version)), parts, code)
+    return build_response(api_key, version, shape)
+
+
+def _errors(
+    levels: tuple[_Level, ...], parts: Sequence[Part], code: ErrorCode
+) -> dict[str, object]:
+    """Return the arrays with one struct for each id that the parts have at this level."""
+    arrays: dict[str, object] = {}
+    for level in levels:
+        groups: dict[tuple[object, ...], list[Part]] = {}
+        for part in parts:
+            key = tuple(part[index] for _, index in level.ids)
+            if any(value is not None for value in key):
+                groups.setdefault(key, []).append(part)
+        if groups:
+            arrays[level.array] = [
+                _error(level, key, members, code) for key, members in groups.items()
+            ]
+    return arrays
+
+
+def _error(
+    level: _Level, key: tuple[object, ...], parts: Sequence[Part], code: ErrorCode
+) -> dict[str, object]:
+    ids = {name: value for (name, _), value in zip(level.ids, key, strict=True)}
+    deeper = _errors(level.inner, parts, code)
+    if deeper or level.code is None:
+        return {**ids, **deeper}
+    return {**level.extra, **ids, level.code: code}
+
+
+_OWN: Mapping[int, tuple[Any, Any, Any]] = {
+    ApiKey.PRODUCE: (ProduceResponse, ProduceTopicResult, ProducePartitionResult),
+    ApiKey.FETCH: (FetchResponse, FetchTopicResponse, FetchPartitionResponse),
+}
+"""The classes of responses that do not come from the schemas: whole, topic and partition."""
+
+
+def _own_errors(api_key: int, parts: Sequence[Part], code: ErrorCode) -> Any:
+    whole, of_topic, of_partition = _OWN[api_key]
+    topics: dict[object, Any] = {}
+    for part in parts:
+        topic = topics.setdefault(
+            (part.topic, part.topic_id), of_topic(part.topic, part.topic_id, [])
+        )
+        if part.partition is not None:
+            result = of_partition(part.partition, code)
+            if api_key == ApiKey.FETCH:
+                result.aborted_transactions = []
+            topic.partitions.append(result)
+    return whole(topics=list(topics.values()))
+
+
+def merged(response: Any, errors: Any) -> Any:
+    """Return the response with the parts of `errors` in place of its own, or added to them."""
+    arrays: dict[str, Any] = {}
+    for name in field_names(type(response)):
+        wrong = getattr(errors, name)
+        if isinstance(wrong, (tuple, list)) and wrong and _identity(wrong[0]):
+            own = getattr(response, name) or ()
+            arrays[name] = type(wrong)(_merged_items(own, wrong))
+    return changed(response, **arrays) if arrays else response
+
+
+def _merged_items(own: Iterable[Any], wrong: Iterable[Any]) -> list[Any]:
+    """Return `own` with matching structs replaced from `wrong`, then the rest of `wrong`."""
+    waiting = list(wrong)
+    items = []
+    for item in own:
+        ids = _identity(item)
+        match = next((each for each in waiting if ids & _identity(each)), None)
+        if match is None:
+            items.append(item)
+            continue
+        waiting.remove(match)
+        items.append(merged(item, match) if _is_container(match) else match)
+    return items + waiting
+
+
+def _identity(item: Any) -> frozenset[tuple[str, object]]:
+    """Return the ids of a struct; two structs match if they have an id in common."""
+    names = field_names(type(item))
+    found = ((name, getattr(item, name)) for name in _IDENTIFYING if name in names)
+    return frozenset((name, value) for name, value in found if value not in (None, ZERO_ID))
+
+
+def _is_container(item: Any) -> bool:
+    """Return True if the errors are in structs inside of this one."""
+    return any(
+        isinstance(value := getattr(item, name), (tuple, list))
+        and bool(value)
+        and bool(_identity(value[0]))
+        for name in field_names(type(item))
+    )

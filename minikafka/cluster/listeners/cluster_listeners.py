@@ -1,0 +1,159 @@
+"""The listeners of all brokers of a cluster, from its configs and arguments.
+
+The configs of a cluster often come from the server.properties of one broker. So the ports in
+`listeners` and `advertised.listeners` are those of broker 1, and further brokers use higher ones.
+"""
+
+from __future__ import annotations
+
+from itertools import count
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
+from minikafka.core.base.arguments import one_of
+from minikafka.core.base.config import BrokerConfig
+
+__all__ = ["ClusterListeners", "listeners_at", "listeners_of", "security_protocol"]
+
+_PORT_MAX = 65_535
+_PROTOCOLS = ("plaintext", "ssl", "sasl_plaintext", "sasl_ssl")
+
+
+class ClusterListeners(Struct, frozen=True):
+    """The listeners of a cluster for clients.
+
+    Args:
+        first: those of broker 1; port 0 picks free ports.
+        step: how much higher the ports of each further broker are.
+    """
+
+    first: tuple[ClientListener, ...]
+    step: int = 1
+
+    def of(self, broker: int) -> tuple[ClientListener, ...]:
+        """Return the listeners of a broker."""
+        above = (broker - 1) * self.step
+        return tuple(
+            replace(
+                each,
+                port=each.port and each.port + above,
+                advertised_port=each.advertised_port and each.advertised_port + above,
+            )
+            for each in self.first
+        )
+
+
+def security_protocol(text: str | None) -> str:
+    """Return Kafka's name of a security protocol; None is PLAINTEXT.
+
+    Raises:
+        ValueError: there is no such protocol.
+
+    >>> security_protocol("sasl_ssl")
+    'SASL_SSL'
+    """
+    if text is None:
+        return "PLAINTEXT"
+    return one_of("security", text, _PROTOCOLS).upper()
+
+
+def listeners_of(
+    config: BrokerConfig,
+    brokers: int,
+    host: str | None = None,
+    port: int | None = None,
+    advertised_host: str | None = None,
+    security: str | None = None,
+) -> ClusterListeners:
+    """Return the listeners of a cluster.
+
+    Args:
+        config: the listeners are those of `listeners`, unless `host` or `port` is given; see
+            `listeners_at`. `advertised.listeners` applies in any case.
+        host: address of the only listener; the default is 127.0.0.1.
+        port: port of the only listener of broker 1; the default is a free one.
+        advertised_host: replaces the hosts in `advertised.listeners`.
+        security: protocol of the only listener.
+
+    Raises:
+        ConfigError: the configs are malformed or contradict each other.
+        ValueError: a broker would get an invalid port, or `security` is no protocol or
+            contradicts `listeners`.
+    """
+    protocol = security_protocol(security)
+    if security is not None and "listeners" in config.explicit:
+        raise ValueError(
+            "give security or the config `listeners`, not both: listener.security.protocol.map "
+            "sets the protocol of each listener"
+        )
+    listeners: tuple[ClientListener, ...] = ()
+    if any(name in config.explicit for name in LISTENER_CONFIGS):
+        from minikafka.core.base.config_listeners import client_listeners
+
+        listeners = client_listeners(config.explicit, advertised_host)
+    if not listeners or "listeners" not in config.explicit or (host, port) != (None, None):
+        listeners = listeners_at(host, port, listeners, advertised_host, protocol)
+    found = ClusterListeners(listeners, _step(listeners, brokers))
+    _check_ports(found, brokers)
+    return found
+
+
+def listeners_at(
+    host: str | None,
+    port: int | None,
+    configured: tuple[ClientListener, ...],
+    advertised_host: str | None,
+    protocol: str = "PLAINTEXT",
+) -> tuple[ClientListener, ...]:
+    """Return the listeners of a broker whose address comes from an option.
+
+    The broker has one listener. But if a configured one has TLS or SASL, all of them stay: the
+    first one gets the port, and the others get free ports.
+
+    Args:
+        host: None is 127.0.0.1.
+        port: None is a free port.
+        configured: the first one has the name and the address that clients get.
+        advertised_host: host that clients get if nothing is configured.
+        protocol: security of the listener if nothing is configured, and its name.
+    """
+    host = "127.0.0.1" if host is None else host
+    first = next((each for each in configured if each.is_advertised), None)
+    if first is None:
+        return (
+            ClientListener(host, port or 0, advertised_host, name=protocol, protocol=protocol),
+        )
+    moved = replace(first, host=host, port=port or 0)
+    if protocol != "PLAINTEXT":
+        return (replace(moved, protocol=protocol),)
+    if all(each.protocol == "PLAINTEXT" for each in configured):
+        return (moved,)
+    return tuple(
+        moved if each is first else replace(each, host=host, port=0) for each in configured
+    )
+
+
+def _step(listeners: tuple[ClientListener, ...], brokers: int) -> int:
+    """Return 1, or more if the next port of one listener would be a port of another one."""
+    bound = {each.port for each in listeners if each.port}
+    advertised = {each.advertised_port for each in listeners if each.advertised_port}
+    return next(
+        step
+        for step in count(1)
+        if all(
+            len({port + step * above for port in ports for above in range(brokers)})
+            == len(ports) * brokers
+            for ports in (bound, advertised)
+        )
+    )
+
+
+def _check_ports(listeners: ClusterListeners, brokers: int) -> None:
+    highest = _PORT_MAX - (brokers - 1) * listeners.step
+    for each in listeners.first:
+        for name, port in (("port", each.port), ("the advertised port", each.advertised_port)):
+            if not 0 <= port <= highest:
+                message = f"{name} must be between 0 and {highest} for {brokers} brokers"
+                raise ValueError(f"{message}, not {port}")

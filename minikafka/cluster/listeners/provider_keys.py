@@ -1,0 +1,161 @@
+"""The public keys of an OAuth provider, from a file or from its URL.
+
+Counterparts: JwksFileVerificationKeyResolver, RefreshingHttpsJwks; KIP-768.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+from urllib.parse import urlsplit
+
+from minikafka.core.base.config import ConfigError
+from minikafka.core.base.properties import decoded_text
+from minikafka.core.security.listener_configs import ListenerConfigs
+from minikafka.core.security.sasl.bearer_tokens import SignatureCheck, UnknownKey
+from minikafka.core.security.sasl.login_modules import login_module
+
+if TYPE_CHECKING:
+    import ssl
+
+    from minikafka.broker.broker import Broker
+
+__all__ = ["KEY_SET", "ProviderKeys", "path_of_url"]
+
+logger = logging.getLogger(__name__)
+
+KEY_SET = "sasl.oauthbearer.jwks.endpoint.url"
+_TIMEOUT_S = 10.0
+_BYTES_MAX = 1 << 20
+_PAUSE_MS_MIN = 1000
+"""Tokens with unknown keys cause at most one request in this time."""
+
+
+def path_of_url(url: str) -> Path:
+    """Return the path of a `file:` URL, also of one with a drive of Windows (RFC 8089)."""
+    from urllib.request import url2pathname
+
+    return Path(url2pathname(urlsplit(url).path))
+
+
+class ProviderKeys:
+    """The key set of one listener.
+
+    A file is read at each login. A URL is read periodically, and after a token with an unknown key.
+    As in Kafka, that token is rejected, and the client's next attempt meets the new keys.
+
+    Args:
+        broker: returns the running broker.
+
+    Raises:
+        ConfigError: the URL is invalid, or the truststore for it cannot be read.
+    """
+
+    def __init__(
+        self, url: str, configs: ListenerConfigs, broker: Callable[[], Broker]
+    ) -> None:
+        self._url, self._broker = url, broker
+        scheme = url.partition(":")[0].lower()
+        if scheme not in ("file", "http", "https"):
+            raise ConfigError(f"{KEY_SET} must begin with https:, http: or file:, not {url}")
+        self._is_file = scheme == "file"
+        self._context = _provider_context(configs) if scheme == "https" else None
+        self._period_ms = configs.whole(
+            "sasl.oauthbearer.jwks.endpoint.refresh.ms", "OAUTHBEARER"
+        )
+        self._data: bytes | None = None
+        self._check: SignatureCheck | None = None
+        self._next_request_ms: int | None = None
+
+    async def load(self) -> None:
+        """Read the keys; raise ConfigError if they cannot be read or used."""
+        if self._is_file:
+            self._take(self._read())
+        else:
+            # The provider may be a server in the same event loop.
+            self._take(await asyncio.get_running_loop().run_in_executor(None, self._read))
+
+    async def keep_current(self) -> None:
+        """Read a URL again after each period of the broker's clock, until the broker stops."""
+        while not self._is_file:
+            await self._broker().purgatory.pause(max(self._period_ms, _PAUSE_MS_MIN))
+            await self._load_again()
+
+    def check(self, header: dict[str, Any], signed: bytes, signature: bytes) -> None:
+        """Check a signature; see `SignatureCheck`."""
+        try:
+            if self._is_file:
+                self._take(self._read())
+        except ConfigError as error:
+            logger.warning("the former keys stay in use: %s", error)
+        assert self._check is not None
+        try:
+            self._check(header, signed, signature)
+        except UnknownKey:
+            broker = self._broker()
+            now_ms = broker.clock.monotonic_ms()
+            is_due = self._next_request_ms is None or now_ms >= self._next_request_ms
+            if is_due and not self._is_file:
+                self._next_request_ms = now_ms + _PAUSE_MS_MIN
+                broker.work.spawn(self._load_again())
+            raise
+
+    async def _load_again(self) -> None:
+        try:
+            await self.load()
+        except ConfigError as error:
+            logger.warning("the former keys stay in use: %s", error)
+
+    def _take(self, data: bytes) -> None:
+        from minikafka.core.security.sasl.json_web_keys import signature_check
+
+        if data == self._data:
+            return
+        try:
+            self._check, self._data = signature_check(decoded_text(data)), data
+        except ValueError as error:
+            hint = "; use the jwks_uri that it names" if b'"jwks_uri"' in data else ""
+            raise ConfigError(f"{KEY_SET}={self._url}: {error}{hint}") from error
+
+    def _read(self) -> bytes:
+        from http.client import HTTPException
+
+        try:
+            if self._is_file:
+                return path_of_url(self._url).read_bytes()
+            return _download(self._url, self._context)
+        except (OSError, ValueError, HTTPException) as error:
+            cause = error if hasattr(error, "code") else getattr(error, "reason", None) or error
+            reason = " ".join(str(getattr(cause, "strerror", None) or cause).split())
+            fix = "" if self._is_file else "; start the provider, or name a file: with its keys"
+            if "CERTIFICATE_VERIFY_FAILED" in reason:
+                fix = '; add ssl.truststore.location="..." to the JAAS options of OAUTHBEARER'
+            raise ConfigError(f"cannot read {KEY_SET}={self._url}: {reason}{fix}") from error
+
+
+def _provider_context(configs: ListenerConfigs) -> ssl.SSLContext:
+    """Return the TLS settings for the provider: as in Kafka, the `ssl.*` options of JAAS."""
+    from minikafka.broker.net.tls.client_context import client_context
+
+    text = configs.own_text("sasl.jaas.config", "OAUTHBEARER")
+    options = {} if text is None else login_module(text).options
+    return client_context(ListenerConfigs("PROVIDER", (options,)))
+
+
+def _download(url: str, context: ssl.SSLContext | None) -> bytes:
+    from urllib import error, request
+
+    # Java ignores the proxies of the environment, too.
+    opener = request.build_opener(
+        request.ProxyHandler({}), request.HTTPSHandler(context=context)
+    )
+    try:
+        with opener.open(url, timeout=_TIMEOUT_S) as response:
+            data: bytes = response.read(_BYTES_MAX)
+    except error.HTTPError as refusal:
+        refusal.close()
+        raise
+    return data

@@ -1,0 +1,66 @@
+"""Keeps the ports of brokers that are down.
+
+A broker gets a free port from the system. While the broker is down, the system could give the port
+to another process, or to the outgoing connection of a client. Then the broker could not start again.
+So a socket that never listens stays bound to the port.
+
+Only Linux lets a second socket listen there (SO_REUSEADDR). Elsewhere nothing is reserved.
+"""
+
+from __future__ import annotations
+
+import socket
+import sys
+
+from msgspec.structs import replace
+
+from minikafka.broker.net.socket_server import all_interfaces
+from minikafka.core.base.addresses import ClientListener
+
+__all__ = ["ReservedPorts"]
+
+
+class ReservedPorts:
+    """The ports that the brokers of one cluster got from the system."""
+
+    def __init__(self) -> None:
+        self._sockets: list[socket.socket] = []
+
+    def reserve(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
+        """Return the listeners of a new broker, with a reserved port for each port 0.
+
+        Port 0 stays if none can be reserved.
+        """
+        return tuple(each if each.port else self._reserved(each) for each in listeners)
+
+    def _reserved(self, listener: ClientListener) -> ClientListener:
+        bound = _bind(listener.host) if sys.platform == "linux" else None
+        if bound is None:
+            return listener
+        self._sockets.append(bound)
+        return replace(listener, port=bound.getsockname()[1])
+
+    def release(self) -> None:
+        """Give up all ports."""
+        sockets, self._sockets = self._sockets, []
+        for bound in sockets:
+            bound.close()
+
+
+def _bind(host: str) -> socket.socket | None:
+    """Return a socket with a free port, or None if `host` is a name or cannot be bound."""
+    try:
+        if host in ("", "::"):
+            return all_interfaces(0)
+        family = socket.AF_INET6 if ":" in host else socket.AF_INET
+        socket.inet_pton(family, host)
+    except (OSError, ValueError):
+        return None
+    bound = socket.socket(family)
+    bound.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    try:
+        bound.bind((host, 0))
+    except OSError:
+        bound.close()
+        return None
+    return bound

@@ -1,0 +1,225 @@
+"""Lets only authenticated clients of a listener send requests.
+
+The handlers of SaslHandshake and SaslAuthenticate do the authentication itself, and this module
+decides which requests reach them. It also handles tokens that old clients send without a request
+around them (KIP-43).
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Mapping
+from functools import partial
+from types import MappingProxyType
+
+from minikafka.broker.broker import Broker
+from minikafka.broker.net.connection import LENGTH, Connection, FrameHandler, Slot
+from minikafka.cluster.listeners.bearer_token_rules import key_set_url, token_rules
+from minikafka.cluster.listeners.provider_keys import ProviderKeys
+from minikafka.core.base.config import BrokerConfig, ConfigError
+from minikafka.core.base.java_hash import java_hash
+from minikafka.core.base.seeds import Generator
+from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
+from minikafka.core.security.sasl.bearer_tokens import (
+    BearerUser,
+    TokenRejected,
+    TokenRules,
+    check_signed,
+    check_unsecured,
+)
+from minikafka.core.security.sasl.exchange import AuthenticationRefused, SaslExchange
+from minikafka.core.security.sasl.login_modules import login_module
+from minikafka.core.security.sasl.oauth_exchange import OauthExchange
+from minikafka.core.security.sasl.plain_exchange import PlainExchange
+from minikafka.core.security.sasl.sasl_session import SaslRequest, SaslSession
+from minikafka.core.security.sasl.scram_exchange import (
+    SCRAM_MECHANISMS,
+    ScramAccount,
+    ScramExchange,
+)
+from minikafka.core.wire.versions import SERVED, ApiKey
+
+__all__ = ["SaslListener"]
+
+logger = logging.getLogger(__name__)
+
+_REQUESTS: Mapping[int, SaslRequest] = MappingProxyType(
+    {
+        ApiKey.API_VERSIONS: SaslRequest.API_VERSIONS,
+        ApiKey.SASL_HANDSHAKE: SaslRequest.HANDSHAKE,
+        ApiKey.SASL_AUTHENTICATE: SaslRequest.AUTHENTICATE,
+    }
+)
+_SALT_LENGTH = 16
+_JAAS = "sasl.jaas.config"
+_SIZE_MAX = "sasl.server.max.receive.size"
+
+
+def _java_order(text: str) -> int:
+    """Return the bucket of a text in a small Java HashSet; responses sort mechanisms by it."""
+    value = java_hash(text) & 0xFFFFFFFF
+    return (value ^ value >> 16) % 16
+
+
+class SaslListener:
+    """The SASL mechanisms of a listener, and the frames of its connections.
+
+    Args:
+        configs: returns the present configs of the listener.
+        broker: returns the running broker.
+        handler: receives the requests that are allowed.
+        chance: draws nonces.
+        link_users: for the listener for brokers, the passwords of SCRAM by name: brokers log in
+            before they have the metadata. None for other listeners.
+    """
+
+    def __init__(
+        self,
+        configs: Callable[[], ListenerConfigs],
+        broker: Callable[[], Broker],
+        handler: FrameHandler,
+        chance: Generator,
+        link_users: Mapping[str, str] | None = None,
+    ) -> None:
+        self._link_users = link_users
+        self._keys: ProviderKeys | None = None
+        self._passwords: Mapping[str, str] = {}
+        self._rules: TokenRules | None = None
+        self._configs = configs
+        self._broker = broker
+        self._handler = handler
+        self._chance = chance
+
+    async def load_keys(self, listener: str, config: BrokerConfig) -> None:
+        """Read the key set, if there is one, before the broker starts.
+
+        Raises:
+            ConfigError: it cannot be read.
+        """
+        configs = ListenerConfigs(listener, (config.explicit,))
+        url = key_set_url(configs)
+        if url is not None and "OAUTHBEARER" in configs.items("sasl.enabled.mechanisms"):
+            self._keys = ProviderKeys(url, configs, self._broker)
+            await self._keys.load()
+
+    def begin(self) -> None:
+        """Read the users, and keep the key set current while the broker runs."""
+        for mechanism in self.mechanisms():
+            self._read_logins(mechanism)
+        if self._keys is not None:
+            self._broker().work.spawn(self._keys.keep_current())
+
+    # the frames
+
+    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+        """Pass on a frame, unless the client must authenticate first."""
+        session, broker = connection.session, self._broker()
+        assert isinstance(session, SaslSession)
+        now_ms = broker.clock.monotonic_ms()
+        if not session.is_complete and len(frame) > self._configs().whole(_SIZE_MAX):
+            self._refuse(slot, f"it sent {len(frame)} bytes before its login; see {_SIZE_MAX}")
+            return
+        if session.takes_raw_tokens:
+            self._on_token(bytes(frame), session, slot)
+            return
+        key, version = int.from_bytes(frame[:2]), int.from_bytes(frame[2:4])
+        request = _REQUESTS.get(key, SaslRequest.OTHER)
+        is_served = key in SERVED and version <= SERVED[key].max
+        if session.admits(request, now_ms, is_served=is_served):
+            self._handler.on_frame(frame, connection, slot)
+        elif session.has_expired(now_ms):
+            # As in Kafka, clients that do not authenticate again in time just lose the connection.
+            slot.close()
+        else:
+            name = SERVED[key].name if key in SERVED else str(key)
+            self._refuse(
+                slot, f"Unexpected Kafka request of type {name} during SASL handshake."
+            )
+
+    def _on_token(self, token: bytes, session: SaslSession, slot: Slot) -> None:
+        clock = self._broker().clock
+        try:
+            response, _ = session.authenticate(token, clock.monotonic_ms(), clock.wall_ms())
+        except AuthenticationRefused as error:
+            self._refuse(slot, str(error))
+        else:
+            slot.answer([LENGTH.pack(len(response)) + response])
+
+    def _refuse(self, slot: Slot, reason: str) -> None:
+        """Close a connection after the delay that slows down guessing."""
+
+        async def close() -> None:
+            await broker.purgatory.pause(delay_ms)
+            slot.refuse(reason)
+
+        broker = self._broker()
+        delay_ms = self._configs().whole("connection.failed.authentication.delay.ms")
+        broker.work.spawn(close())
+
+    # the mechanisms
+
+    def mechanisms(self) -> tuple[str, ...]:
+        """Return the names of the enabled mechanisms that minikafka has."""
+        enabled = self._configs().items("sasl.enabled.mechanisms")
+        return tuple(sorted((each for each in enabled if each in MECHANISMS), key=_java_order))
+
+    def session_ms_max(self, mechanism: str) -> int:
+        """Return for how long a client is authenticated; 0 if there is no limit."""
+        if self._link_users is not None:
+            # The logins of brokers do not change while they run.
+            return 0
+        return self._configs().whole("connections.max.reauth.ms", mechanism)
+
+    def exchange(self, mechanism: str) -> SaslExchange:
+        """Return a new exchange of an enabled mechanism."""
+        self._read_logins(mechanism)
+        if mechanism == "PLAIN":
+            return PlainExchange(self._passwords)
+        if mechanism == "OAUTHBEARER":
+            return OauthExchange(self._bearer)
+        find = partial(self._scram_account, SCRAM_MECHANISMS[mechanism])
+        return ScramExchange(mechanism, find, self._chance, self._broker().config.release)
+
+    def _read_logins(self, mechanism: str) -> None:
+        """Apply the present configs; keep the former ones if a change has made them invalid."""
+        configs = self._configs()
+        try:
+            if mechanism == "PLAIN":
+                text = configs.own_text(_JAAS, mechanism)
+                self._passwords = {} if text is None else login_module(text).passwords
+            elif mechanism == "OAUTHBEARER":
+                is_ready = self._keys is not None or key_set_url(configs) is None
+                release = self._broker().config.release
+                self._rules = token_rules(configs, release) if is_ready else None
+        except ConfigError as error:
+            logger.warning("%s keeps its former logins: %s", mechanism, error)
+
+    def _bearer(self, token: str, wall_ms: int) -> BearerUser:
+        try:
+            if self._rules is None:
+                raise TokenRejected("OAUTHBEARER was not enabled when the broker started")
+            if self._keys is None:
+                return check_unsecured(token, self._rules, wall_ms)
+            return check_signed(token, self._rules, wall_ms, self._keys.check)
+        except TokenRejected as error:
+            # The client gets no reason.
+            logger.info("rejected an OAuth token: %s", error)
+            raise
+
+    def _scram_account(self, mechanism: int, name: str, is_token: bool) -> ScramAccount | None:
+        image = self._broker().image
+        if self._link_users and name in self._link_users and not is_token:
+            from minikafka.core.metadata.scram_credentials import scram_credential
+
+            salt, password = (
+                self._chance.randbytes(_SALT_LENGTH),
+                self._link_users[name].encode(),
+            )
+            return ScramAccount(name, scram_credential(mechanism, password, salt))
+        if is_token:
+            from minikafka.core.metadata.delegation_tokens import token_account
+
+            salt = self._chance.randbytes(_SALT_LENGTH)
+            return token_account(image, name, mechanism, salt)
+        found = image.scram_credentials.get((name, mechanism))
+        return None if found is None else ScramAccount(name, found)

@@ -1,0 +1,217 @@
+"""Protects the connections of a listener with TLS or SASL."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+import re
+from collections.abc import Callable, Mapping
+from functools import partial
+from typing import TYPE_CHECKING
+
+from minikafka.broker.broker import Broker
+from minikafka.broker.net.connection import Connection, FrameHandler, Slot
+from minikafka.core.base.addresses import ClientListener
+from minikafka.core.base.config import BrokerConfig, ConfigError
+from minikafka.core.base.principal import Principal
+from minikafka.core.base.seeds import Generator
+from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
+from minikafka.core.security.listener_configs import ListenerConfigs
+from minikafka.core.security.sasl.sasl_session import SaslSession
+from minikafka.core.security.session import Session
+
+if TYPE_CHECKING:
+    import ssl
+
+    from minikafka.cluster.listeners.sasl_listener import SaslListener
+
+__all__ = ["SecureListener"]
+
+logger = logging.getLogger(__name__)
+
+_OF_TLS = (
+    "ssl.keystore.location",
+    "ssl.keystore.password",
+    "ssl.keystore.key",
+    "ssl.keystore.certificate.chain",
+    "ssl.key.password",
+    "ssl.truststore.location",
+    "ssl.truststore.password",
+    "ssl.truststore.certificates",
+    "ssl.cipher.suites",
+    "ssl.client.auth",
+    "ssl.enabled.protocols",
+)
+_FILES = ("ssl.keystore.location", "ssl.truststore.location")
+_PLACEHOLDER = re.compile(r"\$\{[^}:]*+:[^}]*+\}")
+_OF_BROKERS = (Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+
+
+class _BrokersOnly:
+    """Passes on the requests of users who may act as a broker, and those of the login."""
+
+    def __init__(self, broker: Callable[[], Broker], handler: FrameHandler) -> None:
+        self._broker, self._handler = broker, handler
+
+    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+        session, authorizer = connection.session, self._broker().authorizer
+        logs_in = isinstance(session, SaslSession) and not session.is_complete
+        user = session.principal
+        if (
+            logs_in
+            or authorizer is None
+            or authorizer.allows(user, connection.peer_host, *_OF_BROKERS)
+        ):
+            self._handler.on_frame(frame, connection, slot)
+        else:
+            slot.refuse(f"{user} lacks ClusterAction; add the users of brokers to super.users")
+
+
+class SecureListener:
+    """The security of one listener.
+
+    Each new connection gets the present configs, also those that were changed with
+    `kafka-configs`. A replaced keystore takes effect, too.
+
+    Args:
+        broker: returns the running broker.
+        handler: receives the requests of authenticated clients.
+        chance: draws nonces of SASL.
+        link_users: for the listener for brokers, the passwords of SCRAM by name; otherwise None.
+
+    Attributes:
+        handler: receives all frames of the listener.
+        certificate_has_ended: True closes new connections, as clients do if the certificate has
+            expired.
+    """
+
+    def __init__(
+        self,
+        listener: ClientListener,
+        broker: Callable[[], Broker],
+        handler: FrameHandler,
+        chance: Generator,
+        link_users: Mapping[str, str] | None = None,
+    ) -> None:
+        if link_users is not None:
+            handler = _BrokersOnly(broker, handler)
+        self._ignored: list[str] = []
+        self._listener = listener
+        self._broker = broker
+        self._sasl: SaslListener | None = None
+        if listener.protocol.startswith("SASL_"):
+            from minikafka.cluster.listeners.sasl_listener import SaslListener
+
+            self._sasl = SaslListener(
+                lambda: self._configs, broker, handler, chance, link_users
+            )
+        self.handler: FrameHandler = self._sasl or handler
+        self._has_tls = listener.protocol in ("SSL", "SASL_SSL")
+        self._context: ssl.SSLContext | None = None
+        self._context_of: object = None
+        self.certificate_has_ended = False
+
+    @property
+    def _configs(self) -> ListenerConfigs:
+        image = self._broker().image
+        static = image.static_config
+        dynamic = image.broker_overrides(static.node_id)
+        # DIVERGENCE(config-providers): the text of a placeholder must not become a password.
+        ignored = [name for name, text in dynamic.items() if _PLACEHOLDER.search(text)]
+        if ignored and ignored != self._ignored:
+            logger.warning(
+                "config providers fill in static configs only; ignored: %s", ", ".join(ignored)
+            )
+        self._ignored = ignored
+        usable = {name: text for name, text in dynamic.items() if name not in ignored}
+        return ListenerConfigs(self._listener.name, (usable, static.explicit))
+
+    async def load_keys(self, config: BrokerConfig) -> None:
+        """Read the keys of an OAuth provider; see `SaslListener.load_keys`."""
+        if self._sasl is not None:
+            await self._sasl.load_keys(self._listener.name, config)
+
+    def check(self) -> None:
+        """Read the certificates and the users, before the first client connects.
+
+        Raises:
+            ConfigError: the certificates cannot be used.
+        """
+        if self._has_tls:
+            self._tls_context()
+        if self._sasl is not None:
+            self._sasl.begin()
+
+    def protect(self, connection: Connection) -> asyncio.BaseProtocol:
+        """Return the protocol for the socket of a new connection."""
+        if self.certificate_has_ended:
+            connection.refuse("it does not accept a certificate that has ended")
+            return connection
+        if self._sasl is not None:
+            connection.session = SaslSession(self._sasl, connection.end)
+        if not self._has_tls:
+            return connection
+        from minikafka.broker.net.tls.tls_transport import TlsTransport
+
+        return TlsTransport(
+            self._tls_context(), connection, partial(self._identify, connection)
+        )
+
+    def _tls_context(self) -> ssl.SSLContext:
+        """Return the settings for new connections; the former ones if the present are invalid."""
+        configs = self._configs
+        present = (
+            *map(configs.text, _OF_TLS),
+            *(_changed_ns(configs.text(each)) for each in _FILES),
+        )
+        if present != self._context_of:
+            from minikafka.broker.net.tls.server_context import server_context
+
+            try:
+                self._context = server_context(configs, self._listener.protocol)
+            except ConfigError as error:
+                if self._context is None:
+                    raise
+                logger.warning(
+                    "listener %s keeps its certificate: %s", self._listener.name, error
+                )
+            self._context_of = present
+        assert self._context is not None
+        return self._context
+
+    def _identify(self, connection: Connection, tls: ssl.SSLObject) -> None:
+        """Check the result of a handshake, and set the user if the client has a certificate."""
+        from minikafka.broker.net.tls.server_context import has_expired, suite_is_enabled
+
+        suite = (tls.cipher() or ("",))[0]
+        if not suite_is_enabled(suite, self._configs):
+            connection.refuse(f"TLS failed: ssl.cipher.suites does not have {suite}")
+            return
+        if has_expired(tls, self._broker().clock.wall_ms()):
+            connection.refuse("TLS failed: its certificate has expired by the cluster's clock")
+            return
+        certificate = tls.getpeercert(binary_form=True)
+        if certificate is None or self._listener.protocol != "SSL":
+            return
+        from minikafka.core.security.tls.certificate_names import (
+            NoMatchingRule,
+            distinguished_name,
+            mapped_name,
+        )
+
+        rules = self._configs.text("ssl.principal.mapping.rules") or "DEFAULT"
+        try:
+            name = mapped_name(distinguished_name(certificate), rules)
+        except NoMatchingRule as error:
+            connection.refuse(str(error))
+        else:
+            connection.session = Session(Principal(name))
+
+
+def _changed_ns(path: str | None) -> int:
+    """Return when a file was changed; 0 if there is none."""
+    try:
+        return os.stat(path).st_mtime_ns if path else 0
+    except OSError:
+        return 0

@@ -1,0 +1,207 @@
+"""The settings with which each Kafka client connects to a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any, Literal, TypeAlias
+
+from msgspec import Struct
+
+from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.core.base.arguments import one_of
+from minikafka.core.security.sasl.bearer_tokens import unsecured_token
+from minikafka.core.security.sasl.login_modules import LoginModule, module_name
+
+__all__ = ["ClientAccess", "ClientLibrary", "client_settings"]
+
+_OAUTH = "OAUTHBEARER"
+_TOKEN_S = 3600
+
+ClientLibrary: TypeAlias = Literal[
+    "aiokafka", "confluent-kafka", "kafka-python", "java", "kafkajs"
+]
+
+
+class ClientAccess(Struct, frozen=True):
+    """How a client reaches a listener.
+
+    Args:
+        servers: addresses, comma separated.
+        protocol: Kafka's name of it, for example SASL_SSL.
+        ca_file: certificate of the authority that the client trusts; None is the system's.
+        client_file: key and certificate of the client, if the brokers ask for one.
+        mechanism: of SASL.
+        user: name and password; None if the client must add its login.
+        clock: returns the time of the brokers, in ms since 1970.
+        lacks: the things that the client must add before it can log in.
+    """
+
+    servers: str
+    protocol: str = "PLAINTEXT"
+    ca_file: Path | None = None
+    client_file: Path | None = None
+    mechanism: str = "PLAIN"
+    user: tuple[str, str] | None = None
+    clock: Callable[[], int] = wall_ms
+    lacks: tuple[str, ...] = ()
+
+    @property
+    def lead_s(self) -> int:
+        """How far the clock of the brokers was advanced."""
+        return max(0, round((self.clock() - wall_ms()) / 1000))
+
+    @property
+    def has_sasl(self) -> bool:
+        """True if the client logs in with SASL."""
+        return self.protocol.startswith("SASL_")
+
+    @property
+    def has_tls(self) -> bool:
+        """True if the client speaks TLS."""
+        return self.protocol in ("SSL", "SASL_SSL")
+
+
+def client_settings(client: str, access: ClientAccess) -> dict[str, Any]:
+    """Return the settings of a client library, by the names that it has for them.
+
+    Raises:
+        ValueError: the library is unknown.
+    """
+    return _SETTINGS[one_of("client", client, tuple(_SETTINGS))](access)
+
+
+def _token(user: str, access: ClientAccess) -> str:
+    """Return an OAuth token for tests, which is valid for an hour of the brokers' clock."""
+    return unsecured_token(user, access.clock() + _TOKEN_S * 1000)
+
+
+def _lifetime_s(access: ClientAccess) -> int:
+    """Return the lifetime of tokens that a client makes with its own clock."""
+    return min(access.lead_s + _TOKEN_S, 2**31 - 1)
+
+
+def _python(access: ClientAccess) -> dict[str, Any]:
+    """Return the settings that aiokafka and kafka-python have in common."""
+    found: dict[str, Any] = {"bootstrap_servers": access.servers}
+    if access.protocol != "PLAINTEXT":
+        found["security_protocol"] = access.protocol
+    if access.has_sasl:
+        found["sasl_mechanism"] = access.mechanism
+    if access.user is not None and access.mechanism != _OAUTH:
+        found["sasl_plain_username"], found["sasl_plain_password"] = access.user
+    return found
+
+
+def _aiokafka(access: ClientAccess) -> dict[str, Any]:
+    found = _python(access)
+    if access.has_tls:
+        import ssl
+
+        context = ssl.create_default_context(cafile=access.ca_file)
+        if access.client_file is not None:
+            context.load_cert_chain(access.client_file)
+        found["ssl_context"] = context
+    if access.user is not None and access.mechanism == _OAUTH:
+        from aiokafka.abc import AbstractTokenProvider
+
+        user = access.user[0]
+
+        class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # it has no types
+            async def token(self) -> str:
+                return _token(user, access)
+
+        found["sasl_oauth_token_provider"] = Tokens()
+    return found
+
+
+def _kafka_python(access: ClientAccess) -> dict[str, Any]:
+    found = _python(access)
+    if access.has_tls and access.ca_file is not None:
+        found["ssl_cafile"] = str(access.ca_file)
+    if access.has_tls and access.client_file is not None:
+        found["ssl_certfile"] = str(access.client_file)
+    if access.user is not None and access.mechanism == _OAUTH:
+        try:
+            from kafka.net.sasl.oauth import AbstractTokenProvider
+        except ImportError:  # kafka-python 2
+            from kafka.sasl.oauth import AbstractTokenProvider
+
+        user = access.user[0]
+
+        class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # it has no types
+            def token(self) -> str:
+                return _token(user, access)
+
+        found["sasl_oauth_token_provider"] = Tokens()
+    return found
+
+
+def _librdkafka(access: ClientAccess) -> dict[str, Any]:
+    found: dict[str, Any] = {"bootstrap.servers": access.servers}
+    if access.protocol != "PLAINTEXT":
+        found["security.protocol"] = access.protocol
+    if access.has_tls and access.ca_file is not None:
+        found["ssl.ca.location"] = str(access.ca_file)
+    if access.has_tls and access.client_file is not None:
+        found["ssl.certificate.location"] = str(access.client_file)
+        found["ssl.key.location"] = str(access.client_file)
+    if access.has_sasl:
+        found["sasl.mechanism"] = access.mechanism
+    if access.user is not None and access.mechanism == _OAUTH:
+        lifetime = f" lifeSeconds={_lifetime_s(access)}" if access.lead_s else ""
+        found["enable.sasl.oauthbearer.unsecure.jwt"] = True
+        found["sasl.oauthbearer.config"] = f"principal={access.user[0]}{lifetime}"
+    elif access.user is not None:
+        found["sasl.username"], found["sasl.password"] = access.user
+    return found
+
+
+def _java(access: ClientAccess) -> dict[str, Any]:
+    found = {"bootstrap.servers": access.servers}
+    if access.protocol != "PLAINTEXT":
+        found["security.protocol"] = access.protocol
+    if access.has_tls and access.ca_file is not None:
+        found["ssl.truststore.type"] = "PEM"
+        found["ssl.truststore.location"] = str(access.ca_file)
+    if access.has_tls and access.client_file is not None:
+        found["ssl.keystore.type"] = "PEM"
+        found["ssl.keystore.location"] = str(access.client_file)
+    if access.has_sasl:
+        found["sasl.mechanism"] = access.mechanism
+    if access.user is not None:
+        options = dict(zip(("username", "password"), access.user, strict=True))
+        if access.mechanism == _OAUTH:
+            options = {"unsecuredLoginStringClaim_sub": access.user[0]}
+        if access.mechanism == _OAUTH and access.lead_s:
+            options["unsecuredLoginLifetimeSeconds"] = str(_lifetime_s(access))
+        found["sasl.jaas.config"] = LoginModule(module_name(access.mechanism), options).text
+    return found
+
+
+def _kafkajs(access: ClientAccess) -> dict[str, Any]:
+    """Return an object that can become JSON, so certificates are in it as text."""
+    found: dict[str, Any] = {"brokers": access.servers.split(",")}
+    if access.has_tls:
+        found["ssl"] = {}
+        if access.ca_file is not None:
+            found["ssl"]["ca"] = [access.ca_file.read_text()]
+        if access.client_file is not None:
+            text = access.client_file.read_text()
+            found["ssl"] |= {"key": text, "cert": text}
+    if access.user is not None:
+        if access.mechanism == _OAUTH:
+            raise ValueError("kafkajs takes a function: set sasl.oauthBearerProvider yourself")
+        user, password = access.user
+        mechanism = access.mechanism.lower()
+        found["sasl"] = {"mechanism": mechanism, "username": user, "password": password}
+    return found
+
+
+_SETTINGS: Mapping[str, Callable[[ClientAccess], dict[str, Any]]] = {
+    "aiokafka": _aiokafka,
+    "confluent-kafka": _librdkafka,
+    "kafka-python": _kafka_python,
+    "java": _java,
+    "kafkajs": _kafkajs,
+}

@@ -1,0 +1,286 @@
+"""The security of a cluster that its configs, `security=` and `users=` describe.
+
+DIVERGENCE(security-defaults): listeners get certificates and mechanisms that the configs lack.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+import socket
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from minikafka.cluster.security.client_settings import ClientAccess
+from minikafka.cluster.security.listener_logins import DEFAULT_USERS, ListenerLogins, LoginPlan
+from minikafka.cluster.security.unenforced_configs import refuse_unenforced, unread_configs
+from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener
+from minikafka.core.base.arguments import one_of
+from minikafka.core.base.config import NEWEST_RELEASE
+from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
+from minikafka.core.security.tls.certificate_names import check_rules
+
+if TYPE_CHECKING:
+    from minikafka.cluster.security.run_certificates import RunCertificates
+
+__all__ = ["ClusterSecurity"]
+
+_LOCAL_NAMES = ("localhost", "127.0.0.1", "::1")
+_OAUTH = "OAUTHBEARER"
+_KEYS = ("ssl.keystore.location", "ssl.keystore.key", "ssl.keystore.certificate.chain")
+_TRUSTED = ("ssl.truststore.location", "ssl.truststore.certificates")
+_CLIENT_AUTH = "ssl.client.auth"
+
+
+class ClusterSecurity:
+    """Checks the configs of listeners with TLS and SASL, and adds those that they lack.
+
+    Args:
+        listeners: for clients; those of broker 1.
+        given: the configs of the cluster.
+        users: passwords by name. None is `DEFAULT_USERS`, unless the configs name logins.
+        certificates: returns the certificates to use; the default are those of this process.
+        link: the listener for brokers, if it has a port and TLS or SASL.
+
+    Attributes:
+        configs: by Kafka's names; they replace the given ones.
+        users: the given ones or the default one.
+        scram_users: `users` and the brokers' own logins; empty if no listener has SASL.
+        logins: by name of each listener with SASL.
+        warnings: one line for each thing that protects less than it seems to.
+        ca_file: certificate of the authority that signed the brokers' certificate; None if the
+            cluster has a keystore of its own, or no TLS.
+
+    Raises:
+        ConfigError: a config is invalid, or cannot be enforced.
+        ValueError: `users` is empty, or no listener has users.
+    """
+
+    def __init__(
+        self,
+        listeners: tuple[ClientListener, ...],
+        given: Mapping[str, str],
+        users: Mapping[str, str] | None,
+        certificates: Callable[[], RunCertificates] | None = None,
+        *,
+        link: ClientListener | None = None,
+        release: str = NEWEST_RELEASE,
+    ) -> None:
+        self._given, self._certificates = given, certificates
+        self._made: RunCertificates | None = None
+        self._plan = LoginPlan(given, users)
+        self.link = link
+        self.configs: dict[str, str] = {}
+        self.logins: dict[str, ListenerLogins] = {}
+        self.ca_file: Path | None = None
+        opened = (*listeners, link) if link else listeners
+        self._certified = _certified_users(listeners, opened, users)
+        for each in opened:
+            if each.protocol != "PLAINTEXT":
+                refuse_unenforced(each, given)
+            if each.protocol.startswith("SASL_"):
+                self.logins[each.name] = self._plan.add(
+                    each.name, release, for_brokers=each is link
+                )
+        self.configs |= self._plan.configs
+        for each in opened:
+            if each.protocol.endswith("SSL"):
+                self._add_certificates(each)
+        self.users = self._plan.users
+        self.scram_users = self._plan.scram_users if self.logins else {}
+        self.warnings = self._warnings(opened)
+
+    def configs_of(self, listener: ClientListener) -> ListenerConfigs:
+        """Return the given and the added configs of a listener."""
+        return ListenerConfigs(listener.name, (self.configs, self._given))
+
+    def has_made_keys(self, listener: ClientListener) -> bool:
+        """Return True if the certificate of a listener is from the authority in `ca_file`."""
+        return self.configs_of(listener).own_name(_KEYS[0]) in self.configs
+
+    def access(
+        self,
+        listener: ClientListener,
+        servers: str,
+        *,
+        user: str | None = None,
+        mechanism: str | None = None,
+        clock: Callable[[], int] = wall_ms,
+    ) -> ClientAccess:
+        """Return how a client reaches a listener; `lacks` names what the client must add.
+
+        Args:
+            servers: addresses, comma separated.
+            user: the default is the first one.
+            mechanism: the default is the first one with which the user can log in.
+            clock: returns the time of the brokers, in ms since 1970.
+
+        Raises:
+            ValueError: there is no such user or mechanism.
+        """
+        if mechanism is not None:
+            mechanism = one_of("mechanism", mechanism, MECHANISMS)
+        access = ClientAccess(servers, listener.protocol, clock=clock)
+        if listener.name in self.logins:
+            access = self._with_login(access, self.logins[listener.name], user, mechanism)
+            user = None
+        if access.has_tls:
+            access = self._with_certificates(access, listener, user)
+        if user is not None and access.client_file is None:
+            raise ValueError(
+                f"the listener {listener.name} has no users, because it has no SASL and asks for "
+                f"no certificates of minikafka: give the cluster users, or {_CLIENT_AUTH}=required"
+            )
+        return access
+
+    def _with_login(
+        self, access: ClientAccess, logins: ListenerLogins, user: str | None, asked: str | None
+    ) -> ClientAccess:
+        users = {each: self._users_of(logins, each) for each in logins.modules}
+        usable = (each for each in users if (user in users[each] if user else users[each]))
+        mechanism = asked or next(usable, next(iter(users)))
+        # A test may ask for a login that fails, such as one with a mechanism that is not enabled.
+        known = {name: word for each in users.values() for name, word in each.items()}
+        known = self.scram_users | known if asked and mechanism not in users else known
+        access = replace(access, mechanism=mechanism)
+        if mechanism == _OAUTH and logins.is_signed:
+            if user is not None:
+                raise ValueError(
+                    "the listener needs signed tokens: get them from your provider"
+                )
+            return replace(access, lacks=("a token of the OAuth provider",))
+        name = user or next(iter(users.get(mechanism) or known), None)
+        if name is None:
+            return replace(access, lacks=(f"a login for {mechanism} in sasl.jaas.config",))
+        if name not in known:
+            raise ValueError(
+                f"there is no user {name!r}; the users are: {', '.join(known) or 'none'}"
+            )
+        return replace(access, user=(name, users.get(mechanism, {}).get(name, known[name])))
+
+    def _users_of(self, logins: ListenerLogins, mechanism: str) -> Mapping[str, str]:
+        """Return the passwords, by name, of the users who can log in with a mechanism."""
+        module = logins.modules[mechanism]
+        if mechanism != _OAUTH:
+            users = module.passwords if mechanism == "PLAIN" else self.scram_users
+            return {name: password for name, password in users.items() if name and password}
+        special = ("unsecuredValidatorPrincipalClaimName", "unsecuredValidatorRequiredScope")
+        if logins.is_signed or any(
+            module.options.get(each, "sub") != "sub" for each in special
+        ):
+            return {}
+        own = module.options.get("unsecuredLoginStringClaim_sub", next(iter(DEFAULT_USERS)))
+        return self.scram_users or {own: ""}
+
+    def _with_certificates(
+        self, access: ClientAccess, listener: ClientListener, user: str | None
+    ) -> ClientAccess:
+        configs = self.configs_of(listener)
+        if self.has_made_keys(listener):
+            access = replace(access, ca_file=self.ca_file)
+        else:
+            lacks = "a truststore with the authority of the brokers' certificate"
+            access = replace(access, lacks=(*access.lacks, lacks))
+        wanted = configs.client_auth(listener.protocol)
+        if wanted != "none" and configs.own_name(_TRUSTED[0]) in self.configs:
+            assert self._made is not None
+            if self._certified and user is not None and user not in self._certified:
+                known = ", ".join(self._certified)
+                raise ValueError(f"there is no user {user!r}; the users are: {known}")
+            name = user or next(iter(self._certified), None)
+            return replace(access, client_file=self._made.file_of(name, access.lead_s))
+        if wanted == "required":
+            return replace(access, lacks=(*access.lacks, "a keystore that the brokers trust"))
+        return access
+
+    def _add_certificates(self, listener: ClientListener) -> None:
+        configs = ListenerConfigs(listener.name, (self._given,))
+        if listener.protocol == "SSL":
+            check_rules(configs.text("ssl.principal.mapping.rules") or "DEFAULT")
+        if self._certified and listener is not self.link and not configs.is_set(_CLIENT_AUTH):
+            self.configs[configs.own_name(_CLIENT_AUTH)] = "required"
+        if any(map(configs.is_set, _KEYS)):
+            return
+        from minikafka.cluster.security.run_certificates import run_certificates
+
+        made = self._made = self._made or (self._certificates or run_certificates)()
+        hosts = {*_LOCAL_NAMES, socket.gethostname(), listener.advertised.host, listener.host}
+        self.ca_file = made.ca_file
+        added = {
+            "ssl.keystore.location": str(made.broker_file(hosts.difference(EVERY_INTERFACE))),
+            "ssl.keystore.type": "PEM",
+        }
+        if not any(map(configs.is_set, _TRUSTED)):
+            added |= {
+                "ssl.truststore.location": str(made.ca_file),
+                "ssl.truststore.type": "PEM",
+            }
+        self.configs |= {configs.own_name(name): text for name, text in added.items()}
+
+    def _warnings(self, listeners: tuple[ClientListener, ...]) -> list[str]:
+        found = []
+        mechanisms = {name: each.modules for name, each in self.logins.items()}
+        unread = unread_configs(self._given, listeners, mechanisms)
+        unread = [name for name in unread if not (name == JAAS_FILE and self._plan.uses_file)]
+        if unread:
+            opened = ", ".join(f"{each.name}:{each.protocol}" for each in listeners)
+            found.append(
+                f"these settings protect nothing, because no listener ({opened}) and no "
+                f"authorizer reads them: {', '.join(unread)}"
+            )
+        for each in listeners:
+            logins = self.logins.get(each.name)
+            if logins is not None and logins.lacking:
+                lacking = ", ".join(logins.lacking)
+                found.append(
+                    f"the listener {each.name} does not offer {lacking}, which minikafka lacks"
+                )
+            if logins is not None and not _is_loopback(each.host):
+                found += self._exposed(each, logins)
+        return found
+
+    def _exposed(self, listener: ClientListener, logins: ListenerLogins) -> list[str]:
+        """Return the warnings for a listener that other machines can reach."""
+        begin = f"other machines can reach the listener {listener.name}, and log in"
+        found = []
+        if self._plan.has_default_users and any(each != _OAUTH for each in logins.modules):
+            found.append(
+                f"{begin} as the default user app; name your own with --user or users="
+            )
+        if _OAUTH in logins.modules and not logins.is_signed:
+            found.append(
+                f"{begin} as any user with an unsigned token; set sasl.enabled.mechanisms "
+                f"without {_OAUTH}, or set sasl.oauthbearer.jwks.endpoint.url"
+            )
+        return found
+
+
+def _certified_users(
+    listeners: tuple[ClientListener, ...],
+    opened: tuple[ClientListener, ...],
+    users: Mapping[str, str] | None,
+) -> tuple[str, ...]:
+    """Return the users who log in with a certificate, because no listener for clients has SASL."""
+    if users is None:
+        return ()
+    if not users:
+        raise ValueError("users is empty: name a user, for example {'app': 'secret'}")
+    protocols = [each.protocol for each in listeners]
+    if "SSL" in protocols and not any(each.startswith("SASL_") for each in protocols):
+        return tuple(users)
+    if not any(each.protocol.startswith("SASL_") for each in opened):
+        raise ValueError(
+            "users need a listener with SASL or TLS: set security to sasl_plaintext"
+        )
+    return ()
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host.lower() == "localhost"

@@ -1,0 +1,114 @@
+"""Fills in placeholders such as `${env:PASSWORD}`, as Kafka's three config providers do.
+
+DIVERGENCE(config-providers): a placeholder without a value is an error. Counterparts:
+ConfigTransformer, EnvVarConfigProvider, FileConfigProvider, DirectoryConfigProvider; KIP-421,
+KIP-887, KIP-993.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Mapping
+from functools import partial
+from pathlib import Path
+
+from minikafka.core.base.config import ConfigError
+from minikafka.core.base.properties import decoded_text, parse_properties
+
+__all__ = ["PLACEHOLDER", "with_provided"]
+
+PLACEHOLDER = re.compile(r"\$\{([^}:]{0,200}+):(?:([^}:]*+):)?([^}]*+)\}")
+"""The name of the provider, the path if there is one, and the key."""
+
+_PROVIDERS = "config.providers"
+_PACKAGE = "org.apache.kafka.common.config.provider."
+_ENV, _FILE, _DIRECTORY = (
+    f"{_PACKAGE}{kind}ConfigProvider" for kind in ("EnvVar", "File", "Directory")
+)
+
+
+def with_provided(
+    config: Mapping[str, str], environment: Mapping[str, str], is_read: Callable[[str], bool]
+) -> dict[str, str]:
+    """Return the configs with the values of their placeholders.
+
+    Args:
+        is_read: returns False for the name of a config without effect, which stays as it is.
+
+    Raises:
+        ConfigError: a placeholder has no provider or no value.
+    """
+
+    def value(name: str, match: re.Match[str]) -> str:
+        try:
+            return _provided(config, environment, match[1], match[2] or "", match[3])
+        except OSError as error:
+            problem = f"cannot read {error.filename}: {error.strerror}"
+        except (ValueError, re.error) as error:
+            problem = str(error)
+        raise ConfigError(f"cannot fill in {' '.join(match[0].split())} in {name}: {problem}")
+
+    return {
+        name: PLACEHOLDER.sub(partial(value, name), text) if is_read(name) else text
+        for name, text in config.items()
+    }
+
+
+def _provided(
+    config: Mapping[str, str],
+    environment: Mapping[str, str],
+    provider: str,
+    path: str,
+    key: str,
+) -> str:
+    prefix = f"{_PROVIDERS}.{provider}"
+    kind = config.get(f"{prefix}.class", "").strip()
+    if not kind or provider not in map(str.strip, config.get(_PROVIDERS, "").split(",")):
+        likely = _FILE if "file" in provider else _DIRECTORY if path else _ENV
+        raise ValueError(
+            f"there is no such provider; write the value itself, or add {provider} to "
+            f"{_PROVIDERS} and set {prefix}.class, for example to {likely}"
+        )
+    if kind == _ENV:
+        pattern = config.get(f"{prefix}.param.allowlist.pattern", ".*")
+        if path:
+            raise ValueError(
+                f"Path is not supported for EnvVarConfigProvider, invalid value '{path}'"
+            )
+        if re.fullmatch(pattern, key) is None:
+            raise ValueError(f"{prefix}.param.allowlist.pattern does not allow {key}")
+        if key not in environment:
+            raise ValueError(f"the environment variable {key} is not set")
+        return environment[key]
+    if kind not in (_FILE, _DIRECTORY):
+        raise ValueError(
+            f"minikafka runs no Java classes such as {kind}; write the value itself, or use "
+            f"{_ENV}, {_FILE} or {_DIRECTORY}"
+        )
+    return _stored(kind, _allowed(path, config, f"{prefix}.param.allowed.paths"), key)
+
+
+def _stored(kind: str, path: Path, key: str) -> str:
+    if kind == _DIRECTORY:
+        if Path(key).name != key:
+            raise ValueError(f"{key} must be the name of a file directly in {path}")
+        return decoded_text((path / key).read_bytes())
+    values = parse_properties(path.read_bytes(), trim=False)
+    if key not in values:
+        raise ValueError(f"{path} has no setting {key}")
+    return values[key]
+
+
+def _allowed(path: str, config: Mapping[str, str], name: str) -> Path:
+    """Return the path, if the config `name` allows it."""
+    if not path:
+        raise ValueError("it must look like ${PROVIDER:PATH:KEY}")
+    if not config.get(name):
+        return Path(path)
+    plain = Path(os.path.normpath(path))
+    if not any(
+        plain.is_relative_to(os.path.normpath(each)) for each in config[name].split(",")
+    ):
+        raise ValueError(f"{name} does not allow {path}")
+    return plain

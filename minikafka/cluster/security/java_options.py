@@ -1,0 +1,57 @@
+"""Reads the options for Java in `KAFKA_OPTS`, and the JAAS file that they name."""
+
+from __future__ import annotations
+
+import os
+import shlex
+from collections.abc import Mapping
+from pathlib import Path
+
+from minikafka.cluster.listeners.provider_keys import path_of_url
+from minikafka.core.base.config import ConfigError
+from minikafka.core.base.config_own import ALLOWED_URLS, JAAS_FILE
+from minikafka.core.base.properties import decoded_text
+from minikafka.core.security.sasl.login_modules import LoginModule, jaas_sections
+
+__all__ = ["java_configs", "read_jaas_file"]
+
+
+def java_configs(environment: Mapping[str, str]) -> dict[str, str]:
+    """Return the system properties in `KAFKA_OPTS` that are configs here.
+
+    >>> java_configs({"KAFKA_OPTS": "-Xmx1g -Djava.security.auth.login.config=jaas.conf"})
+    {'java.security.auth.login.config': 'jaas.conf'}
+    """
+    found = _system_properties(environment)
+    return {name: found[name] for name in (JAAS_FILE, ALLOWED_URLS) if name in found}
+
+
+def read_jaas_file(location: str) -> dict[str, list[LoginModule]]:
+    """Return the login modules of a JAAS file, by the name of their section.
+
+    Args:
+        location: a path or a `file:` URL. Java allows `=` before it.
+
+    Raises:
+        ConfigError: the file cannot be read, or is malformed.
+    """
+    location = location.strip().removeprefix("=")
+    path = path_of_url(location) if location.startswith("file:") else Path(location)
+    try:
+        text = decoded_text(path.read_bytes())
+    except (OSError, ValueError) as error:
+        reason = error.strerror if isinstance(error, OSError) else error
+        raise ConfigError(f"cannot read {JAAS_FILE}={location}: {reason}") from error
+    known = {"/": os.sep, "user.dir": os.getcwd(), "user.home": os.path.expanduser("~")}
+    return jaas_sections(text, f"the JAAS file {path}", known | _system_properties(os.environ))
+
+
+def _system_properties(environment: Mapping[str, str]) -> dict[str, str]:
+    words = shlex.shlex(environment.get("KAFKA_OPTS", ""), posix=True)
+    # A backslash is a part of paths on Windows.
+    words.whitespace_split, words.commenters, words.escape = True, "", ""
+    try:
+        pairs = [word[2:].partition("=") for word in words if word.startswith("-D")]
+    except ValueError as error:
+        raise ConfigError("KAFKA_OPTS has a quotation mark without an end") from error
+    return {name: value for name, _, value in pairs}

@@ -1,0 +1,217 @@
+"""Decides which mechanisms and users the listeners with SASL have.
+
+The default user exists only if the configs name no user, no JAAS file and no key set. Counterpart:
+JaasContext.loadServerContext.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+
+from msgspec import Struct
+
+from minikafka.cluster.listeners.bearer_token_rules import key_set_url, token_rules
+from minikafka.cluster.listeners.provider_keys import KEY_SET
+from minikafka.cluster.security.java_options import read_jaas_file
+from minikafka.core.base.config import ConfigError
+from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
+from minikafka.core.security.sasl.login_modules import (
+    OAUTH_MODULE,
+    PLAIN_MODULE,
+    SCRAM_MODULE,
+    LoginModule,
+    login_module,
+    module_name,
+)
+from minikafka.core.security.sasl.scram_exchange import SCRAM_MECHANISMS
+
+__all__ = ["DEFAULT_USERS", "ListenerLogins", "LoginPlan"]
+
+DEFAULT_USERS: Mapping[str, str] = {"app": "secret"}
+"""The users of a cluster with SASL that names none, with their passwords."""
+
+_JAAS, _ENABLED = "sasl.jaas.config", "sasl.enabled.mechanisms"
+_OAUTH = "OAUTHBEARER"
+_SECTION = "KafkaServer"
+_NAMES_A_USER = re.compile(r"""[\s"'/](user_|username["']?\s*=)""")
+_ADD_USERS = "or name users with --user or users="
+
+
+class ListenerLogins(Struct, frozen=True):
+    """How clients log in at one listener.
+
+    Args:
+        modules: the login module of each enabled mechanism, in the order of `MECHANISMS`.
+        is_signed: True if OAuth tokens need a signature.
+        lacking: the enabled mechanisms that minikafka lacks.
+    """
+
+    modules: Mapping[str, LoginModule]
+    is_signed: bool
+    lacking: tuple[str, ...]
+
+
+class LoginPlan:
+    """The users of a cluster, and the configs that its listeners with SASL lack.
+
+    Args:
+        given: the configs of the cluster.
+        users: passwords by name, in addition to the users that the configs name.
+
+    Attributes:
+        configs: to add to the given ones, which they replace.
+        users: the users of PLAIN and SCRAM: the given ones or the default one.
+        scram_users: `users`, and the logins in the JAAS options of SCRAM.
+        has_default_users: True if `users` are `DEFAULT_USERS`.
+        uses_file: True if a listener has a section in the JAAS file.
+    """
+
+    def __init__(self, given: Mapping[str, str], users: Mapping[str, str] | None) -> None:
+        self._given = given
+        self._names_logins = any(
+            name == JAAS_FILE
+            or (name.endswith(KEY_SET) and text.strip())
+            or (name.endswith(_JAAS) and _NAMES_A_USER.search(text))
+            for name, text in given.items()
+        )
+        self.has_default_users = users is None and not self._names_logins
+        self.users = dict(DEFAULT_USERS if self.has_default_users else users or {})
+        self.scram_users = dict(self.users)
+        self.configs: dict[str, str] = {}
+        self.uses_file = False
+
+    def add(self, listener: str, release: str, *, for_brokers: bool = False) -> ListenerLogins:
+        """Return the logins of a listener, and add its configs.
+
+        Args:
+            for_brokers: True if only brokers use the listener.
+
+        Raises:
+            ConfigError: a setting is malformed, or a mechanism has no login module.
+        """
+        configs = ListenerConfigs(listener, (self._given,))
+        is_signed = key_set_url(configs) is not None
+        enabled = self._enabled(configs, listener, is_signed=is_signed)
+        modules = {}
+        for mechanism in (each for each in MECHANISMS if each in enabled):
+            module = self._module(configs, listener, mechanism)
+            if module is None:
+                self._check_without_module(configs, listener, mechanism, is_signed=is_signed)
+            is_complete = for_brokers and module is not None
+            module = module or LoginModule(module_name(mechanism), {})
+            if mechanism == "PLAIN":
+                own = [module.own_login] if module.own_login and not module.passwords else []
+                module = _with_users(module, dict(own) if is_complete else self.users)
+            if mechanism in SCRAM_MECHANISMS and module.own_login is not None:
+                self.scram_users.setdefault(*module.own_login)
+            if module.options:
+                self.configs[configs.own_name(_JAAS, mechanism)] = module.text
+            modules[mechanism] = module
+        if not modules:
+            raise ConfigError(
+                f"{_ENABLED} of the listener {listener} must have one of {', '.join(MECHANISMS)}; "
+                f"minikafka lacks {', '.join(enabled) or 'other mechanisms'}"
+            )
+        if _OAUTH in modules:
+            token_rules(ListenerConfigs(listener, (self.configs, self._given)), release)
+        lacking = tuple(each for each in enabled if each not in MECHANISMS)
+        return ListenerLogins(modules, is_signed, lacking)
+
+    def _enabled(
+        self, configs: ListenerConfigs, listener: str, *, is_signed: bool
+    ) -> Sequence[str]:
+        """Return the mechanisms that are set, or else those that have logins."""
+        if configs.is_set(_ENABLED):
+            return configs.items(_ENABLED)
+        if not self._names_logins:
+            self.configs[_ENABLED] = ",".join(MECHANISMS)
+            return MECHANISMS
+        found = [
+            each
+            for each in MECHANISMS
+            if (is_signed if each == _OAUTH else self.users)
+            or self._module(configs, listener, each)
+        ]
+        if not found:
+            raise self._without_users(configs, listener)
+        self.configs[configs.own_name(_ENABLED)] = ",".join(found)
+        return found
+
+    def _module(
+        self, configs: ListenerConfigs, listener: str, mechanism: str
+    ) -> LoginModule | None:
+        """Return the module in the listener's config, or else in the JAAS file."""
+        name = configs.own_name(_JAAS, mechanism)
+        if name in self._given:
+            module = login_module(self._given[name], name)
+            needed = module_name(mechanism)
+            if module.name != needed and (mechanism == "PLAIN" or module.name not in _KAFKAS):
+                raise ConfigError(
+                    f"{name} must begin with {needed}, not {module.name}: brokers run no other "
+                    "Java classes"
+                )
+            return module
+        found = [
+            each for each in self._section(listener) if each.name == module_name(mechanism)
+        ]
+        if not found:
+            return None
+        self.uses_file = True
+        # As in Kafka, the first module that has an option decides.
+        options = {
+            key: value for each in reversed(found) for key, value in each.options.items()
+        }
+        return LoginModule(found[0].name, options)
+
+    @cached_property
+    def _sections(self) -> Mapping[str, list[LoginModule]]:
+        return read_jaas_file(self._given[JAAS_FILE]) if JAAS_FILE in self._given else {}
+
+    def _section(self, listener: str) -> list[LoginModule]:
+        sections = self._sections
+        return sections.get(f"{listener.lower()}.{_SECTION}") or sections.get(_SECTION, [])
+
+    def _check_without_module(
+        self, configs: ListenerConfigs, listener: str, mechanism: str, *, is_signed: bool
+    ) -> None:
+        """Refuse a mechanism that would have no users, or would accept every user."""
+        if mechanism == _OAUTH and self._names_logins and not is_signed:
+            raise ConfigError(
+                f"the listener {listener} would accept OAuth tokens without a signature, for any "
+                f"user: set {KEY_SET}, or allow them with {configs.own_name(_JAAS, _OAUTH)}="
+                f"{OAUTH_MODULE} required;"
+            )
+        has_scram = mechanism in SCRAM_MECHANISMS and self._scram_is_possible(configs)
+        if mechanism != _OAUTH and not (self.users or has_scram or self._section(listener)):
+            raise self._without_users(configs, listener, mechanism)
+
+    def _scram_is_possible(self, configs: ListenerConfigs) -> bool:
+        """Return True if a client can log in by another mechanism, and create users of SCRAM."""
+        return any(configs.own_name(_JAAS, each) in self._given for each in MECHANISMS)
+
+    def _without_users(
+        self, configs: ListenerConfigs, listener: str, mechanism: str = "PLAIN"
+    ) -> ConfigError:
+        name = configs.own_name(_JAAS, mechanism)
+        fix = f"set {name}"
+        if JAAS_FILE in self._given:
+            fix = f"add {module_name(mechanism)} to a section {_SECTION} of {self._given[JAAS_FILE]}"
+        others = [each for each in self._given if each.endswith(_JAAS)]
+        instead = (
+            f" (the listener does not read {', '.join(others)} for that)" if others else ""
+        )
+        return ConfigError(
+            f"the listener {listener} has no users for {mechanism}{instead}: {fix}, {_ADD_USERS}"
+        )
+
+
+_KAFKAS = (PLAIN_MODULE, SCRAM_MODULE, OAUTH_MODULE)
+
+
+def _with_users(module: LoginModule, users: Mapping[str, str]) -> LoginModule:
+    """Return a module of PLAIN with further users; its own passwords take precedence."""
+    added = {f"user_{name}": password for name, password in users.items()}
+    return LoginModule(module.name, {**added, **module.options})

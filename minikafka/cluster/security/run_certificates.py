@@ -1,0 +1,190 @@
+"""The certificates that minikafka makes for clusters without a keystore.
+
+All clusters of a process have the same certificate authority, so clients need only one file. Its
+files are removed when the process ends. Brokers in several processes share a folder, which the last
+of them removes.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+import shutil
+import tempfile
+import weakref
+from collections.abc import Iterable
+from contextlib import suppress
+from datetime import timedelta
+from functools import lru_cache
+from pathlib import Path
+
+from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.core.base.config import ConfigError
+
+__all__ = ["CLIENT_NAME", "RunCertificates", "SharedCertificates", "run_certificates"]
+
+CLIENT_NAME = "minikafka-client"
+"""The common name in the certificate for clients."""
+_SECRET = "ca-key.pem"
+_ATTEMPTS_MAX = 100
+
+
+class RunCertificates:
+    """Files with the certificates of an authority and of those that it signed.
+
+    Args:
+        folder: an empty one, or one with the files of an earlier process.
+        stored: the key and the certificate of the authority for an empty folder; None makes one.
+
+    Attributes:
+        ca_file: the authority's certificate.
+        client_file: a key and a certificate for clients.
+    """
+
+    def __init__(self, folder: Path, stored: bytes | None = None) -> None:
+        # Imported here because it needs the package cryptography.
+        from minikafka.core.security.tls.authority import CertificateAuthority
+
+        self._folder = folder
+        self._clients: dict[tuple[str, int], Path] = {}
+        self._brokers: dict[frozenset[str], Path] = {}
+        self.ca_file = folder / "ca.pem"
+        self.client_file = folder / "client.pem"
+        secret, now_s = folder / _SECRET, wall_ms() / 1000
+        if secret.exists():
+            self._authority = CertificateAuthority(now_s, secret.read_bytes())
+            return
+        self._authority = CertificateAuthority(now_s, stored)
+        self.ca_file.write_bytes(self._authority.pem)
+        _write_secret(self.client_file, self._authority.issue(CLIENT_NAME))
+        _write_secret(secret, self._authority.secret_pem)
+
+    def file_of(self, user: str | None, lead_s: int) -> Path:
+        """Return a file with a key and a certificate for a client, valid for a year.
+
+        Args:
+            user: the common name; None is `CLIENT_NAME`.
+            lead_s: the year begins so far in the future. Clients accept the file now, too.
+        """
+        key = name, days = user or CLIENT_NAME, lead_s // 86_400
+        if key == (CLIENT_NAME, 0):
+            return self.client_file
+        if key not in self._clients:
+            path = self._folder / f"client-{os.getpid()}-{len(self._clients) + 1}.pem"
+            _write_secret(path, self._authority.issue(name, valid_for=timedelta(365 + days)))
+            self._clients[key] = path
+        return self._clients[key]
+
+    def broker_file(self, hosts: Iterable[str]) -> Path:
+        """Return a file with a key and a certificate for brokers that clients reach by `hosts`."""
+        names = frozenset(hosts)
+        if names not in self._brokers:
+            path = self._folder / f"broker-{os.getpid()}-{len(self._brokers) + 1}.pem"
+            _write_secret(path, self._authority.issue("minikafka", sorted(names)))
+            self._brokers[names] = path
+        return self._brokers[names]
+
+
+def _write_secret(path: Path, data: bytes) -> None:
+    path.touch(mode=0o600)
+    path.write_bytes(data)
+
+
+@lru_cache(maxsize=1)
+def run_certificates() -> RunCertificates:
+    """Return the certificates of this process, which the first call makes."""
+    folder = Path(tempfile.mkdtemp(prefix="minikafka-certificates-"))
+    try:
+        made = RunCertificates(folder)
+    except BaseException:
+        shutil.rmtree(folder)
+        raise
+    weakref.finalize(made, _remove, folder, os.getpid())
+    return made
+
+
+class SharedCertificates:
+    """The certificates of all processes of this user that give the same name.
+
+    They are in a folder for temporary files. Each process holds a shared lock on it until `close`.
+
+    Args:
+        kept: a file in which the authority outlasts all processes; see `keep`.
+    """
+
+    def __init__(self, name: str, kept: Path | None) -> None:
+        self._folder = Path(tempfile.gettempdir()) / f"minikafka-certificates-{name}"
+        self._kept = kept
+        self._lock: int | None = None
+
+    def open(self) -> RunCertificates:
+        """Return the certificates; make them if no other process has them.
+
+        Raises:
+            OSError: the folder belongs to another user, or cannot be written.
+        """
+        import fcntl
+
+        for _ in range(_ATTEMPTS_MAX):
+            if not self._folder.exists():
+                self._create()
+            with suppress(FileNotFoundError):
+                self._lock = os.open(self._folder, os.O_RDONLY)
+                if os.fstat(self._lock).st_uid != os.getuid():
+                    os.close(self._lock)
+                    self._lock = None
+                    raise PermissionError(
+                        errno.EACCES, "it belongs to another user", self._folder
+                    )
+                fcntl.flock(self._lock, fcntl.LOCK_SH)
+                if os.path.samestat(os.fstat(self._lock), self._folder.stat()):
+                    return RunCertificates(self._folder)
+            # The last process of an earlier cluster has removed the folder meanwhile.
+            if self._lock is not None:
+                os.close(self._lock)
+                self._lock = None
+        raise OSError(errno.EBUSY, "other processes keep removing it", self._folder)
+
+    def keep(self) -> None:
+        """Copy the authority to `kept`, so that clients still trust a cluster that starts again."""
+        if self._kept is not None and self._lock is not None:
+            new = self._kept.with_suffix(".new")
+            _write_secret(new, (self._folder / _SECRET).read_bytes())
+            new.replace(self._kept)
+
+    def close(self) -> None:
+        """Remove the key of this process, or the folder if no other process uses it."""
+        if self._lock is None:
+            return
+        import fcntl
+
+        for path in self._folder.glob(f"*-{os.getpid()}-*.pem"):
+            path.unlink()
+        fcntl.flock(self._lock, fcntl.LOCK_UN)
+        with suppress(BlockingIOError):
+            fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            if self._folder.exists() and os.path.samestat(
+                os.fstat(self._lock), self._folder.stat()
+            ):
+                shutil.rmtree(self._folder, ignore_errors=True)
+        os.close(self._lock)
+        self._lock = None
+
+    def _create(self) -> None:
+        made = Path(tempfile.mkdtemp(prefix="minikafka-certificates-"))
+        try:
+            stored = self._kept.read_bytes() if self._kept and self._kept.exists() else None
+            RunCertificates(made, stored)
+            # This fails if another process was faster.
+            with suppress(OSError):
+                made.rename(self._folder)
+        except ValueError as error:
+            raise ConfigError(f"{self._kept} is damaged; delete it to get a new one") from error
+        finally:
+            shutil.rmtree(made, ignore_errors=True)
+
+
+def _remove(folder: Path, owner: int) -> None:
+    # A forked process must not remove the files of its parent.
+    if os.getpid() == owner:
+        shutil.rmtree(folder, ignore_errors=True)

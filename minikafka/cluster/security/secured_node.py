@@ -1,0 +1,43 @@
+"""A node whose listeners have TLS or SASL, for clients or for other brokers."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from minikafka.broker.net.socket_server import Server
+from minikafka.cluster.listeners.secure_listener import SecureListener
+from minikafka.cluster.node import Node
+from minikafka.cluster.security.cluster_security import ClusterSecurity
+from minikafka.core.base.addresses import ClientListener
+
+__all__ = ["SecuredNode"]
+
+
+class SecuredNode(Node):
+    """Protects the listener for brokers, and reads the keys of OAuth providers at the start.
+
+    The other arguments are those of `Node`.
+    """
+
+    def __init__(self, security: ClusterSecurity, *arguments: Any, **named: Any) -> None:
+        self._link = security.link
+        self._link_users: Mapping[str, str] = security.scram_users
+        super().__init__(*arguments, **named)
+
+    def _make_server(self, listener: ClientListener | None) -> Server:
+        server = super()._make_server(listener)
+        if listener is None and self._link is not None:
+            chance = self._seeds.generator(f"sasl-{self._link.name}")
+            protection = SecureListener(
+                self._link, lambda: self.broker, server.handler, chance, self._link_users
+            )
+            server.protect(protection.handler, protection)
+            self._secure_listeners.append(protection)
+        return server
+
+    async def start(self) -> None:
+        """Read the key sets, and start; see `Node.start`."""
+        for each in self._secure_listeners:
+            await each.load_keys(self.config)
+        await super().start()

@@ -1,0 +1,305 @@
+"""Describes a group: its state, members, assignment, committed offsets and lag.
+
+This module sends Kafka's own requests, so the same code describes a group of this process and one
+of any Kafka cluster. Counterpart: org.apache.kafka.clients.admin.ConsumerGroupDescription.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Protocol
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.embedded_protocol import read_assignment
+from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.cluster.partition_state import MaybeNone
+
+__all__ = ["Group", "GroupMember", "GroupOffset", "GroupSource", "groups_at", "read_group"]
+
+_NAMED = 9
+"""The last version of OffsetFetch that has the names of topics."""
+# The request that describes a group, by the group's kind; the others are classic groups.
+_DESCRIBED_BY: Mapping[str, ApiKey] = {
+    "consumer": ApiKey.CONSUMER_GROUP_DESCRIBE,
+    "share": ApiKey.SHARE_GROUP_DESCRIBE,
+    "streams": ApiKey.STREAMS_GROUP_DESCRIBE,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class GroupMember:
+    """One member of a group.
+
+    Args:
+        instance_id: `group.instance.id` of a static member, or None.
+        partitions: the member's assignment. In a streams group, these are the partitions of its
+            active tasks.
+    """
+
+    member_id: str
+    instance_id: str | None
+    client_id: str
+    client_host: str
+    partitions: tuple[TopicPartition, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class GroupOffset:
+    """The position of a group in one partition.
+
+    Args:
+        committed: the committed offset, or None.
+        high_watermark: end of the partition for consumers; None if it has no running leader.
+        lag: number of offsets from the committed one to the high watermark; without a committed
+            offset, from the start of the log. None if the high watermark is unknown.
+    """
+
+    committed: int | None
+    metadata: str
+    high_watermark: int | None
+    lag: int | None
+
+
+@dataclass(frozen=True, slots=True)
+class Group:
+    """A consumer group, share group or streams group at one moment.
+
+    Args:
+        state: Kafka's name of the state, for example `Stable` or `Empty`. `Dead` if there is no
+            such group.
+        kind: `classic`, `consumer`, `share` or `streams`.
+        protocol_type: `consumer` if the members subscribe to topics; empty if clients only
+            commit offsets.
+        coordinator: id of the broker that coordinates the group, or None.
+        offsets: by partition, for partitions with a committed offset and those that belong to
+            the same topics.
+    """
+
+    name: str
+    state: str = "Dead"
+    members: tuple[GroupMember, ...] = ()
+    kind: str = "classic"
+    protocol_type: str = ""
+    coordinator: int | MaybeNone = None
+    offsets: Mapping[TopicPartition, GroupOffset] = field(default_factory=dict)
+
+    @property
+    def assignment(self) -> dict[str, tuple[TopicPartition, ...]]:
+        """The partitions that each member reads, by member id."""
+        return {member.member_id: member.partitions for member in self.members}
+
+    @property
+    def committed(self) -> dict[tuple[str, int], int]:
+        """The committed offsets: `group.committed["orders", 0]`."""
+        return {
+            partition: offset.committed
+            for partition, offset in self.offsets.items()
+            if offset.committed is not None
+        }
+
+    @property
+    def lag(self) -> int:
+        """Number of offsets that the group has not committed yet, in all partitions together."""
+        return sum(offset.lag or 0 for offset in self.offsets.values())
+
+    @property
+    def is_stable(self) -> bool:
+        """True if the group has members and no rebalance is under way."""
+        return self.state == "Stable"
+
+    def __str__(self) -> str:
+        count = len(self.members)
+        counted = f"{count} member" if count == 1 else f"{count} members"
+        return f"group {self.name}: {self.state}, {counted}, lag {self.lag}"
+
+
+class GroupSource(Protocol):
+    """The source for `read_group`: the brokers of this process, or a Kafka cluster over TCP."""
+
+    def ask(self, broker_id: int, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
+        """Return a broker's response, in at most version `highest`."""
+        ...
+
+    def group_coordinator(self, group_id: str) -> int | None:
+        """Return the broker that coordinates a group; None if the cluster has no groups.
+
+        Raises:
+            KafkaError: COORDINATOR_NOT_AVAILABLE.
+        """
+        ...
+
+    def spans(self, topic: str) -> Sequence[tuple[int, int] | None]:
+        """Return log start and high watermark of each partition; None without a leader."""
+        ...
+
+
+def read_group(source: GroupSource, name: str) -> Group:
+    """Return a group; its state is `Dead` if it does not exist.
+
+    Raises:
+        KafkaError: the coordinator is not available or is loading.
+    """
+    coordinator = source.group_coordinator(name)
+    if coordinator is None:
+        return Group(name)
+    found = groups_at(source, coordinator, only=name)
+    return found[0] if found else Group(name, coordinator=coordinator)
+
+
+def groups_at(
+    source: GroupSource, broker_id: int, *, only: str | None = None, members: bool = True
+) -> list[Group]:
+    """Return the groups that a broker coordinates.
+
+    Args:
+        only: the group with this name, instead of all.
+        members: False leaves the members out, which takes one request less for each group.
+    """
+    listed = source.ask(
+        broker_id, ApiKey.LIST_GROUPS, {"states_filter": [], "types_filter": []}
+    )
+    _check(listed)
+    return [
+        _group(source, broker_id, each, members=members)
+        for each in listed.groups
+        if only is None or each.group_id == only
+    ]
+
+
+def _group(source: GroupSource, broker_id: int, listed: Any, *, members: bool) -> Group:
+    name = listed.group_id
+    kind = str(optional(listed, "group_type", None) or "classic").lower()
+    found = _members(source, broker_id, name, kind) if members else ()
+    return Group(
+        name=name,
+        state=str(optional(listed, "group_state", "")),
+        members=found,
+        kind=kind,
+        protocol_type=listed.protocol_type,
+        coordinator=broker_id,
+        offsets={} if kind == "share" else _offsets(source, broker_id, listed, found),
+    )
+
+
+def _members(
+    source: GroupSource, broker_id: int, name: str, kind: str
+) -> tuple[GroupMember, ...]:
+    key = _DESCRIBED_BY.get(kind, ApiKey.DESCRIBE_GROUPS)
+    wanted = "groups" if key is ApiKey.DESCRIBE_GROUPS else "group_ids"
+    shape: Shape = {wanted: [name], "include_authorized_operations": False}
+    (described,) = source.ask(broker_id, key, shape).groups
+    if described.error_code != ErrorCode.NONE:
+        return ()  # the group was deleted after the broker listed it
+    if kind == "streams":
+        return tuple(
+            _member(each, _of_tasks(source, described.topology, each.assignment.active_tasks))
+            for each in described.members
+        )
+    return tuple(_member(each, _assigned(each)) for each in described.members)
+
+
+def _member(member: Any, partitions: Iterable[TopicPartition]) -> GroupMember:
+    """Return a member; the field names differ between the group protocols."""
+    instance_id = optional(member, "instance_id", None)
+    return GroupMember(
+        member_id=member.member_id,
+        instance_id=optional(member, "group_instance_id", instance_id),
+        client_id=member.client_id,
+        client_host=member.client_host,
+        partitions=tuple(partitions),
+    )
+
+
+def _of_tasks(source: GroupSource, topology: Any, tasks: Iterable[Any]) -> list[TopicPartition]:
+    """Return the partitions that tasks read, in each source topic that has such a partition."""
+    topics = {
+        each.subtopology_id: (
+            *each.source_topics,
+            *(topic.name for topic in each.repartition_source_topics),
+        )
+        for each in topology.subtopologies
+    }
+    return [
+        TopicPartition(topic, number)
+        for task in tasks
+        for topic in topics[task.subtopology_id]
+        for number in task.partitions
+        if number < len(source.spans(topic))
+    ]
+
+
+def _assigned(member: Any) -> Iterator[TopicPartition]:
+    if hasattr(member, "member_assignment"):
+        # Clients of the classic protocol define the format of an assignment; it may be any bytes.
+        read = read_assignment(member.member_assignment)
+        given: Iterable[tuple[str, Sequence[int]]] = () if read is None else read.partitions
+    else:
+        topics = member.assignment.topic_partitions
+        given = [(each.topic_name, each.partitions) for each in topics]
+    for topic, numbers in given:
+        for number in numbers:
+            yield TopicPartition(topic, number)
+
+
+def _offsets(
+    source: GroupSource, broker_id: int, listed: Any, members: Iterable[GroupMember]
+) -> dict[TopicPartition, GroupOffset]:
+    committed = _committed(source, broker_id, listed.group_id)
+    read = [each for member in members for each in member.partitions]
+    topics = sorted({each.topic for each in (*committed, *read)})
+    spans = {topic: source.spans(topic) for topic in topics}
+    shown = {*committed, *read}
+    if listed.protocol_type:
+        # The group subscribes to topics, so it reads all of their partitions.
+        shown |= {
+            TopicPartition(topic, number)
+            for topic in topics
+            for number in range(len(spans[topic]))
+        }
+    found = {}
+    for partition in sorted(shown):
+        own = spans[partition.topic]
+        span = own[partition.partition] if partition.partition < len(own) else None
+        offset, metadata = committed.get(partition, (None, ""))
+        found[partition] = _offset(offset, metadata, span)
+    return found
+
+
+def _offset(committed: int | None, metadata: str, span: tuple[int, int] | None) -> GroupOffset:
+    if span is None:
+        return GroupOffset(committed, metadata, None, None)
+    start, end = span
+    # A group may commit an offset above the high watermark; its lag is 0.
+    return GroupOffset(
+        committed, metadata, end, max(0, end - (start if committed is None else committed))
+    )
+
+
+def _committed(
+    source: GroupSource, broker_id: int, name: str
+) -> dict[TopicPartition, tuple[int, str]]:
+    """Return the committed offsets with their metadata."""
+    group: Shape = {"group_id": name, "member_id": None, "member_epoch": -1, "topics": None}
+    shape: Shape = {"groups": [group], "require_stable": False}
+    (answer,) = source.ask(broker_id, ApiKey.OFFSET_FETCH, shape, _NAMED).groups
+    if answer.error_code != ErrorCode.NONE:
+        return {}  # the group was deleted after the broker listed it
+    return {
+        TopicPartition(topic.name, each.partition_index): (
+            each.committed_offset,
+            each.metadata or "",
+        )
+        for topic in answer.topics
+        for each in topic.partitions
+        if each.error_code == ErrorCode.NONE and each.committed_offset >= 0
+    }
+
+
+def _check(answer: Any) -> None:
+    if answer.error_code != ErrorCode.NONE:
+        raise KafkaError(answer.error_code)

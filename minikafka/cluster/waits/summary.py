@@ -1,0 +1,131 @@
+"""The topics and groups of a test as a few lines of text, for messages about failures.
+
+Internal topics appear only if one of their partitions has no leader or too few replicas in sync.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+
+from minikafka.cluster.overview import Overview, TopicState
+from minikafka.cluster.partition_state import PartitionState
+from minikafka.cluster.waits.group_view import Group
+
+__all__ = ["LINES_MAX", "shortened", "summary"]
+
+LINES_MAX = 36
+"""Lines of a summary. A message has a few more, and stays below 40."""
+
+_PARTITIONS_MAX = 8
+_MEMBERS_MAX = 6
+
+CountRecords = Callable[[str, int], int | None]
+
+
+def summary(state: Overview, groups: Iterable[Group], count: CountRecords) -> str:
+    """Return brokers, topics and groups, in at most `LINES_MAX` lines.
+
+    Args:
+        count: returns the number of records of a partition, or None without a leader.
+    """
+    lines = _brokers(state)
+    if state.metadata_offset < 0:
+        return "\n".join(lines)
+    own = [topic for topic in state.topics.values() if not topic.internal]
+    for topic in own:
+        lines += _topic(topic, count)
+    if not own:
+        lines.append("no topics")
+    for group in groups:
+        lines += _group(group)
+    lines += [
+        line for topic in state.topics.values() if topic.internal for line in _internal(topic)
+    ]
+    return "\n".join(shortened(lines, LINES_MAX))
+
+
+def shortened(lines: Sequence[str], lines_max: int) -> list[str]:
+    """Return the lines, with the number of those that are left out if there are too many."""
+    if len(lines) <= lines_max:
+        return list(lines)
+    kept = lines_max - 1
+    return [*lines[:kept], f"… {len(lines) - kept} more lines"]
+
+
+def _brokers(state: Overview) -> list[str]:
+    up = [str(each.id) for each in state.brokers if each.condition == "up" and not each.fenced]
+    controller = "none" if state.controller is None else state.controller
+    line = f"brokers up: {', '.join(up) or 'none'}; controller: {controller}"
+    for each in state.brokers:
+        if each.condition != "up":
+            line += f"; broker {each.id} is {each.condition}"
+        elif each.fenced:
+            line += f"; broker {each.id} is fenced"
+    return [line]
+
+
+def _topic(topic: TopicState, count: CountRecords) -> list[str]:
+    records = {each.partition: count(topic.name, each.partition) for each in topic.partitions}
+
+    def dull(each: PartitionState) -> tuple[bool, bool, int]:
+        return _in_sync(each), not records[each.partition], each.partition
+
+    shown = list(topic.partitions)
+    if len(shown) > _PARTITIONS_MAX:
+        shown = sorted(sorted(shown, key=dull)[: _PARTITIONS_MAX - 1], key=_number)
+    lines = [_partition(each, records[each.partition]) for each in shown]
+    left = len(topic.partitions) - len(shown)
+    if left:
+        numbers = {each.partition for each in shown}
+        others = sum(found or 0 for number, found in records.items() if number not in numbers)
+        lines.append(f"{topic.name}: {left} more partitions with {_records(others)}")
+    return lines
+
+
+def _number(state: PartitionState) -> int:
+    return state.partition
+
+
+def _in_sync(state: PartitionState) -> bool:
+    return state.leader is not None and len(state.isr) == len(state.replicas)
+
+
+def _partition(state: PartitionState, records: int | None) -> str:
+    leader = "none" if state.leader is None else state.leader
+    isr = ",".join(map(str, sorted(state.isr)))
+    missing = [str(each) for each in state.replicas if each not in state.isr]
+    line = f"{state.topic}-{state.partition}: leader={leader} isr={isr}"
+    if missing:
+        line += f" (not in sync: {','.join(missing)})"
+    return f"{line}, {'records unknown' if records is None else _records(records)}"
+
+
+def _records(count: int) -> str:
+    return "1 record" if count == 1 else f"{count} records"
+
+
+def _group(group: Group) -> list[str]:
+    lines = [str(group)]
+    for member in group.members[:_MEMBERS_MAX]:
+        read = ", ".join(map(str, member.partitions[:_PARTITIONS_MAX])) or "nothing"
+        left = len(member.partitions) - _PARTITIONS_MAX
+        more = f" and {left} more" if left > 0 else ""
+        lines.append(f"  {member.client_id or member.member_id} reads {read}{more}")
+    if len(group.members) > _MEMBERS_MAX:
+        lines.append(f"  {len(group.members) - _MEMBERS_MAX} more members")
+    return lines
+
+
+def _internal(topic: TopicState) -> list[str]:
+    """Return one line for an internal topic whose requests may fail."""
+    headless = sum(each.leader is None for each in topic.partitions)
+    needed = int(topic.config.get("min.insync.replicas", 1))
+    short = sum(len(each.isr) < needed for each in topic.partitions if each.leader is not None)
+    problems = []
+    if headless:
+        problems.append(f"{headless} without a leader")
+    if short:
+        problems.append(f"{short} with fewer than {needed} replicas in sync")
+    if not problems:
+        return []
+    return [f"{topic.name}: {len(topic.partitions)} partitions, {', '.join(problems)}"]

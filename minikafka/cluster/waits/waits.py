@@ -1,0 +1,165 @@
+"""The groups of `AsyncCluster`, and its waits for custom and predefined conditions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.waits.conditions import (
+    all_in_sync,
+    group_has_consumed,
+    group_has_members,
+    holds,
+    topic_has_records,
+)
+from minikafka.cluster.waits.waiting import Changes, Countdown, Look
+from minikafka.core.base.clock import TimeSource
+
+if TYPE_CHECKING:
+    from minikafka.cluster.overview import Overview
+    from minikafka.cluster.partition_state import Record
+    from minikafka.cluster.waits.group_view import Group
+    from minikafka.cluster.waits.observed_cluster import ObservedCluster
+
+__all__ = ["WaitingCluster"]
+
+
+class WaitingCluster:
+    """The methods of `AsyncCluster` that show groups, and those that wait.
+
+    Each wait raises `TimeoutError` with the unmet condition and the state of topics and groups.
+    A wait continues after an error that a Kafka client would retry.
+    """
+
+    # Set by AsyncCluster.
+    _view: ClusterView
+    _changes: Changes
+
+    @property
+    def _time(self) -> TimeSource:
+        raise NotImplementedError
+
+    @cached_property
+    def _observed(self) -> ObservedCluster:
+        from minikafka.cluster.waits.observed_cluster import ObservedCluster
+
+        return ObservedCluster(self._view)
+
+    def overview(self) -> Overview:
+        """Return the state of all brokers and topics."""
+        raise NotImplementedError
+
+    def group(self, name: str) -> Group:
+        """Return a group: its state, members, assignment, committed offsets and lag.
+
+        The state of a group that does not exist is `Dead`.
+
+        Raises:
+            KafkaError: COORDINATOR_NOT_AVAILABLE, COORDINATOR_LOAD_IN_PROGRESS or
+                NOT_COORDINATOR while the group moves to another broker.
+        """
+        return self._observed.group(name)
+
+    def groups(self, coordinator: int | None = None, *, members: bool = True) -> list[Group]:
+        """Return all groups, sorted by name.
+
+        Args:
+            coordinator: id of a broker, for only the groups that it coordinates.
+            members: False leaves the members out, which is quicker.
+
+        Raises:
+            KafkaError: COORDINATOR_LOAD_IN_PROGRESS while a group moves to another broker;
+                BROKER_NOT_AVAILABLE if `coordinator` is not running.
+        """
+        return self._observed.groups(coordinator, members=members)
+
+    def summary(self) -> str:
+        """Return the topics and groups as text, in a few lines.
+
+        Internal topics are included if they have a problem. Failed waits show this text.
+        """
+        return self._observed.summary(self.overview())
+
+    async def wait_until(self, predicate: Callable[[], object], timeout: float = 10.0) -> None:
+        """Wait until `predicate()` returns true. It is called after every change of the cluster.
+
+        A `KafkaError` of the predicate that a client would retry counts as false: no leader, an
+        unknown topic, a coordinator that is loading.
+
+        Args:
+            predicate: must not block; in `Cluster` it runs in the caller's thread and may block.
+            timeout: seconds to wait.
+
+        Raises:
+            TimeoutError: `predicate()` was still false; the message shows topics and groups.
+        """
+        await self._wait_for(holds(predicate), timeout)
+
+    async def wait_for_group(self, name: str, members: int = 1, timeout: float = 10.0) -> None:
+        """Wait until a group has this many members and a stable assignment.
+
+        The group may be a consumer group of either protocol or a share group.
+
+        Args:
+            name: the group id.
+            members: the exact number of members.
+            timeout: seconds to wait.
+
+        Raises:
+            TimeoutError: the message has the group's state.
+        """
+        await self._wait_for(group_has_members(self._observed, name, members), timeout)
+
+    async def wait_consumed(self, name: str, timeout: float = 10.0) -> None:
+        """Wait until a group has committed everything: no record of its topics is left.
+
+        Args:
+            name: the group id.
+            timeout: seconds to wait.
+
+        Raises:
+            TimeoutError: the message names the partitions that are left.
+            ValueError: it is a share group, which commits no offsets.
+        """
+        await self._wait_for(group_has_consumed(self._observed, name), timeout)
+
+    async def wait_for_records(
+        self, topic: str, count: int, timeout: float = 10.0
+    ) -> list[Record]:
+        """Wait until a topic has at least `count` committed records, and return its records.
+
+        Args:
+            topic: name of the topic. It need not exist yet.
+            count: number of records in all partitions together.
+            timeout: seconds to wait.
+
+        Raises:
+            TimeoutError: there are fewer records; the message has their number.
+        """
+        await self._wait_for(topic_has_records(self._observed, topic, count), timeout)
+        return self._view.records(topic)
+
+    async def wait_in_sync(self, topic: str | None = None, timeout: float = 10.0) -> None:
+        """Wait until every partition has a leader and all its replicas in the ISR.
+
+        Args:
+            topic: name of a topic; the default is all topics, including internal ones.
+            timeout: seconds to wait.
+
+        Raises:
+            TimeoutError: the message names the partitions that are not in sync.
+        """
+        await self._wait_for(all_in_sync(self._observed, topic), timeout)
+
+    async def next_change(self, timeout: float) -> None:
+        """Wait for the next change of the cluster, for some milliseconds at most."""
+        await self._changes.wait(timeout)
+
+    def _countdown(self, seconds: float) -> Countdown:
+        """Start the countdown of a wait in another thread."""
+        return Countdown(self._time, seconds)
+
+    async def _wait_for(self, look: Look, timeout_s: float) -> None:
+        await self._changes.wait_until(look, timeout_s, self.summary, self._time.time)

@@ -1,0 +1,1 @@
+"""Formats and rules of Kafka, without I/O, clocks or random numbers."""

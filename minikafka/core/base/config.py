@@ -1,0 +1,399 @@
+"""The configs of brokers and topics, as frozen typed values.
+
+Attributes have Kafka's names, with dots turned to underscores, and Kafka's units. Defaults come
+from the tables in `config_brokers` and `config_topics`. Counterpart: kafka.server.KafkaConfig,
+LogConfig; KIP-226.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import lru_cache
+from types import MappingProxyType
+from typing import Any
+
+from msgspec import Struct
+
+from minikafka.core.base.config_brokers import BROKER_KEYS
+from minikafka.core.base.config_keys import (
+    ConfigError,
+    ConfigKey,
+    ConfigType,
+    ConfigValue,
+    UpdateMode,
+    double_text,
+)
+from minikafka.core.base.config_own import OWN_KEYS
+from minikafka.core.base.config_releases import FORMER_TOPIC_KEYS, topic_keys
+from minikafka.core.base.config_together import TOGETHER, check_together
+from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS, Synonym
+
+__all__ = [
+    "BROKER_KEYS",
+    "NEWEST_RELEASE",
+    "TOPIC_KEYS",
+    "TOPIC_SYNONYMS",
+    "BrokerConfig",
+    "ConfigError",
+    "ConfigKey",
+    "ConfigType",
+    "ConfigValue",
+    "LogConfig",
+    "Synonym",
+    "UpdateMode",
+    "config_text",
+]
+
+NEWEST_RELEASE = "4.4"
+"""The release of Apache Kafka that brokers emulate by default."""
+
+_CACHED_COUNT = 256
+"""The number of cached configs. The brokers of later tests mostly have the same configs."""
+
+
+@lru_cache(maxsize=_CACHED_COUNT)
+def _broker_value(name: str, text: str | None) -> ConfigValue:
+    """Return the typed value of a broker config; cached, because brokers repeat the values."""
+    return BROKER_KEYS[name].parse(text)
+
+
+def config_text(value: str | int | float | bool) -> str:
+    """Return a config value as Kafka writes it: `true`, not `True`."""
+    if isinstance(value, float):
+        return double_text(value)
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+class BrokerConfig(Struct, frozen=True):
+    """The configs that affect one broker; `value` returns any other config of Kafka.
+
+    Created by `parse`. `explicit` has the text of each config that was set, by Kafka's name;
+    DescribeConfigs shows which those are. `with_overrides` returns a changed copy, for example
+    for dynamic configs (KIP-226). `release` is the emulated release of Kafka, a name in
+    `core/wire/releases.py`.
+    """
+
+    # DIVERGENCE(configs-without-effect): many of these configure features that minikafka lacks.
+    node_id: int
+    # listeners, placement and liveness
+    broker_rack: str | None
+    listeners: tuple[str, ...]
+    advertised_listeners: tuple[str, ...] | None
+    controller_quorum_voters: tuple[str, ...]
+    broker_heartbeat_interval_ms: int
+    broker_session_timeout_ms: int
+    initial_broker_registration_timeout_ms: int
+    controlled_shutdown_enable: bool
+    # topics
+    num_partitions: int
+    default_replication_factor: int
+    min_insync_replicas: int
+    auto_create_topics_enable: bool
+    delete_topic_enable: bool
+    unclean_leader_election_enable: bool
+    auto_leader_rebalance_enable: bool
+    leader_imbalance_check_interval_seconds: int
+    unclean_leader_election_interval_ms: int
+    # requests
+    request_timeout_ms: int
+    message_max_bytes: int
+    fetch_max_bytes: int
+    max_incremental_fetch_session_cache_slots: int
+    max_request_partition_size_limit: int
+    queued_max_requests: int
+    socket_request_max_bytes: int
+    socket_send_buffer_bytes: int
+    socket_receive_buffer_bytes: int
+    socket_listen_backlog_size: int
+    connections_max_idle_ms: int
+    max_connections: int
+    max_connections_per_ip: int
+    # replication
+    num_replica_fetchers: int
+    replica_lag_time_max_ms: int
+    replica_fetch_max_bytes: int
+    replica_fetch_min_bytes: int
+    replica_fetch_wait_max_ms: int
+    replica_fetch_backoff_ms: int
+    replica_fetch_response_max_bytes: int
+    replica_socket_timeout_ms: int
+    replica_high_watermark_checkpoint_interval_ms: int
+    # logs
+    compression_type: str
+    log_cleaner_backoff_ms: int
+    log_cleaner_enable: bool
+    log_cleanup_policy: tuple[str, ...]
+    log_flush_interval_messages: int
+    log_index_interval_bytes: int
+    log_memory_max_bytes: int | None
+    log_message_timestamp_type: str
+    log_message_timestamp_before_max_ms: int
+    log_message_timestamp_after_max_ms: int
+    log_retention_bytes: int
+    log_retention_check_interval_ms: int
+    log_retention_hours: int
+    log_retention_minutes: int | None
+    log_retention_ms: int | None
+    log_roll_hours: int
+    log_roll_ms: int | None
+    log_segment_bytes: int
+    log_segment_delete_delay_ms: int
+    # quorum
+    controller_quorum_append_linger_ms: int
+    controller_quorum_election_backoff_max_ms: int
+    controller_quorum_election_timeout_ms: int
+    controller_quorum_fetch_timeout_ms: int
+    controller_quorum_request_timeout_ms: int
+    controller_quorum_retry_backoff_ms: int
+    controller_quorum_fetch_snapshot_max_bytes: int
+    internal_metadata_max_fetch_size_in_bytes: int | None
+    metadata_log_max_record_bytes_between_snapshots: int
+    metadata_log_max_snapshot_interval_ms: int
+    metadata_log_segment_bytes: int
+    metadata_log_segment_ms: int
+    metadata_max_idle_interval_ms: int
+    metadata_max_retention_bytes: int
+    metadata_max_retention_ms: int
+    # producers, groups, transactions
+    producer_id_expiration_ms: int
+    producer_id_expiration_check_interval_ms: int
+    transactional_id_expiration_ms: int
+    transaction_max_timeout_ms: int
+    offsets_topic_num_partitions: int
+    offsets_topic_replication_factor: int
+    offsets_topic_segment_bytes: int
+    offsets_commit_timeout_ms: int
+    offsets_retention_minutes: int
+    offsets_retention_check_interval_ms: int
+    offset_metadata_max_bytes: int
+    transaction_state_log_num_partitions: int
+    transaction_state_log_replication_factor: int
+    group_initial_rebalance_delay_ms: int
+    group_min_session_timeout_ms: int
+    group_max_session_timeout_ms: int
+    group_max_size: int
+
+    explicit: Mapping[str, str]
+    release: str = NEWEST_RELEASE
+
+    def __repr__(self) -> str:
+        # The texts of `explicit` may be passwords.
+        return f"BrokerConfig(node_id={self.node_id})"
+
+    def __hash__(self) -> int:
+        return hash(frozenset(self.explicit.items()))
+
+    @classmethod
+    def parse(
+        cls,
+        node_id: int,
+        overrides: Mapping[str, str | int | float | bool] | None = None,
+        release: str = NEWEST_RELEASE,
+    ) -> BrokerConfig:
+        """Return the config of broker `node_id`, with Kafka's defaults for what `overrides` lacks.
+
+        Names that are no configs of Kafka have no effect; `config_names.unknown_configs` finds
+        them.
+
+        Raises:
+            ConfigError: a value is invalid.
+        """
+        explicit = {name: config_text(value) for name, value in (overrides or {}).items()}
+        for name in ("node.id", "broker.id"):
+            if explicit.setdefault(name, str(node_id)) != str(node_id):
+                raise ConfigError(
+                    f"{name} must be {node_id} for this broker, not {explicit[name]}"
+                )
+        return cls._of(tuple(explicit.items()), release)
+
+    @classmethod
+    @lru_cache(maxsize=_CACHED_COUNT)
+    def _of(cls, explicit: tuple[tuple[str, str], ...], release: str) -> BrokerConfig:
+        values: dict[str, Any] = dict(_BROKER_DEFAULTS)
+        for name, text in explicit:
+            key = BROKER_KEYS.get(name) or OWN_KEYS.get(name)
+            if key is None:
+                continue
+            value = key.parse(text)
+            if key.attribute in values:
+                values[key.attribute] = value
+        config = cls(explicit=MappingProxyType(dict(explicit)), release=release, **values)
+        config._check_together()
+        return config
+
+    def with_overrides(self, overrides: Mapping[str, str | int | float | bool]) -> BrokerConfig:
+        """Return a copy with these configs set; raises ConfigError as `parse` does."""
+        changed = {name: config_text(value) for name, value in overrides.items()}
+        if not changed:
+            return self
+        return self._of(tuple({**self.explicit, **changed}.items()), self.release)
+
+    def text(self, name: str) -> str | None:
+        """Return the text of any config of Kafka 4.4, set or default; None if it is null."""
+        given = self.explicit.get(name)
+        return BROKER_KEYS[name].default if given is None else given
+
+    def value(self, name: str) -> ConfigValue:
+        """Return the typed value of any config of Kafka 4.4, by Kafka's name."""
+        return _broker_value(name, self.text(name))
+
+    def whole(self, name: str) -> int:
+        """Return the value of an integer config that has a default."""
+        value = self.value(name)
+        assert isinstance(value, int)
+        return value
+
+    @property
+    def log_directory(self) -> str:
+        """The first of log.dirs, or else log.dir; only a name, because logs are in memory."""
+        return (self.text("log.dirs") or self.text("log.dir") or "").split(",")[0].strip()
+
+    def topic_default(self, name: str) -> str | None:
+        """Return the text of topic config `name` for topics that do not set it.
+
+        The first broker config that is not null applies: for example log.retention.ms, then
+        log.retention.minutes, then log.retention.hours, all in milliseconds.
+        """
+        for synonym in TOPIC_SYNONYMS.get(name, ()):
+            text = self.text(synonym.name)
+            if text is not None:
+                unlimited = name == "retention.ms" and int(text) < 0
+                return "-1" if unlimited else _scaled(text, synonym.factor)
+        key = TOPIC_KEYS.get(name) or FORMER_TOPIC_KEYS[name]
+        return key.default
+
+    def _check_together(self) -> None:
+        """Check what the type and range of a single config cannot express."""
+        if self.replica_fetch_wait_max_ms > self.replica_lag_time_max_ms:
+            raise ConfigError(
+                "replica.fetch.wait.max.ms must not exceed replica.lag.time.max.ms: "
+                "an idle follower would fall out of the ISR"
+            )
+        if self.replica_fetch_wait_max_ms > self.replica_socket_timeout_ms:
+            raise ConfigError(
+                "replica.fetch.wait.max.ms must not exceed replica.socket.timeout.ms: "
+                "an idle fetch would time out"
+            )
+        if self.log_roll_ms is not None and self.log_roll_ms < 1:
+            raise ConfigError("log.roll.ms must be at least 1")
+        for name in ("log.retention.ms", "log.retention.minutes", "log.retention.hours"):
+            if self.value(name) == 0:
+                raise ConfigError(f"{name} must be -1 (unlimited) or at least 1")
+        if "authorizer.class.name" in self.explicit:
+            from minikafka.core.base.config_authorizer import authorizer_config
+
+            authorizer_config(self.explicit)
+        if not TOGETHER.isdisjoint(self.explicit):
+            check_together(self.value)
+
+
+class LogConfig(Struct, frozen=True):
+    """All configs of one topic; created by `resolve`.
+
+    A negative `retention_ms` or `retention_bytes` means no limit. internal.segment.bytes, with
+    which tests get small segments, overrides `segment_bytes`.
+    """
+
+    segment_bytes: int
+    segment_ms: int
+    segment_jitter_ms: int
+    segment_index_bytes: int
+    flush_messages: int
+    flush_ms: int
+    retention_bytes: int
+    retention_ms: int
+    max_message_bytes: int
+    max_decompressed_message_bytes: int
+    index_interval_bytes: int
+    delete_retention_ms: int
+    min_compaction_lag_ms: int
+    max_compaction_lag_ms: int
+    file_delete_delay_ms: int
+    min_cleanable_dirty_ratio: float
+    cleanup_policy: tuple[str, ...]
+    unclean_leader_election_enable: bool
+    min_insync_replicas: int
+    compression_type: str
+    compression_gzip_level: int
+    compression_lz4_level: int
+    compression_zstd_level: int
+    preallocate: bool
+    message_timestamp_type: str
+    message_timestamp_before_max_ms: int
+    message_timestamp_after_max_ms: int
+    leader_replication_throttled_replicas: tuple[str, ...]
+    follower_replication_throttled_replicas: tuple[str, ...]
+    remote_storage_enable: bool
+    remote_copy_lag_ms: int
+    remote_copy_lag_bytes: int
+    local_retention_ms: int
+    local_retention_bytes: int
+    remote_log_copy_disable: bool
+    remote_log_delete_on_disable: bool
+    errors_deadletterqueue_group_enable: bool
+
+    @classmethod
+    def resolve(
+        cls, broker: BrokerConfig, topic_overrides: Mapping[str, str] | None = None
+    ) -> LogConfig:
+        """Return the topic's own values, and the broker's defaults for the others.
+
+        Raises:
+            ConfigError: a name is no topic config, or a value is invalid.
+        """
+        return cls._of(broker, tuple((topic_overrides or {}).items()))
+
+    @classmethod
+    @lru_cache(maxsize=_CACHED_COUNT)
+    def _of(
+        cls, broker: BrokerConfig, topic_overrides: tuple[tuple[str, str], ...]
+    ) -> LogConfig:
+        overrides = dict(topic_overrides)
+        for name in overrides:
+            if name not in TOPIC_KEYS and name not in FORMER_TOPIC_KEYS:
+                raise ConfigError(f"Unknown topic config name: {name}")
+        keys = topic_keys(broker.release)
+        values: dict[str, Any] = {}
+        for name, newest in TOPIC_KEYS.items():
+            given, key = overrides.get(name), keys.get(name, newest)
+            values[key.attribute] = key.parse(
+                broker.topic_default(name) if given is None else given
+            )
+        small_segment = values.pop("internal_segment_bytes")
+        if small_segment is not None:
+            values["segment_bytes"] = small_segment
+        return cls(**values)
+
+    @property
+    def compacted(self) -> bool:
+        """True if compaction keeps the newest record of each key (cleanup.policy has `compact`)."""
+        return "compact" in self.cleanup_policy
+
+    @property
+    def max_segment_ms(self) -> int:
+        """How long a segment may be active; shorter if compaction has to reach its records in time."""
+        if self.compacted:
+            return min(self.segment_ms, self.max_compaction_lag_ms)
+        return self.segment_ms
+
+    @property
+    def deleted(self) -> bool:
+        """True if old segments are deleted (cleanup.policy has `delete`)."""
+        return "delete" in self.cleanup_policy
+
+    @property
+    def log_append_time(self) -> bool:
+        """True if records get the broker's time instead of the client's (KIP-32)."""
+        return self.message_timestamp_type == "LogAppendTime"
+
+
+def _scaled(text: str, factor: int) -> str:
+    """Multiply a number in text form."""
+    return text if factor == 1 else str(int(text) * factor)
+
+
+_BROKER_DEFAULTS = {
+    key.attribute: key.default_value()
+    for key in (*BROKER_KEYS.values(), *OWN_KEYS.values())
+    if key.attribute in BrokerConfig.__struct_fields__
+}

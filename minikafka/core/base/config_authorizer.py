@@ -1,0 +1,61 @@
+"""Reads the configs of Kafka's authorizer.
+
+Counterpart: org.apache.kafka.metadata.authorizer.StandardAuthorizer.configure.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from msgspec import Struct
+
+from minikafka.core.base.config_keys import ConfigError
+
+__all__ = ["AUTHORIZER_KEYS", "AuthorizerConfig", "authorizer_config"]
+
+_CLASS = "authorizer.class.name"
+_SUPER_USERS, _ALLOW = "super.users", "allow.everyone.if.no.acl.found"
+_BUILDER = "principal.builder.class"
+_STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+_WITH_ZOOKEEPER = "kafka.security.authorizer.AclAuthorizer"
+
+AUTHORIZER_KEYS = frozenset((_SUPER_USERS, _ALLOW))
+"""The configs that only the authorizer reads; tools do not list them."""
+
+
+class AuthorizerConfig(Struct, frozen=True):
+    """The configs of an authorizer; `super_users` are principals as text."""
+
+    super_users: frozenset[str]
+    allow_everyone_if_no_acl_found: bool
+
+
+def authorizer_config(given: Mapping[str, str]) -> AuthorizerConfig | None:
+    """Return the configs of the authorizer, or None if a broker has none.
+
+    Args:
+        given: all configs of the broker that are set.
+
+    Raises:
+        ConfigError: the class is not Kafka's authorizer, or a super user is invalid.
+    """
+    name = given.get(_CLASS, "").strip()
+    if not name:
+        return None
+    if name not in (_STANDARD, _WITH_ZOOKEEPER):
+        raise ConfigError(
+            f"{_CLASS} must be {_STANDARD} or empty, not {name}: brokers run no Java classes"
+        )
+    builder = given.get(_BUILDER, "").strip()
+    if builder and not builder.endswith(".DefaultKafkaPrincipalBuilder"):
+        raise ConfigError(
+            f"{_BUILDER} must be left out, not {builder}: brokers run no Java classes"
+        )
+    users = frozenset(filter(None, map(str.strip, given.get(_SUPER_USERS, "").split(";"))))
+    for user in sorted(users):
+        if ":" not in user:
+            raise ConfigError(
+                f"{_SUPER_USERS}: expected a string in format principalType:principalName "
+                f"but got {user}"
+            )
+    return AuthorizerConfig(users, given.get(_ALLOW, "").strip().lower() == "true")

@@ -1,0 +1,100 @@
+"""Rules between the old and the new configs of a broker that is running.
+
+Each value may be valid alone, and the change still too large or in contradiction to another
+config. Messages are Kafka's own. Counterparts: kafka.server.DynamicBrokerConfig, DynamicLogConfig,
+DynamicThreadPool; org.apache.kafka.storage.internals.log.LogCleaner; KIP-226.
+"""
+
+from __future__ import annotations
+
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.config_keys import ConfigError
+
+__all__ = ["check_reconfiguration"]
+
+_POOLS = (
+    "num.io.threads",
+    "num.network.threads",
+    "num.replica.fetchers",
+    "num.recovery.threads.per.data.dir",
+    "background.threads",
+    "remote.log.reader.threads",
+    "remote.log.manager.copier.thread.pool.size",
+    "remote.log.manager.expiration.thread.pool.size",
+    "remote.log.manager.follower.thread.pool.size",
+)
+_CLEANERS = "log.cleaner.threads"
+
+
+def check_reconfiguration(old: BrokerConfig, new: BrokerConfig) -> None:
+    """Check the change of a running broker from `old` to `new`.
+
+    Raises:
+        ConfigError: the broker cannot change this way.
+    """
+    if new.listeners != old.listeners:
+        # Imported for this rare change only.
+        from minikafka.core.base.config_listeners import client_listeners
+
+        client_listeners(new.explicit)
+    try:
+        _check_pools(old, new)
+        _check_local_retention(new, "ms", new.topic_default("retention.ms"))
+        _check_local_retention(new, "bytes", new.topic_default("retention.bytes"))
+        for name in ("max.connections", "max.connection.creation.rate"):
+            if new.whole(name) <= 0:
+                raise ConfigError(f"Invalid {name} {new.whole(name)}")
+    except ConfigError as error:
+        raise ConfigError(
+            f"Invalid value org.apache.kafka.common.config.ConfigException: {error} "
+            "for configuration Invalid dynamic configuration"
+        ) from None
+
+
+def _check_pools(old: BrokerConfig, new: BrokerConfig) -> None:
+    """Check that a number of threads at most doubles and at most halves."""
+    for name in _POOLS:
+        before, after = old.whole(name), new.whole(name)
+        problem = (
+            f"Dynamic thread count update validation failed for {name}={after}, value should"
+        )
+        if after < before // 2:
+            raise ConfigError(f"{problem} be at least half the current value {before}")
+        if after > before * 2:
+            raise ConfigError(
+                f"{problem} not be greater than double the current value {before}"
+            )
+    before, after = old.whole(_CLEANERS), new.whole(_CLEANERS)
+    if after < before // 2:
+        raise ConfigError(
+            f"Log cleaner threads cannot be reduced to less than half the current value {before}"
+        )
+    if after > before * 2:
+        raise ConfigError(
+            "Log cleaner threads cannot be increased to more than double the current value "
+            f"{before}"
+        )
+
+
+def _check_local_retention(config: BrokerConfig, unit: str, retention_text: str | None) -> None:
+    """Check the retention of local logs, and the delay of copies to the remote log."""
+    retention = int(retention_text or -1)
+    name = f"log.local.retention.{unit}"
+    local = config.whole(name)
+    if retention > -1 and local == -1:
+        raise _refusal(
+            name, local, f"not be -1 as log.retention.{unit} value is set as {retention}."
+        )
+    if retention > -1 and local > retention:
+        raise _refusal(
+            name, local, f"not be more than log.retention.{unit} property value: {retention}"
+        )
+    bound = retention if local == -2 else local
+    lag_name = f"log.remote.copy.lag.{unit}"
+    lag = config.whole(lag_name)
+    if lag > 0 and 0 <= bound < lag:
+        raise _refusal(lag_name, lag, f"not exceed {name} (effective value: {bound})")
+
+
+def _refusal(name: str, value: int, reason: str) -> ConfigError:
+    return ConfigError(f"Invalid value {value} for configuration {name}: Value must {reason}")

@@ -1,0 +1,276 @@
+"""Reads `listeners`, `advertised.listeners` and the configs that go with them, for one broker.
+
+A broker listens on the first and returns the second to clients, so that clients can connect
+through a proxy or to the mapped port of a container. Error messages are Kafka's own. Counterparts:
+org.apache.kafka.network.SocketServerConfigs, AbstractKafkaConfig; kafka.server.KafkaConfig; KIP-103.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from contextlib import suppress
+
+from msgspec import Struct
+
+from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
+from minikafka.core.base.config_brokers import BROKER_KEYS
+from minikafka.core.base.config_keys import ConfigError
+
+__all__ = ["client_listeners", "controller_listener", "has_secured_listener", "secured_link"]
+
+_LISTENERS, _ADVERTISED = "listeners", "advertised.listeners"
+_PROTOCOLS, _CONTROLLERS = "listener.security.protocol.map", "controller.listener.names"
+_INTER_BROKER, _INTER_BROKER_PROTOCOL = LISTENER_CONFIGS[2:]
+_SECURITY_PROTOCOLS = ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")
+_URI = re.compile(r"(.*)://\[?([0-9a-zA-Z\-%._:]*)\]?:(-?[0-9]+)")
+_PORT_MAX = 65_535
+
+
+class _Endpoint(Struct, frozen=True):
+    name: str
+    protocol: str
+    host: str
+    port: int
+
+
+def client_listeners(
+    given: Mapping[str, str], advertised_host: str | None = None
+) -> tuple[ClientListener, ...]:
+    """Return the listeners for clients that these configs define.
+
+    There are none if no config names a listener, and none on a node that is only a controller.
+
+    Args:
+        given: the text of the configs that are set, by Kafka's names.
+        advertised_host: replaces the host that clients get from each listener.
+
+    Raises:
+        ConfigError: the configs are malformed or contradict each other.
+    """
+    if not any(name in given for name in LISTENER_CONFIGS):
+        return ()
+    listeners = _listeners(given)
+    names = [each.name for each in listeners]
+    roles, for_controllers = _items(given, "process.roles"), _items(given, _CONTROLLERS)
+    if _LISTENERS in given:
+        _check_roles(roles, names, for_controllers)
+    for_brokers = _inter_broker_name(given)
+    if roles == ["controller"]:
+        return ()
+    told = {each.name: each for each in _endpoints(given, _ADVERTISED)}
+    shown = told.values() if _ADVERTISED in given else listeners
+    advertised = {each.name: each.host for each in shown if each.name not in for_controllers}
+    _check_advertised(list(advertised), names, for_brokers)
+    if advertised_host is None and "0.0.0.0" in advertised.values():
+        raise ConfigError(
+            "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. "
+            "Use a routable IP address."
+        )
+    found = []
+    for each in listeners:
+        entry = told.get(each.name)
+        listener = ClientListener(
+            each.host,
+            each.port,
+            advertised_host or (entry.host if entry else None) or None,
+            entry.port if entry else 0,
+            each.name,
+            each.protocol,
+            is_advertised=each.name in advertised,
+        )
+        if each.name not in for_controllers:
+            found.append(listener)
+    return tuple(found)
+
+
+def controller_listener(given: Mapping[str, str]) -> tuple[str, int] | None:
+    """Return host and port of the first listener for controllers, or None.
+
+    Raises:
+        ConfigError: the configs are malformed.
+    """
+    for_controllers = _items(given, _CONTROLLERS)
+    ends = {each.name: each for each in _listeners(given)} if _LISTENERS in given else {}
+    return next(
+        ((ends[name].host, ends[name].port) for name in for_controllers if name in ends), None
+    )
+
+
+def secured_link(given: Mapping[str, str], host: str) -> ClientListener | None:
+    """Return the first listener for controllers, at `host`, if it has TLS or SASL.
+
+    Raises:
+        ConfigError: the configs are malformed.
+    """
+    name = next(iter(_items(given, _CONTROLLERS)), "").upper()
+    protocol = _protocols(given).get(name) if name else "PLAINTEXT"
+    if protocol is None:
+        raise ConfigError(
+            f"Controller listener with name {name} defined in {_CONTROLLERS} not found in "
+            f"{_PROTOCOLS}"
+        )
+    return (
+        None
+        if protocol == "PLAINTEXT"
+        else ClientListener(host, 0, name=name, protocol=protocol)
+    )
+
+
+def has_secured_listener(given: Mapping[str, str]) -> bool:
+    """Return True if `listeners` has a listener for clients with TLS or SASL, or of unknown kind.
+
+    Raises:
+        ConfigError: `listener.security.protocol.map` is malformed.
+    """
+    protocols, for_controllers = _protocols(given), _items(given, _CONTROLLERS)
+    names = [item.partition(":")[0].upper() for item in _items(given, _LISTENERS)]
+    return _LISTENERS in given and any(
+        protocols.get(name) != "PLAINTEXT" for name in names if name not in for_controllers
+    )
+
+
+def _text(given: Mapping[str, str], name: str) -> str:
+    return given.get(name, BROKER_KEYS[name].default or "")
+
+
+def _items(given: Mapping[str, str], name: str) -> list[str]:
+    return [item.strip() for item in _text(given, name).split(",") if item.strip()]
+
+
+def _protocols(given: Mapping[str, str]) -> dict[str, str]:
+    """Return the protocol of each listener name, both in upper case."""
+    found = {}
+    for item in _items(given, _PROTOCOLS):
+        name, colon, protocol = item.rpartition(":")
+        if not colon:
+            raise ConfigError(
+                f"Invalid value {item} for configuration {_PROTOCOLS}: it must look like "
+                f"NAME:PROTOCOL, with one of the protocols {', '.join(_SECURITY_PROTOCOLS)}"
+            )
+        protocol = protocol.strip()
+        if protocol.upper() not in _SECURITY_PROTOCOLS:
+            raise ConfigError(f"Invalid security protocol `{protocol}` defined in {_PROTOCOLS}")
+        found[name.strip().upper()] = protocol.upper()
+    if _PROTOCOLS not in given:
+        # Listeners for controllers are plaintext if no listener is named after another protocol.
+        for_controllers = _items(given, _CONTROLLERS)
+        names = [item.partition(":")[0].upper() for item in _items(given, _LISTENERS)]
+        if not any(name in _SECURITY_PROTOCOLS[1:] for name in (*for_controllers, *names)):
+            found |= dict.fromkeys(for_controllers, "PLAINTEXT")
+    return found
+
+
+def _inter_broker_name(given: Mapping[str, str]) -> str:
+    """Return the name of the listener over which Kafka's brokers reach each other.
+
+    DIVERGENCE(inter-broker-listener): this only checks it.
+    """
+    name = given.get(_INTER_BROKER, "").upper()
+    if not name:
+        return _text(given, _INTER_BROKER_PROTOCOL)
+    if _INTER_BROKER_PROTOCOL in given:
+        raise ConfigError(
+            f"Only one of {_INTER_BROKER} and {_INTER_BROKER_PROTOCOL} should be set."
+        )
+    if name not in _protocols(given):
+        raise ConfigError(
+            f"Listener with name {name} defined in {_INTER_BROKER} not found in {_PROTOCOLS}."
+        )
+    return name
+
+
+def _endpoints(given: Mapping[str, str], config: str) -> list[_Endpoint]:
+    text, protocols = _text(given, config), _protocols(given)
+    found = []
+    for item in _items(given, config):
+        parts = _URI.fullmatch(item)
+        reason = f"Unable to parse {item} to a broker endpoint"
+        if parts is not None:
+            name, port = parts[1].upper(), int(parts[3])
+            reason = f"No security protocol defined for listener {name}"
+            if name in protocols and 0 <= port <= _PORT_MAX:
+                found.append(_Endpoint(name, protocols[name], parts[2], port))
+                continue
+            if name in protocols:
+                reason = f"the port must be between 0 and {_PORT_MAX}, not {port}"
+        raise ConfigError(f"Error creating broker listeners from '{text}': {reason}")
+    if len(found) != len({each.name for each in found}):
+        raise ConfigError(f"Each listener must have a different name, listeners: {text}")
+    return found
+
+
+def _listeners(given: Mapping[str, str]) -> list[_Endpoint]:
+    found = _endpoints(given, _LISTENERS)
+    for port in dict.fromkeys(each.port for each in found if each.port):
+        hosts = [each.host for each in found if each.port == port]
+        if len(hosts) > 1:
+            _check_shared_port(port, hosts, _text(given, _LISTENERS))
+    return found
+
+
+def _check_shared_port(port: int, hosts: list[str], text: str) -> None:
+    """Refuse a port of several listeners, unless one has an IPv4 and one an IPv6 address."""
+    from ipaddress import ip_address
+
+    families = []
+    for host in hosts:
+        with suppress(ValueError):
+            families.append(ip_address(host).version)
+    if len(hosts) - len(families) > 1:
+        raise ConfigError(f"Each listener must have a different port, listeners: {text}")
+    if len(hosts) != 2 or len(families) != 2:
+        raise ConfigError(
+            "Each listener must have a different port unless exactly one listener has an IPv4 "
+            f"address and the other IPv6 address, listeners: {text}, port: {port}"
+        )
+    if families[0] == families[1]:
+        raise ConfigError(
+            "If you have two listeners on the same port then one needs to be IPv4 and the other "
+            f"IPv6, listeners: {text}, port: {port}"
+        )
+
+
+def _check_roles(roles: list[str], names: list[str], for_controllers: list[str]) -> None:
+    """Check that a node has listeners for controllers exactly if it is a controller."""
+    listed = [name for name in for_controllers if name in names]
+    if "controller" in roles and not listed:
+        raise ConfigError(
+            f"{_CONTROLLERS} must contain at least one value appearing in the 'listeners' "
+            "configuration when running the KRaft controller role"
+        )
+    if "controller" in roles and listed != for_controllers:
+        raise ConfigError(
+            f"{_CONTROLLERS} must only contain values appearing in the 'listeners' configuration "
+            "when running the KRaft controller role"
+        )
+    if roles == ["controller"] and len(listed) != len(names):
+        raise ConfigError(
+            "The listeners config must only contain KRaft controller listeners from "
+            f"{_CONTROLLERS} when process.roles=controller"
+        )
+    if roles == ["broker"] and listed:
+        raise ConfigError(
+            f"{_CONTROLLERS} must not contain a value appearing in the 'listeners' configuration "
+            "when running KRaft with just the broker role"
+        )
+
+
+def _check_advertised(advertised: list[str], names: list[str], for_brokers: str) -> None:
+    """Check that clients and other brokers get addresses of listeners that exist."""
+    if not advertised:
+        raise ConfigError(
+            "There must be at least one broker advertised listener. Perhaps all listeners appear "
+            f"in {_CONTROLLERS}?"
+        )
+    if for_brokers not in advertised:
+        raise ConfigError(
+            f"{_INTER_BROKER} must be a listener name defined in {_ADVERTISED}. The valid options "
+            f"based on currently configured listeners are {','.join(advertised)}"
+        )
+    if not set(advertised) <= set(names):
+        raise ConfigError(
+            f"{_ADVERTISED} listener names must be equal to or a subset of the ones defined in "
+            f"{_LISTENERS}. Found {','.join(advertised)}. The valid options based on the current "
+            f"configuration are {','.join(names)}"
+        )

@@ -1,0 +1,92 @@
+"""Finds names that are no configs of Kafka, and the configs that they resemble.
+
+Kafka ignores unknown broker configs, because plugins and other releases may have them, and logs
+a warning. It refuses unknown topic configs. Counterpart:
+org.apache.kafka.common.config.AbstractConfig.logUnused.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from difflib import get_close_matches
+
+from minikafka.core.base.config_authorizer import AUTHORIZER_KEYS
+from minikafka.core.base.config_brokers import BROKER_KEYS
+from minikafka.core.base.config_own import OWN_KEYS
+from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
+
+__all__ = [
+    "is_broker_config",
+    "nearest_broker_config",
+    "nearest_topic_config",
+    "unknown_configs",
+]
+
+_LISTENER_PREFIX = "listener.name."
+# Configs of earlier releases. Some resemble a present config that means something else.
+_REMOVED = ("zookeeper.",)
+_RESEMBLANCE = 0.8
+
+
+def unknown_configs(names: Iterable[str]) -> list[str]:
+    """Return the names that are no broker configs of Kafka, each with the nearest known name.
+
+    >>> unknown_configs(["num.partitions", "log.retention.hour", "my.plugin"])
+    ['log.retention.hour (did you mean log.retention.hours?)', 'my.plugin']
+    """
+    found = []
+    for name in names:
+        if is_broker_config(name) or name.startswith("config.providers."):
+            continue
+        near = nearest_broker_config(name)
+        found.append(name if near is None else f"{name} (did you mean {near}?)")
+    return found
+
+
+def is_broker_config(name: str) -> bool:
+    """Return True for a config of brokers, of one of their listeners, or of their authorizer."""
+    known = name in BROKER_KEYS or name in OWN_KEYS or name in AUTHORIZER_KEYS
+    return known or _is_of_a_listener(name)
+
+
+def nearest_broker_config(name: str) -> str | None:
+    """Return the broker config that was probably meant, or None.
+
+    >>> nearest_broker_config("retention.ms")
+    'log.retention.ms'
+    """
+    if name in TOPIC_SYNONYMS:
+        return TOPIC_SYNONYMS[name][0].name
+    return None if name.startswith(_REMOVED) else _nearest(name, BROKER_KEYS)
+
+
+def nearest_topic_config(name: str) -> str | None:
+    """Return the topic config that was probably meant, or None.
+
+    >>> nearest_topic_config("log.retention.ms")
+    'retention.ms'
+    """
+    for topic_name, synonyms in TOPIC_SYNONYMS.items():
+        if any(synonym.name == name for synonym in synonyms):
+            return topic_name
+    return _nearest(name, TOPIC_KEYS)
+
+
+def _is_of_a_listener(name: str) -> bool:
+    """Return True for a config of one listener, such as listener.name.external.ssl.client.auth."""
+    if not name.startswith(_LISTENER_PREFIX):
+        return False
+    rest = name.removeprefix(_LISTENER_PREFIX).partition(".")[2]
+    # SASL configs have the mechanism in between: listener.name.external.plain.sasl.jaas.config.
+    return rest in BROKER_KEYS or rest.partition(".")[2] in BROKER_KEYS
+
+
+def _nearest(name: str, known: Iterable[str]) -> str | None:
+    plain = name.strip().lower().replace("_", ".").replace("-", ".")
+    names = list(known)
+    if plain in names:
+        return plain
+    near = get_close_matches(plain, names, n=1, cutoff=_RESEMBLANCE)
+    if near or "." not in plain:
+        return near[0] if near else None
+    return next((each for each in names if each.startswith(f"{plain}.")), None)

@@ -1,0 +1,18 @@
+"""The broker configs that minikafka has in addition to Kafka's."""
+
+from __future__ import annotations
+
+from minikafka.core.base.config_keys import read_table
+
+__all__ = ["ALLOWED_URLS", "JAAS_FILE", "OWN_KEYS"]
+
+# System properties of Java. The command line takes them from KAFKA_OPTS.
+JAAS_FILE = "java.security.auth.login.config"
+ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls"
+
+OWN_KEYS = read_table(f"""
+log.memory.max.bytes LONG ~ R 0..
+{JAAS_FILE} STRING ~ R
+{ALLOWED_URLS} STRING ~ R
+""")
+"""These configs by name. Tools do not list them, because Kafka's brokers lack them."""

@@ -1,0 +1,46 @@
+"""The result type of the pure state machines, and the time that they get."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, Generic, TypeVar
+
+from msgspec import Struct
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import ProducerId
+
+__all__ = ["NOTHING", "Decision", "Moment"]
+
+T = TypeVar("T")
+
+
+class Moment(Struct, frozen=True):
+    """One instant on both clocks: monotonic and wall-clock milliseconds."""
+
+    ms: int
+    timestamp_ms: int
+
+
+class Decision(Struct, Generic[T], frozen=True):
+    """Records to append in one batch, and the result that is valid after they are committed.
+
+    Without records nothing changes, and the result is valid at once. By default the caller
+    replays the records into the machine as soon as they are in the log. With `settled` it does
+    not, because the machine has already changed its state, or does so in `settled`. With
+    `settled` and `replays` the caller does both.
+
+    Attributes:
+        settled: called once: with NONE after the records are committed, or with the error that
+            prevented it.
+        producer: id and epoch of the producer, if the records belong to a transaction.
+    """
+
+    records: tuple[Any, ...]
+    result: T
+    settled: Callable[[ErrorCode, Moment], None] | None = None
+    replays: bool = False
+    producer: tuple[ProducerId, int] | None = None
+
+
+NOTHING: Decision[None] = Decision((), None)

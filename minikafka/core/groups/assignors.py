@@ -1,0 +1,358 @@
+"""The server-side assignors. They distribute partitions among the members of a group.
+
+`range` and `uniform` are for consumer groups, and `simple` is for share groups. The functions have
+no side effects.
+DIVERGENCE(member-order): if members cannot have equally many partitions, the first have one more.
+Counterpart: ConsumerGroupPartitionAssignor, RangeAssignor, UniformAssignor and its two builders,
+SimpleAssignor. KIP-848, KIP-932.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import TypeAlias
+
+from msgspec import Struct
+
+from minikafka.core.base.ids import TopicId
+from minikafka.core.base.java_hash import java_hash
+from minikafka.core.groups.assignable_topics import Partitions, partitions_of
+
+__all__ = [
+    "Assignor",
+    "GroupSpec",
+    "MemberSpec",
+    "assign_mixed",
+    "assign_ranges",
+    "assign_simply",
+    "assign_uniformly",
+    "is_assigned",
+]
+
+
+class MemberSpec(Struct, frozen=True):
+    """One member: its subscribed topics, ascending, and its previous target assignment."""
+
+    topic_ids: tuple[TopicId, ...]
+    assigned: Partitions = {}
+    instance_id: str | None = None
+
+
+class GroupSpec(Struct, frozen=True):
+    """A group: its members by id, and the number of partitions of each topic.
+
+    `homogeneous` is true if all members subscribe to the same topics.
+    """
+
+    members: Mapping[str, MemberSpec]
+    partition_counts: Mapping[TopicId, int]
+    homogeneous: bool
+
+
+Assignor: TypeAlias = Callable[[GroupSpec], dict[str, Partitions]]
+
+
+def is_assigned(spec: GroupSpec) -> dict[tuple[TopicId, int], str]:
+    """Return the owner of each partition in the previous target assignment."""
+    return {
+        (topic_id, number): member_id
+        for member_id, member in spec.members.items()
+        for topic_id, numbers in member.assigned.items()
+        for number in numbers
+    }
+
+
+class _Ranges:
+    """Divides the partitions of one topic into ranges, from the first partition on."""
+
+    def __init__(self, partition_count: int, member_count: int) -> None:
+        self._quota, self._extra = divmod(partition_count, member_count)
+        self._next = 0
+
+    def take(self) -> tuple[int, ...]:
+        """Return the range of the next member."""
+        start = self._next
+        self._next = start + self._quota + (1 if self._extra > 0 else 0)
+        self._extra -= 1
+        return tuple(range(start, self._next))
+
+
+def assign_ranges(spec: GroupSpec) -> dict[str, Partitions]:
+    """Give each member a contiguous range of the partitions of each subscribed topic.
+
+    Static members come first, in the order of their instance ids. The others follow by member id.
+    If all topics have the same number of partitions, a member gets the same partitions of each
+    topic.
+    """
+    order = sorted(
+        spec.members, key=lambda member_id: _rank(member_id, spec.members[member_id])
+    )
+    wanted: dict[TopicId, int] = {}
+    for member_id in order:
+        for topic_id in spec.members[member_id].topic_ids:
+            wanted[topic_id] = wanted.get(topic_id, 0) + 1
+    ranges = {
+        topic_id: _Ranges(spec.partition_counts[topic_id], count)
+        for topic_id, count in wanted.items()
+    }
+    return {
+        member_id: _nonempty(
+            {
+                topic_id: ranges[topic_id].take()
+                for topic_id in spec.members[member_id].topic_ids
+            }
+        )
+        for member_id in order
+    }
+
+
+def _rank(member_id: str, member: MemberSpec) -> tuple[bool, bytes]:
+    name = member_id if member.instance_id is None else member.instance_id
+    # By UTF-16 code units, as Java compares.
+    return member.instance_id is None, name.encode("utf-16-be", "surrogatepass")
+
+
+def _nonempty(partitions: Partitions) -> Partitions:
+    return {topic_id: numbers for topic_id, numbers in partitions.items() if numbers}
+
+
+_ROUNDS_MAX = 16
+"""The limit of balancing rounds. If subscriptions overlap, a round about halves the imbalance."""
+
+
+def assign_mixed(spec: GroupSpec) -> dict[str, Partitions]:
+    """Distribute partitions about evenly among members with different subscriptions."""
+    sharing = _Sharing(spec)
+    sharing.keep()
+    sharing.hand_out()
+    sharing.balance()
+    return sharing.result()
+
+
+class _Sharing:
+    """The assignment while it is computed. Members have numbers, in the order of the group."""
+
+    def __init__(self, spec: GroupSpec) -> None:
+        self._spec = spec
+        self._members = list(spec.members)
+        self._sizes = [0] * len(self._members)
+        self._subscribers: dict[TopicId, list[int]] = {}
+        for number, member in enumerate(spec.members.values()):
+            for topic_id in member.topic_ids:
+                self._subscribers.setdefault(topic_id, []).append(number)
+        self._owners: dict[TopicId, list[int | None]] = {
+            topic_id: [None] * spec.partition_counts[topic_id] for topic_id in self._subscribers
+        }
+        # Start with the topic that has the most partitions per subscriber.
+        self._topics = sorted(self._subscribers, key=self._rank)
+
+    def _rank(self, topic_id: TopicId) -> tuple[float, int, TopicId]:
+        count = len(self._subscribers[topic_id])
+        return -self._spec.partition_counts[topic_id] / count, count, topic_id
+
+    def keep(self) -> None:
+        """Keep the previous partitions of each member if it still subscribes to their topics."""
+        for member, spec in enumerate(self._spec.members.values()):
+            for topic_id, partitions in spec.assigned.items():
+                if topic_id in spec.topic_ids:
+                    for partition in partitions:
+                        self._give(topic_id, partition, member)
+
+    def _give(self, topic_id: TopicId, partition: int, member: int) -> None:
+        former = self._owners[topic_id][partition]
+        if former is not None:
+            self._sizes[former] -= 1
+        self._owners[topic_id][partition] = member
+        self._sizes[member] += 1
+
+    def _least(self, topic_id: TopicId) -> int:
+        return min(
+            self._subscribers[topic_id], key=lambda member: (self._sizes[member], member)
+        )
+
+    def hand_out(self) -> None:
+        """Assign free partitions to the members that have the fewest."""
+        for topic_id in self._topics:
+            for partition, owner in enumerate(self._owners[topic_id]):
+                if owner is None:
+                    self._give(topic_id, partition, self._least(topic_id))
+
+    def balance(self) -> None:
+        """Move partitions as long as this makes the assignment more even."""
+        topics = [topic_id for topic_id in self._topics if len(self._subscribers[topic_id]) > 1]
+        for _ in range(_ROUNDS_MAX):
+            if not sum(self._balance(topic_id) for topic_id in topics):
+                return
+
+    def _balance(self, topic_id: TopicId) -> int:
+        """Balance one topic among its subscribers, and return the number of moved partitions."""
+        owned: dict[int, list[int]] = {}
+        for partition, owner in enumerate(self._owners[topic_id]):
+            assert owner is not None
+            owned.setdefault(owner, []).append(partition)
+        moved = 0
+        while True:
+            givers = [member for member, partitions in owned.items() if partitions]
+            most = max(givers, key=lambda member: (self._sizes[member], member), default=None)
+            least = self._least(topic_id)
+            if most is None or self._sizes[most] - self._sizes[least] <= 1:
+                return moved
+            partition = owned[most].pop()
+            self._give(topic_id, partition, least)
+            moved += 1
+
+    def result(self) -> dict[str, Partitions]:
+        """Return the finished assignment."""
+        pairs: list[list[tuple[TopicId, tuple[int]]]] = [[] for _ in self._members]
+        for topic_id, owners in self._owners.items():
+            for partition, owner in enumerate(owners):
+                assert owner is not None
+                pairs[owner].append((topic_id, (partition,)))
+        return {
+            member_id: partitions_of(mine)
+            for member_id, mine in zip(self._members, pairs, strict=True)
+        }
+
+
+def assign_uniformly(spec: GroupSpec) -> dict[str, Partitions]:
+    """Distribute all partitions. Members with equal subscriptions get about equally many."""
+    if not spec.members:
+        return {}
+    return _assign_same(spec) if spec.homogeneous else assign_mixed(spec)
+
+
+def _assign_same(spec: GroupSpec) -> dict[str, Partitions]:
+    topic_ids = next(iter(spec.members.values())).topic_ids
+    if not topic_ids:
+        return {}
+    taken = is_assigned(spec)
+    free = [
+        (topic_id, number)
+        for topic_id in topic_ids
+        for number in range(spec.partition_counts[topic_id])
+        if (topic_id, number) not in taken
+    ]
+    total = sum(spec.partition_counts[topic_id] for topic_id in topic_ids)
+    quota, extra = divmod(total, len(spec.members))
+    kept: dict[str, list[tuple[TopicId, int]]] = {}
+    room: dict[str, int] = {}
+    for member_id, member in spec.members.items():
+        mine = quota + (1 if extra > 0 else 0)
+        extra -= 1
+        had = [
+            (topic_id, number)
+            for topic_id, numbers in member.assigned.items()
+            if topic_id in topic_ids
+            for number in numbers
+        ]
+        kept[member_id] = had[:mine]
+        free += had[mine:]
+        room[member_id] = mine - len(kept[member_id])
+    handed = iter(free)
+    for member_id, count in room.items():
+        kept[member_id] += [pair for _, pair in zip(range(count), handed, strict=False)]
+    return {
+        member_id: partitions_of((topic_id, (number,)) for topic_id, number in pairs)
+        for member_id, pairs in kept.items()
+    }
+
+
+_Place = tuple[TopicId, int]
+_Owners = dict[_Place, list[str]]
+
+
+def assign_simply(spec: GroupSpec, assignable: Partitions) -> dict[str, Partitions]:
+    """Return the partitions that each member reads. Several members can read the same partition.
+
+    First, each member gets one partition, chosen by the hash of its id. Then it keeps its previous
+    partitions that no member got in this way, up to its share. Finally, the other partitions
+    are distributed in turn.
+
+    Args:
+        assignable: the partitions that have share state.
+    """
+    wanted = {
+        member_id: _places(member.topic_ids, assignable)
+        for member_id, member in spec.members.items()
+    }
+    begun = _begin(wanted)
+    if spec.homogeneous:
+        owners = _deal_evenly(spec, wanted, begun)
+    else:
+        owners = _deal_unlike(spec, wanted, begun)
+    found: dict[str, list[_Place]] = {member_id: [] for member_id in spec.members}
+    for place, member_ids in owners.items():
+        for member_id in dict.fromkeys(member_ids):
+            found[member_id].append(place)
+    return {
+        member_id: partitions_of((topic_id, (number,)) for topic_id, number in places)
+        for member_id, places in found.items()
+    }
+
+
+def _places(topic_ids: Iterable[TopicId], assignable: Partitions) -> list[_Place]:
+    return [(each, number) for each in topic_ids for number in assignable.get(each, ())]
+
+
+def _begin(wanted: Mapping[str, Sequence[_Place]]) -> _Owners:
+    begun: _Owners = {}
+    for member_id, places in wanted.items():
+        if places:
+            # Java's remainder has the sign of the hash; this is its absolute value.
+            place = places[abs(java_hash(member_id)) % len(places)]
+            begun.setdefault(place, []).append(member_id)
+    return begun
+
+
+def _deal_evenly(
+    spec: GroupSpec, wanted: Mapping[str, Sequence[_Place]], begun: _Owners
+) -> _Owners:
+    places = next(iter(wanted.values()), ())
+    share = -(-len(places) // max(1, len(wanted)))
+    owners = {place: list(begun.get(place, ())) for place in places}
+    counts = dict.fromkeys(wanted, 0)
+    for member_ids in begun.values():
+        for member_id in member_ids:
+            counts[member_id] += 1
+    for member_id, member in spec.members.items():
+        for topic_id, numbers in member.assigned.items():
+            for number in numbers:
+                place = (topic_id, number)
+                if place in owners and place not in begun and counts[member_id] < share:
+                    owners[place].append(member_id)
+                    counts[member_id] += 1
+    turn = [member_id for member_id in wanted if counts[member_id] <= share]
+    for member_ids in owners.values():
+        if member_ids:
+            continue
+        while counts[turn[0]] > share:
+            turn.pop(0)
+        member_id = turn.pop(0)
+        member_ids.append(member_id)
+        counts[member_id] += 1
+        turn.append(member_id)
+    return owners
+
+
+def _deal_unlike(
+    spec: GroupSpec, wanted: Mapping[str, Sequence[_Place]], begun: _Owners
+) -> _Owners:
+    owners = {place: list(member_ids) for place, member_ids in begun.items()}
+    kept: _Owners = {}
+    readers: dict[TopicId, list[str]] = {}
+    for member_id, member in spec.members.items():
+        for topic_id in member.topic_ids:
+            readers.setdefault(topic_id, []).append(member_id)
+        for place in _places(member.assigned, member.assigned):
+            if place in wanted[member_id] and place not in begun:
+                kept.setdefault(place, []).append(member_id)
+    owners |= kept
+    turns: dict[TopicId, int] = {}
+    for place in dict.fromkeys(place for places in wanted.values() for place in places):
+        if place in owners:
+            continue
+        topic_id = place[0]
+        turn = turns.get(topic_id, 0)
+        owners[place] = [readers[topic_id][turn % len(readers[topic_id])]]
+        turns[topic_id] = turn + 1
+    return owners

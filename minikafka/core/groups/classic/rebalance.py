@@ -1,0 +1,243 @@
+"""Starts, continues and ends rebalances. Counterpart: GroupMetadataManager. KIP-62, KIP-134.
+
+Rules of this file
+    A rebalance of an empty group waits for the initial delay, which is extended while members join.
+    Any other rebalance waits until all members have joined, or until the rebalance timeout.
+    The rebalance ends with a new generation. Each member gets a response, and the group leader's
+    response has all members.
+    The group is stable once the leader's assignment is committed (`syncing`).
+    The members decide if they revoke all partitions before a rebalance, or only those that move
+    (KIP-429). In the second case, they join again after they have revoked partitions.
+"""
+
+from __future__ import annotations
+
+from minikafka.core.base.decisions import NOTHING, Decision, Moment
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.groups.group_commands import UNKNOWN_MEMBER, JoinAnswer, SyncAnswer
+from minikafka.core.groups.state.classic_group import (
+    PREVIOUS,
+    ClassicGroup,
+    ClassicGroupMember,
+    GroupState,
+)
+from minikafka.core.groups.state.group_table import GroupTable
+
+__all__ = [
+    "complete_join_phase",
+    "expect_heartbeat",
+    "generation_answer",
+    "maybe_complete_join",
+    "prepare_rebalance",
+    "rebalance_or_complete_join",
+    "remove_member",
+    "reset_assignment",
+    "send_assignment",
+]
+
+
+def rebalance_or_complete_join(
+    table: GroupTable, group: ClassicGroup, now: Moment
+) -> Decision[None]:
+    """Start a rebalance. If one is in progress, end its join phase if all members have joined."""
+    if group.state in PREVIOUS[GroupState.PREPARING_REBALANCE]:
+        return prepare_rebalance(table, group, now)
+    return maybe_complete_join(table, group, now)
+
+
+def prepare_rebalance(table: GroupTable, group: ClassicGroup, now: Moment) -> Decision[None]:
+    """Start a rebalance. Members that wait for an assignment get REBALANCE_IN_PROGRESS."""
+    group_id = group.group_id
+    if group.state is GroupState.COMPLETING_REBALANCE:
+        reset_assignment(table, group, ErrorCode.REBALANCE_IN_PROGRESS, now)
+    group.pending_syncs.clear()
+    table.timers.cancel(("sync", group_id))
+    initial = group.state is GroupState.EMPTY
+    group.transition_to(GroupState.PREPARING_REBALANCE, now.timestamp_ms)
+    if initial:
+        # KIP-134: wait for more members.
+        delay_ms = table.limits.group_initial_rebalance_delay_ms
+        left_ms = max(group.rebalance_timeout_ms() - delay_ms, 0)
+        _schedule_initial(table, group_id, delay_ms, left_ms, now)
+        return NOTHING
+    if group.has_all_joined():
+        return complete_join_phase(table, group, now)
+    _schedule_join(table, group, now)
+    return NOTHING
+
+
+def _schedule_initial(
+    table: GroupTable, group_id: str, delay_ms: int, left_ms: int, now: Moment
+) -> None:
+    def end_or_go_on(then: Moment) -> Decision[None]:
+        group = table.groups.get(group_id)
+        if group is None:
+            return NOTHING
+        if not group.new_member_added or not left_ms:
+            return complete_join_phase(table, group, then)
+        group.new_member_added = False
+        next_ms = min(table.limits.group_initial_rebalance_delay_ms, left_ms)
+        _schedule_initial(table, group_id, next_ms, max(left_ms - delay_ms, 0), then)
+        return NOTHING
+
+    table.timers.schedule(("join", group_id), now.ms + delay_ms, end_or_go_on)
+
+
+def _schedule_join(table: GroupTable, group: ClassicGroup, now: Moment) -> None:
+    def end(then: Moment) -> Decision[None]:
+        current = table.groups.get(group.group_id)
+        return NOTHING if current is None else complete_join_phase(table, current, then)
+
+    deadline_ms = now.ms + group.rebalance_timeout_ms()
+    table.timers.schedule(("join", group.group_id), deadline_ms, end)
+
+
+def maybe_complete_join(table: GroupTable, group: ClassicGroup, now: Moment) -> Decision[None]:
+    """End the join phase if all members have joined, but never before the initial delay (G9)."""
+    if (
+        group.state is not GroupState.PREPARING_REBALANCE
+        or group.previous_state is GroupState.EMPTY
+        or not group.has_all_joined()
+    ):
+        return NOTHING
+    return complete_join_phase(table, group, now)
+
+
+def complete_join_phase(table: GroupTable, group: ClassicGroup, now: Moment) -> Decision[None]:
+    """Start the next generation. Remove members that have not joined, and respond to the others.
+
+    Static members stay even if they have not joined (KIP-345), until their sessions expire. If no
+    member is left, a record stores the empty group.
+    """
+    table.timers.cancel(("join", group.group_id))
+    for member in tuple(group.members.values()):
+        if member.awaiting_join is None and member.group_instance_id is None:
+            group.remove(member.member_id)
+            table.timers.cancel(("heartbeat", group.group_id, member.member_id))
+    if group.state is GroupState.DEAD:
+        return NOTHING
+    if not group.elect_joined_leader() and group.members:
+        # Only static members that have not joined are left. They stay until their sessions expire.
+        _schedule_join(table, group, now)
+        return NOTHING
+    group.begin_generation(now.timestamp_ms)
+    if group.state is GroupState.EMPTY:
+        return Decision((group.record({}),), None, _ignore)
+    for member in group.members.values():
+        member.complete_join(generation_answer(group, member.member_id))
+        expect_heartbeat(table, group, member, now)
+        member.is_new = False
+        group.pending_syncs[member.member_id] = None
+    _schedule_sync(table, group, now)
+    return NOTHING
+
+
+def _ignore(error: ErrorCode, now: Moment) -> None:
+    # Without this record, a new coordinator would load the previous generation.
+    return
+
+
+def generation_answer(group: ClassicGroup, member_id: str) -> JoinAnswer:
+    """Return a member's JoinGroup response. The group leader's response has all members."""
+    leads = group.leader == member_id
+    members = tuple(each.joined(group.protocol_name) for each in group.members.values())
+    return JoinAnswer(
+        ErrorCode.NONE,
+        member_id,
+        group.generation_id,
+        group.protocol_type,
+        group.protocol_name,
+        group.leader or "",
+        members=members if leads else (),
+    )
+
+
+def _schedule_sync(table: GroupTable, group: ClassicGroup, now: Moment) -> None:
+    """Remove members that do not send SyncGroup in time, or all others would wait (KAFKA-12890)."""
+    group_id, generation_id = group.group_id, group.generation_id
+
+    def expire(then: Moment) -> Decision[None]:
+        current = table.groups.get(group_id)
+        if current is None or current.generation_id != generation_id:
+            return NOTHING
+        if current.state not in (GroupState.COMPLETING_REBALANCE, GroupState.STABLE):
+            return NOTHING
+        missing = tuple(current.pending_syncs)
+        if not missing:
+            return NOTHING
+        for member_id in missing:
+            current.remove(member_id)
+            table.timers.cancel(("heartbeat", group_id, member_id))
+        return prepare_rebalance(table, current, then)
+
+    deadline_ms = now.ms + group.rebalance_timeout_ms()
+    table.timers.schedule(("sync", group_id), deadline_ms, expire)
+
+
+# --- assignments -------------------------------------------------------------------------
+
+
+def reset_assignment(
+    table: GroupTable, group: ClassicGroup, error: ErrorCode, now: Moment
+) -> None:
+    """Clear all assignments, and respond with `error` to the members that wait for one."""
+    for member in group.members.values():
+        member.assignment = b""
+    send_assignment(table, group, error, now)
+
+
+def send_assignment(
+    table: GroupTable, group: ClassicGroup, error: ErrorCode, now: Moment
+) -> None:
+    """Answer all waiting SyncGroup requests, and restart the sessions, which were suspended."""
+    good = error is ErrorCode.NONE
+    for member in group.members.values():
+        answer = SyncAnswer(
+            error,
+            group.protocol_type if good else None,
+            group.protocol_name if good else None,
+            member.assignment,
+        )
+        if member.complete_sync(answer):
+            expect_heartbeat(table, group, member, now)
+
+
+# --- sessions ----------------------------------------------------------------------------
+
+
+def expect_heartbeat(
+    table: GroupTable,
+    group: ClassicGroup,
+    member: ClassicGroupMember,
+    now: Moment,
+    timeout_ms: int | None = None,
+) -> None:
+    """Restart the session timeout of a member, or another timeout."""
+    group_id, member_id = group.group_id, member.member_id
+
+    def expire(then: Moment) -> Decision[None]:
+        current = table.groups.get(group_id)
+        silent = None if current is None else current.members.get(member_id)
+        if current is None or silent is None or silent.has_satisfied_heartbeat():
+            return NOTHING
+        return remove_member(table, current, silent, then)
+
+    deadline_ms = now.ms + (member.session_timeout_ms if timeout_ms is None else timeout_ms)
+    table.timers.schedule(("heartbeat", group_id, member_id), deadline_ms, expire)
+
+
+def remove_member(
+    table: GroupTable, group: ClassicGroup, member: ClassicGroupMember, now: Moment
+) -> Decision[None]:
+    """Remove a member. A rebalance distributes its partitions.
+
+    If a new member still waits for its JoinGroup response, it gets UNKNOWN_MEMBER_ID and can try
+    again.
+    """
+    member.complete_join(JoinAnswer(ErrorCode.UNKNOWN_MEMBER_ID, UNKNOWN_MEMBER))
+    group.remove(member.member_id)
+    if group.state in (GroupState.STABLE, GroupState.COMPLETING_REBALANCE):
+        return rebalance_or_complete_join(table, group, now)
+    if group.state is GroupState.PREPARING_REBALANCE and group.has_all_joined():
+        return complete_join_phase(table, group, now)
+    return NOTHING

@@ -1,0 +1,426 @@
+"""Committed offsets: their storage, the checks of a commit, and their expiration.
+
+Counterpart: OffsetMetadataManager, OffsetExpirationConditionImpl. KIP-98, KIP-211, KIP-320,
+KIP-447, KIP-496.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_TIMESTAMP, ZERO_ID, ProducerId, TopicId, TopicPartition
+from minikafka.core.groups.classic.rebalance import expect_heartbeat
+from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
+from minikafka.core.groups.records.group_records import (
+    CommittedOffset,
+    GroupRecord,
+    OffsetCommitted,
+    OffsetRecord,
+    PendingOffset,
+    TransactionEnded,
+)
+from minikafka.core.groups.state.classic_group import (
+    CONSUMER_PROTOCOL_TYPE,
+    ClassicGroup,
+    GroupState,
+)
+from minikafka.core.groups.state.consumer_group import ConsumerGroup
+from minikafka.core.groups.state.group_table import GroupTable
+from minikafka.core.groups.state.streams_group import StreamsGroup
+
+__all__ = [
+    "OffsetTable",
+    "PendingOffsets",
+    "commit_offsets",
+    "committed_at_ms",
+    "delete_offsets",
+    "expired_offsets",
+    "tombstones",
+]
+
+
+class _Pending(NamedTuple):
+    """An offset, and its position in the order of commits; None if a later commit replaced it."""
+
+    place: int
+    offset: OffsetCommitted | None
+
+
+class PendingOffsets:
+    """The offsets of open transactions in a partition of `__consumer_offsets`: a replay of its log.
+
+    The position in the log decides, not the time at which an offset becomes valid. If a group
+    commits another offset after the one in the transaction, or deletes it, the marker does not
+    restore the older one.
+    """
+
+    def __init__(self) -> None:
+        self._producers: dict[ProducerId, dict[tuple[str, TopicPartition], _Pending]] = {}
+        self._places = 0
+
+    def add(self, record: PendingOffset) -> None:
+        """Add an offset of a transaction."""
+        self._places += 1
+        offsets = self._producers.setdefault(record.producer_id, {})
+        offsets[_key(record.offset)] = _Pending(self._places, record.offset)
+
+    def supersede(self, offset: OffsetCommitted) -> None:
+        """Replace the pending offsets of a partition, because the log has a later committed one."""
+        self._supersede(offset, self._places)
+
+    def _supersede(self, offset: OffsetCommitted, place: int) -> None:
+        key = _key(offset)
+        for offsets in self._producers.values():
+            found = offsets.get(key)
+            if found is not None and found.place <= place:
+                offsets[key] = found._replace(offset=None)
+
+    def delete(self, deleted: OffsetCommitted) -> None:
+        """Remove the pending offsets of a partition: the log has a later deletion of its offset."""
+        for offsets in self._producers.values():
+            offsets.pop(_key(deleted), None)
+
+    def end(self, record: TransactionEnded) -> Sequence[OffsetCommitted]:
+        """End a producer's transaction, and return the offsets that become valid."""
+        ended = self._producers.pop(record.producer_id, {})
+        if not record.committed:
+            return ()
+        counting = []
+        for place, offset in ended.values():
+            if offset is not None:
+                self._supersede(offset, place)
+                counting.append(offset)
+        return counting
+
+    def all(self) -> Iterator[tuple[str, TopicPartition]]:
+        """Yield the groups and partitions for which an open transaction has an offset."""
+        for offsets in self._producers.values():
+            yield from offsets
+
+    def values(self) -> Iterator[tuple[tuple[str, TopicPartition], CommittedOffset]]:
+        """Yield the offsets by group and partition, except those that a later commit replaced."""
+        for offsets in self._producers.values():
+            for key, (_, offset) in offsets.items():
+                if offset is not None and offset.value is not None:
+                    yield key, offset.value
+
+    def of_group(self, group_id: str) -> Collection[TopicPartition]:
+        """Return the partitions for which an open transaction has an offset of the group."""
+        return {partition: None for name, partition in self.all() if name == group_id}.keys()
+
+
+def _key(offset: OffsetCommitted) -> tuple[str, TopicPartition]:
+    return offset.group_id, TopicPartition(offset.topic, offset.partition)
+
+
+_NO_OFFSETS: Mapping[TopicPartition, CommittedOffset] = {}
+
+
+class OffsetTable:
+    """The last offset of each group and partition: a replay of the log up to some offset (G4)."""
+
+    def __init__(self) -> None:
+        self._groups: dict[str, dict[TopicPartition, CommittedOffset]] = {}
+        self._pending = PendingOffsets()
+
+    def replay(self, record: OffsetRecord) -> Sequence[str]:
+        """Apply one record. The later record in the log wins.
+
+        The marker of a transaction makes its offsets valid, except those that a later record
+        replaced.
+
+        Returns:
+            The groups that now have an offset and may not have had one before.
+        """
+        if isinstance(record, PendingOffset):
+            self._pending.add(record)
+            return (record.group_id,)
+        if isinstance(record, TransactionEnded):
+            counting = self._pending.end(record)
+            for each in counting:
+                self._take(each)
+            return [each.group_id for each in counting]
+        self._take(record)
+        if record.value is None:
+            self._pending.delete(record)
+            return ()
+        self._pending.supersede(record)
+        return (record.group_id,)
+
+    def _take(self, record: OffsetCommitted) -> None:
+        label = TopicPartition(record.topic, record.partition)
+        if record.value is not None:
+            self._groups.setdefault(record.group_id, {})[label] = record.value
+            return
+        offsets = self._groups.get(record.group_id)
+        if offsets is not None:
+            offsets.pop(label, None)
+            if not offsets:
+                del self._groups[record.group_id]
+
+    def unstable(self, group_id: str) -> Collection[TopicPartition]:
+        """Return the partitions for which an open transaction has an offset (KIP-447)."""
+        return self._pending.of_group(group_id)
+
+    def all(self) -> dict[tuple[str, TopicPartition], CommittedOffset]:
+        """Return all offsets by group and partition."""
+        return {
+            (group_id, partition): value
+            for group_id, offsets in self._groups.items()
+            for partition, value in offsets.items()
+        }
+
+    def of_topics(
+        self, topics: Collection[str], topic_ids: Collection[TopicId]
+    ) -> tuple[OffsetCommitted, ...]:
+        """Return the records that delete all offsets of deleted topics, pending ones included.
+
+        A new topic with the same name may have offsets. They have the new topic id, and stay.
+        """
+        gone = {
+            (group_id, partition): None
+            for (group_id, partition), value in (*self.all().items(), *self._pending.values())
+            if partition.topic in topics
+            and (value.topic_id == ZERO_ID or value.topic_id in topic_ids)
+        }
+        return tuple(
+            OffsetCommitted(group_id, topic, partition, None)
+            for group_id, (topic, partition) in gone
+        )
+
+    def get(self, group_id: str, topic: str, partition: int) -> CommittedOffset | None:
+        """Return the committed offset of a group for a partition."""
+        return self.of_group(group_id).get(TopicPartition(topic, partition))
+
+    def of_group(self, group_id: str) -> Mapping[TopicPartition, CommittedOffset]:
+        """Return all committed offsets of a group, in the order of their first commits."""
+        return self._groups.get(group_id, _NO_OFFSETS)
+
+    def partitions(self, group_id: str) -> Collection[TopicPartition]:
+        """Return the partitions with an offset of a group, committed or in an open transaction."""
+        return dict.fromkeys((*self.of_group(group_id), *self.unstable(group_id))).keys()
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(tuple(self._groups))
+
+
+def committed_at_ms(record: OffsetRecord) -> int:
+    """Return the wall-clock time of a commit, or -1 for the marker of a transaction."""
+    if isinstance(record, PendingOffset):
+        record = record.offset
+    if isinstance(record, TransactionEnded) or record.value is None:
+        return NO_TIMESTAMP
+    return record.value.commit_timestamp_ms
+
+
+def commit_offsets(
+    table: GroupTable, command: CommitOffsets, now: Moment
+) -> Decision[tuple[PartitionResult, ...]]:
+    """Store the offsets of a group. Outside a transaction, a commit also counts as a heartbeat.
+
+    If the group does not exist, a commit with generation -1 creates one that only has offsets. The
+    replay of the record creates it. A partition with too much metadata gets an error of its own.
+
+    Raises:
+        KafkaError: `unknown_group_error`, and as `ClassicGroup.check_commit`.
+    """
+    _check_committer(table, command, now)
+    results: list[PartitionResult] = []
+    records: list[OffsetCommitted] = []
+    expire_ms = (
+        NO_TIMESTAMP if command.retention_ms == -1 else now.timestamp_ms + command.retention_ms
+    )
+    for wanted in command.offsets:
+        too_large = _units(wanted.metadata) > table.limits.offset_metadata_max_bytes
+        error = ErrorCode.OFFSET_METADATA_TOO_LARGE if too_large else ErrorCode.NONE
+        results.append(PartitionResult(wanted.topic, wanted.partition, error))
+        if not too_large:
+            records.append(_record(command.group_id, wanted, now, expire_ms))
+    producer = command.producer
+    written: Iterable[GroupRecord] = records
+    if producer is not None:
+        written = [PendingOffset(producer[0], record) for record in records]
+    return Decision(tuple(written), tuple(results), producer=producer)
+
+
+def _check_committer(table: GroupTable, command: CommitOffsets, now: Moment) -> None:
+    """Check that the member may commit; raises KafkaError as `commit_offsets`."""
+    group = table.groups.get(command.group_id)
+    consumers = table.consumers.get(command.group_id)
+    if command.group_id in table.shares:
+        raise table.not_found(command.group_id, "consumer")
+    if _asks_for_nobody(command):
+        return
+    streams = table.streams.get(command.group_id)
+    if consumers is not None or streams is not None:
+        try:
+            _check_member(consumers, streams, command)
+        except KafkaError as error:
+            # Before TxnOffsetCommit 6, producers support only the errors of the classic protocol.
+            if command.speaks_epochs or error.code is not ErrorCode.STALE_MEMBER_EPOCH:
+                raise
+            raise KafkaError(ErrorCode.ILLEGAL_GENERATION) from error
+    elif group is None:
+        if command.generation_id >= 0:
+            raise KafkaError(command.unknown_group_error)
+    else:
+        if group.state is GroupState.DEAD:
+            raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
+        group.check_commit(
+            command.member_id,
+            command.group_instance_id,
+            command.generation_id,
+            transactional=command.producer is not None,
+        )
+        if command.producer is None and group.state in (
+            GroupState.STABLE,
+            GroupState.PREPARING_REBALANCE,
+        ):
+            expect_heartbeat(table, group, group.members[command.member_id], now)
+
+
+def _check_member(
+    consumers: ConsumerGroup | None, streams: StreamsGroup | None, command: CommitOffsets
+) -> None:
+    member_id, epoch = command.member_id, command.generation_id
+    speaks = command.speaks_epochs or command.producer is not None
+    if consumers is not None:
+        consumers.check_commit(member_id, epoch, command.offsets, speaks_epochs=speaks)
+    elif streams is not None:
+        partitions = [(each.topic, each.partition) for each in command.offsets]
+        streams.check_commit(member_id, epoch, partitions, speaks_epochs=speaks)
+
+
+def _asks_for_nobody(command: CommitOffsets) -> bool:
+    """Return whether a producer commits without a member id, as before KIP-447."""
+    return (
+        command.producer is not None
+        and command.generation_id < 0
+        and not command.member_id
+        and command.group_instance_id is None
+    )
+
+
+def _units(metadata: str | None) -> int:
+    # Counted as in Java's String.length: UTF-16 code units, not bytes.
+    return 0 if metadata is None else len(metadata.encode("utf-16-le")) // 2
+
+
+def _record(
+    group_id: str, wanted: OffsetToCommit, now: Moment, expire_ms: int
+) -> OffsetCommitted:
+    value = CommittedOffset(
+        wanted.offset,
+        wanted.leader_epoch,
+        wanted.metadata or "",
+        now.timestamp_ms,
+        expire_ms,
+        wanted.topic_id,
+    )
+    return OffsetCommitted(group_id, wanted.topic, wanted.partition, value)
+
+
+def delete_offsets(
+    table: GroupTable,
+    offsets: OffsetTable,
+    group_id: str,
+    partitions: Iterable[TopicPartition],
+) -> Decision[tuple[PartitionResult, ...]]:
+    """Delete offsets of topics that no member of the group subscribes to (KIP-496).
+
+    Raises:
+        KafkaError: GROUP_ID_NOT_FOUND; NON_EMPTY_GROUP if the members are no consumers, because the
+            coordinator cannot read their subscriptions.
+    """
+    modern = table.consumers.get(group_id) or table.streams.get(group_id)
+    group = modern or table.groups.get(group_id)
+    if group is None or (isinstance(group, ClassicGroup) and group.state is GroupState.DEAD):
+        raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, f"Group {group_id} not found.")
+    classic = isinstance(group, ClassicGroup) and group.protocol_type != CONSUMER_PROTOCOL_TYPE
+    if classic and group.members:
+        raise KafkaError(ErrorCode.NON_EMPTY_GROUP)
+    results: list[PartitionResult] = []
+    records: list[OffsetCommitted] = []
+    existing = offsets.partitions(group_id)
+    for topic, partition in partitions:
+        if group.is_subscribed_to(topic):
+            error = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
+        else:
+            error = ErrorCode.NONE
+            if TopicPartition(topic, partition) in existing:
+                records.append(OffsetCommitted(group_id, topic, partition, None))
+        results.append(PartitionResult(topic, partition, error))
+    return Decision(tuple(records), tuple(results))
+
+
+def tombstones(offsets: OffsetTable, group_id: str) -> tuple[OffsetCommitted, ...]:
+    """Return the records that delete all offsets of a group, pending ones included."""
+    return tuple(
+        OffsetCommitted(group_id, topic, partition, None)
+        for topic, partition in offsets.partitions(group_id)
+    )
+
+
+def expired_offsets(
+    table: GroupTable,
+    offsets: OffsetTable,
+    group: ClassicGroup | ConsumerGroup | StreamsGroup,
+    now: Moment,
+) -> tuple[tuple[OffsetCommitted, ...], bool]:
+    """Return the records that delete the expired offsets, and whether no offset remains.
+
+    KIP-211: the retention of an empty group starts when it becomes empty. In a stable group it
+    starts with the commit, for topics without a subscriber, and likewise in a group that never had
+    members. Nothing expires while a classic group rebalances (G8). Subscriptions of consumer groups
+    are always known, so the time of the commit counts. An offset stays while an open transaction
+    has another one for its partition.
+    """
+    group_id = group.group_id
+    mine, unstable = offsets.of_group(group_id), offsets.unstable(group_id)
+    if not mine:
+        return (), not unstable
+    if not _may_expire(group):
+        return (), False
+    retention_ms = table.limits.offsets_retention_ms
+    gone = tuple(
+        OffsetCommitted(group_id, topic, partition, None)
+        for (topic, partition), value in mine.items()
+        if not group.is_subscribed_to(topic)
+        and (topic, partition) not in unstable
+        and _is_expired(group, value, now.timestamp_ms, retention_ms)
+    )
+    return gone, len(gone) == len(mine) and not unstable
+
+
+def _may_expire(group: ClassicGroup | ConsumerGroup | StreamsGroup) -> bool:
+    if not isinstance(group, ClassicGroup):
+        return True
+    if group.protocol_type is None or group.state is GroupState.EMPTY:
+        return True
+    return (
+        group.protocol_type == CONSUMER_PROTOCOL_TYPE
+        and group.subscribed is not None
+        and group.state is GroupState.STABLE
+    )
+
+
+def _is_expired(
+    group: ClassicGroup | ConsumerGroup | StreamsGroup,
+    value: CommittedOffset,
+    timestamp_ms: int,
+    retention_ms: int,
+) -> bool:
+    if value.expire_timestamp_ms != NO_TIMESTAMP:
+        return timestamp_ms >= value.expire_timestamp_ms
+    since_ms = value.commit_timestamp_ms
+    if (
+        isinstance(group, ClassicGroup)
+        and group.protocol_type is not None
+        and group.state is GroupState.EMPTY
+        and group.state_timestamp_ms >= 0
+    ):
+        since_ms = group.state_timestamp_ms
+    return timestamp_ms - since_ms >= retention_ms

@@ -1,0 +1,340 @@
+"""Handles requests of classic members in a consumer group.
+
+They send JoinGroup, SyncGroup, Heartbeat and LeaveGroup. JoinGroup does the same as a heartbeat of
+the consumer protocol, and SyncGroup returns the assignment. Heartbeat returns REBALANCE_IN_PROGRESS
+if the member has partitions to revoke or to get. No request waits for other members.
+Counterpart: classicGroupJoinToConsumerGroup and similar in GroupMetadataManager. KIP-848.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from minikafka.core.base.decisions import NOTHING, Decision, Moment
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.consumer.consumer_change import Change, static_member
+from minikafka.core.groups.consumer.consumer_checks import (
+    check_not_fenced,
+    check_room,
+    known_static,
+)
+from minikafka.core.groups.consumer.consumer_leaving import (
+    expect_consumer,
+    fence_members,
+    schedule_fencing,
+)
+from minikafka.core.groups.consumer.group_migration import (
+    classic_records,
+    classic_resumes,
+    may_downgrade,
+    named,
+    with_names,
+)
+from minikafka.core.groups.embedded_protocol import (
+    Subscription,
+    assignment_bytes,
+    read_subscription,
+)
+from minikafka.core.groups.group_commands import (
+    UNKNOWN_MEMBER,
+    Heartbeat,
+    JoinAnswer,
+    JoinGroup,
+    LeaveGroup,
+    LeavingMember,
+    SyncAnswer,
+    SyncGroup,
+)
+from minikafka.core.groups.records.consumer_group_records import ClassicMemberMetadata
+from minikafka.core.groups.records.group_records import GroupRecord
+from minikafka.core.groups.state.classic_group import CONSUMER_PROTOCOL_TYPE
+from minikafka.core.groups.state.consumer_group import (
+    ConsumerGroup,
+    ConsumerMember,
+    MemberState,
+)
+from minikafka.core.groups.state.group_table import GroupTable
+
+__all__ = ["heartbeat_mixed", "join_mixed", "leave_mixed", "sync_mixed"]
+
+_JOIN, _SYNC = "member-join", "member-sync"
+
+
+def join_mixed(
+    table: GroupTable,
+    group: ConsumerGroup,
+    command: JoinGroup,
+    answer: Deferred[JoinAnswer],
+    now: Moment,
+) -> Decision[None]:
+    """Add a classic member, or update it. The response does not wait for other members."""
+    try:
+        return _join(table, group, command, answer, now)
+    except KafkaError as refusal:
+        answer.set(JoinAnswer(refusal.code, UNKNOWN_MEMBER))
+        return NOTHING
+
+
+def _join(
+    table: GroupTable,
+    group: ConsumerGroup,
+    command: JoinGroup,
+    answer: Deferred[JoinAnswer],
+    now: Moment,
+) -> Decision[None]:
+    unknown = command.member_id == UNKNOWN_MEMBER
+    member_id = table.new_uuid() if unknown else command.member_id
+    instance_id = command.group_instance_id
+    _check_joining(table, group, command, member_id)
+    if unknown and instance_id is None and command.requires_known_member_id:
+        answer.set(JoinAnswer(ErrorCode.MEMBER_ID_REQUIRED, member_id))
+        return NOTHING
+    records: list[GroupRecord] = []
+    holder = group.static_member(instance_id)
+    member = _member(group, member_id, command, records)
+    subscription = read_subscription(command.protocols[0].metadata)
+    if subscription is None:
+        raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+    updated = _updated(member, command, subscription)
+    downgrades = (
+        holder is not None
+        and holder.classic is None
+        and may_downgrade(table, group, (holder.member_id,), joining=1)
+    )
+    change = Change(table, group, member, updated, records, now, command.may_describe)
+    owned = named(subscription.owned, table.topics)
+    rebalances = downgrades and group.assignment_epoch < change.next_epoch()
+    if not downgrades:
+        updated = change.carry_out(owned)
+    elif not rebalances:
+        updated = change.follow_target(owned)
+    if downgrades and holder is not None:
+        records += classic_records(table, group, (), now, (holder.member_id, updated))
+
+    def settled(error: ErrorCode, then: Moment) -> None:
+        if error is not ErrorCode.NONE:
+            answer.set(JoinAnswer(error, UNKNOWN_MEMBER))
+            return
+        table.timers.cancel((_JOIN, group.group_id, updated.member_id))
+        if downgrades:
+            classic_resumes(table, group.group_id, then, rebalances=rebalances)
+        else:
+            _expect(table, group.group_id, updated, then)
+            deadline_ms = then.ms + updated.rebalance_timeout_ms
+            schedule_fencing(table, _SYNC, group.group_id, updated.member_id, deadline_ms)
+        answer.set(
+            JoinAnswer(
+                ErrorCode.NONE,
+                updated.member_id,
+                updated.epoch,
+                CONSUMER_PROTOCOL_TYPE,
+                command.protocols[0].name,
+            )
+        )
+
+    return Decision(tuple(records), None, settled, replays=True)
+
+
+def _member(
+    group: ConsumerGroup, member_id: str, command: JoinGroup, records: list[GroupRecord]
+) -> ConsumerMember:
+    """Return the member that joins. It can be new, known, or replace a static one."""
+    instance_id = command.group_instance_id
+    if instance_id is None:
+        return group.members.get(member_id) or ConsumerMember(member_id)
+    if command.member_id == UNKNOWN_MEMBER:
+        return static_member(group, member_id, instance_id, records, speaks_classic=True)
+    member = known_static(group, instance_id)
+    check_not_fenced(member, member_id, instance_id)
+    return member
+
+
+def _updated(
+    member: ConsumerMember, command: JoinGroup, subscription: Subscription
+) -> ConsumerMember:
+    """Return the member with the settings of this request."""
+    protocols = tuple((each.name, each.metadata) for each in command.protocols)
+    return replace(
+        member,
+        instance_id=command.group_instance_id or member.instance_id,
+        rack_id=subscription.rack_id or member.rack_id,
+        rebalance_timeout_ms=command.rebalance_timeout_ms,
+        topic_names=tuple(sorted(set(subscription.topics))),
+        regex="",
+        client_id=command.client_id,
+        client_host=command.client_host,
+        classic=ClassicMemberMetadata(command.session_timeout_ms, protocols),
+    )
+
+
+def _check_joining(
+    table: GroupTable, group: ConsumerGroup, command: JoinGroup, member_id: str
+) -> None:
+    """Check that a classic member can join this group.
+
+    Raises:
+        KafkaError: INCONSISTENT_GROUP_PROTOCOL, GROUP_MAX_SIZE_REACHED.
+    """
+    limits = table.limits.consumer
+    if not (limits.upgrades or limits.downgrades):
+        raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+    check_room(group, member_id, command.group_instance_id, limits.max_size)
+    _check_protocols(group, command)
+
+
+def _check_protocols(group: ConsumerGroup, command: JoinGroup) -> None:
+    """Reject a member that has no assignor in common with the other classic members.
+
+    The group does not use it now, but needs it after a conversion to a classic group.
+    """
+    if command.protocol_type == CONSUMER_PROTOCOL_TYPE:
+        counts: dict[str, int] = {}
+        for member in group.members.values():
+            protocols = () if member.classic is None else member.classic.protocols
+            for name in dict.fromkeys(name for name, _ in protocols):
+                counts[name] = counts.get(name, 0) + 1
+        total = group.classic_count
+        if any(counts.get(protocol.name, 0) == total for protocol in command.protocols):
+            return
+    raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+
+
+def _expect(table: GroupTable, group_id: str, member: ConsumerMember, now: Moment) -> None:
+    assert member.classic is not None
+    expect_consumer(table, group_id, member.member_id, now, member.classic.session_timeout_ms)
+
+
+def _classic(group: ConsumerGroup, member_id: str, instance_id: str | None) -> ConsumerMember:
+    """Return a classic member by its ids.
+
+    Raises:
+        KafkaError: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID.
+    """
+    if instance_id is None:
+        member = group.member(member_id)
+    else:
+        member = known_static(group, instance_id)
+        check_not_fenced(member, member_id, instance_id)
+    if member.classic is None:
+        raise KafkaError(
+            ErrorCode.UNKNOWN_MEMBER_ID,
+            f"Member {member.member_id} does not use the classic protocol.",
+        )
+    return member
+
+
+def sync_mixed(
+    table: GroupTable,
+    group: ConsumerGroup,
+    command: SyncGroup,
+    answer: Deferred[SyncAnswer],
+    now: Moment,
+) -> Decision[None]:
+    """Return the current assignment of a classic member."""
+    try:
+        member = _checked_sync(table, group, command, now)
+    except KafkaError as refusal:
+        answer.set(SyncAnswer(refusal.code))
+        return NOTHING
+
+    def settled(error: ErrorCode, then: Moment) -> None:
+        if error is not ErrorCode.NONE:
+            answer.set(SyncAnswer(error))
+            return
+        table.timers.cancel((_SYNC, group.group_id, member.member_id))
+        _expect(table, group.group_id, member, then)
+        assert member.classic is not None
+        subscription = read_subscription(member.classic.protocols[0][1])
+        version = 0 if subscription is None else subscription.version
+        given = assignment_bytes(version, with_names(member.assigned, table.topics).items())
+        answer.set(
+            SyncAnswer(ErrorCode.NONE, command.protocol_type, command.protocol_name, given)
+        )
+
+    return Decision((), None, settled)
+
+
+def _checked_sync(
+    table: GroupTable, group: ConsumerGroup, command: SyncGroup, now: Moment
+) -> ConsumerMember:
+    if not group.members:
+        raise KafkaError(ErrorCode.UNKNOWN_MEMBER_ID)
+    member = _classic(group, command.member_id, command.group_instance_id)
+    if command.generation_id != member.epoch:
+        raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
+    assert member.classic is not None
+    for asked, present in (
+        (command.protocol_type, CONSUMER_PROTOCOL_TYPE),
+        (command.protocol_name, member.classic.protocols[0][0]),
+    ):
+        if asked is not None and asked != present:
+            raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+    if (
+        group.assignment_epoch > member.epoch
+        and member.state is not MemberState.UNREVOKED_PARTITIONS
+    ):
+        _await_join(table, group.group_id, member, now)
+        raise KafkaError(ErrorCode.REBALANCE_IN_PROGRESS)
+    return member
+
+
+def _await_join(table: GroupTable, group_id: str, member: ConsumerMember, now: Moment) -> None:
+    if not table.timers.is_set((_JOIN, group_id, member.member_id)):
+        deadline_ms = now.ms + member.rebalance_timeout_ms
+        schedule_fencing(table, _JOIN, group_id, member.member_id, deadline_ms)
+
+
+def heartbeat_mixed(
+    table: GroupTable, group: ConsumerGroup, command: Heartbeat, now: Moment
+) -> Decision[ErrorCode]:
+    """Extend the session of a member. REBALANCE_IN_PROGRESS makes it join again.
+
+    This happens if there is a new target assignment, if the member has to revoke partitions, or if the
+    partitions that it waits for are free.
+
+    Raises:
+        KafkaError: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION.
+    """
+    member = _classic(group, command.member_id, command.group_instance_id)
+    if command.generation_id != member.epoch:
+        raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
+    _expect(table, group.group_id, member, now)
+    if (
+        member.epoch < group.assignment_epoch
+        or member.state is MemberState.UNREVOKED_PARTITIONS
+        or (member.state is MemberState.UNRELEASED_PARTITIONS and not group.is_waiting(member))
+    ):
+        _await_join(table, group.group_id, member, now)
+        return Decision((), ErrorCode.REBALANCE_IN_PROGRESS)
+    return Decision((), ErrorCode.NONE)
+
+
+def leave_mixed(
+    table: GroupTable, group: ConsumerGroup, command: LeaveGroup, now: Moment
+) -> Decision[tuple[ErrorCode, ...]]:
+    """Remove members of either protocol, and return the error of each."""
+    errors: list[ErrorCode] = []
+    gone: dict[str, ConsumerMember] = {}
+    for leaving in command.members:
+        try:
+            member = _leaving(group, leaving)
+        except KafkaError as refusal:
+            errors.append(refusal.code)
+        else:
+            errors.append(ErrorCode.NONE)
+            gone[member.member_id] = member
+    if not gone:
+        return Decision((), tuple(errors))
+    decision = fence_members(table, group, tuple(gone.values()), now)
+    return Decision(decision.records, tuple(errors), decision.settled, decision.replays)
+
+
+def _leaving(group: ConsumerGroup, leaving: LeavingMember) -> ConsumerMember:
+    if leaving.group_instance_id is None:
+        return group.member(leaving.member_id)
+    member = known_static(group, leaving.group_instance_id)
+    if leaving.member_id != UNKNOWN_MEMBER:
+        # An administrator removes a static member by its instance id alone.
+        check_not_fenced(member, leaving.member_id, leaving.group_instance_id)
+    return member

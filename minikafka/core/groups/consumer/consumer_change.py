@@ -1,0 +1,421 @@
+"""Applies a member's ConsumerGroupHeartbeat or JoinGroup to its consumer group.
+
+Counterpart: the numbered steps of GroupMetadataManager.consumerGroupHeartbeat,
+TargetAssignmentBuilder, CurrentAssignmentBuilder. KIP-848, KIP-1251, KIP-1263.
+
+Rules of this file
+    1. The member is created or updated. The group epoch grows if subscriptions, topics or the
+       preferred assignor changed.
+    2. A new group epoch leads to a new target assignment, at most once per
+       `group.consumer.assignment.interval.ms`. Until then, the last one is valid.
+    3. The member takes one step towards its target. It first gives up what it has to, and keeps its
+       epoch until it confirms that; then it gets what no other member owns any more.
+    All records of a change are one batch, and nothing changes except by these records.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Mapping
+from types import MappingProxyType
+
+from msgspec.structs import replace
+
+from minikafka.core.base.decisions import Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicId
+from minikafka.core.groups.assignable_topics import (
+    NO_PARTITIONS,
+    Partitions,
+    Topics,
+    group_hash,
+)
+from minikafka.core.groups.assignors import (
+    Assignor,
+    GroupSpec,
+    MemberSpec,
+    assign_ranges,
+    assign_uniformly,
+)
+from minikafka.core.groups.consumer.consumer_checks import check_released
+from minikafka.core.groups.consumer.consumer_leaving import expect_revocation, removal
+from minikafka.core.groups.consumer.regex_subscriptions import (
+    ExpressionChange,
+    update_expressions,
+)
+from minikafka.core.groups.records.consumer_group_records import (
+    ConsumerRecord,
+    GroupEpoch,
+    PartitionMetadata,
+    StoredEpoch,
+    StoredTarget,
+    TargetAssignment,
+    TargetEpoch,
+)
+from minikafka.core.groups.records.group_records import GroupRecord
+from minikafka.core.groups.state.consumer_group import (
+    ConsumerGroup,
+    ConsumerMember,
+    MemberState,
+)
+from minikafka.core.groups.state.group_table import GroupTable
+
+__all__ = ["ASSIGNORS", "Change", "next_targets", "reconcile", "static_member"]
+
+
+def reconcile(
+    member: ConsumerMember,
+    target_epoch: int,
+    target: Partitions,
+    is_owned: Callable[[TopicId, int], bool],
+    owned: Partitions | None,
+    changed_topics: Collection[TopicId] | None = None,
+) -> ConsumerMember:
+    """Return the member after the next step to its target, or the same member if it has to wait.
+
+    Args:
+        target_epoch: the group epoch of `target`, which has only topics that the member
+            subscribes to.
+        is_owned: returns whether a partition has an owner now.
+        owned: the partitions that the member reports as its own, or None if it reports nothing.
+        changed_topics: all topics of the member's subscription if it has changed. The member gives
+            up the partitions of other topics before there is a new target.
+
+    Raises:
+        KafkaError: FENCED_MEMBER_EPOCH if a newer release wrote the state of the member. It has to
+            join again.
+    """
+    step = _Step(member, target_epoch, target, is_owned, owned)
+    if member.state is MemberState.STABLE and member.epoch == target_epoch:
+        return member if changed_topics is None else step.unsubscribed(changed_topics)
+    if member.state is MemberState.UNREVOKED_PARTITIONS:
+        if step.still_owns(member.pending_revocation):
+            return member if changed_topics is None else step.unsubscribed(changed_topics)
+    elif member.state is MemberState.UNKNOWN:
+        if owned is None or owned:
+            raise KafkaError(
+                ErrorCode.FENCED_MEMBER_EPOCH,
+                "The consumer group member is in a unknown state. "
+                "The member must abandon all its partitions and rejoin.",
+            )
+        return step.next(target_epoch)
+    return step.next(member.epoch)
+
+
+class _Step:
+    def __init__(
+        self,
+        member: ConsumerMember,
+        target_epoch: int,
+        target: Partitions,
+        is_owned: Callable[[TopicId, int], bool],
+        owned: Partitions | None,
+    ) -> None:
+        self._member = member
+        self._target_epoch = target_epoch
+        self._target = target
+        self._is_owned = is_owned
+        self._owned = owned
+
+    def still_owns(self, partitions: Partitions) -> bool:
+        """Return True if the member reports any of these partitions, or sends no report."""
+        if self._owned is None:
+            return True
+        return any(
+            number in partitions.get(topic_id, ())
+            for topic_id, numbers in self._owned.items()
+            for number in numbers
+        )
+
+    def next(self, epoch: int) -> ConsumerMember:
+        """Return the member after it revoked partitions or got free ones.
+
+        Args:
+            epoch: its epoch if it still has partitions to revoke.
+        """
+        member = self._member
+        kept: dict[TopicId, tuple[int, ...]] = {}
+        revoked: dict[TopicId, tuple[int, ...]] = {}
+        free: dict[TopicId, tuple[int, ...]] = {}
+        waits = False
+        for topic_id in sorted({**self._target, **member.assigned}):
+            wanted = self._target.get(topic_id, ())
+            had = member.assigned.get(topic_id, ())
+            _put(kept, topic_id, [number for number in had if number in wanted])
+            _put(revoked, topic_id, [number for number in had if number not in wanted])
+            missing = [number for number in wanted if number not in had]
+            released = [number for number in missing if self._is_free(topic_id, number)]
+            waits = waits or len(released) < len(missing)
+            _put(free, topic_id, released)
+        if revoked and self.still_owns(revoked):
+            return self._revoking(epoch, kept, revoked)
+        return replace(
+            member,
+            state=MemberState.UNRELEASED_PARTITIONS if waits else MemberState.STABLE,
+            epoch=self._target_epoch,
+            previous_epoch=member.epoch,
+            assigned=_joined(kept, free),
+            pending_revocation=NO_PARTITIONS,
+            assignment_epochs={
+                **self._epochs(kept),
+                **dict.fromkeys(_places(free), self._target_epoch),
+            },
+        )
+
+    def unsubscribed(self, topics: Collection[TopicId]) -> ConsumerMember:
+        """Return the member without the partitions of topics that are not among these."""
+        member = self._member
+        kept = {topic: each for topic, each in member.assigned.items() if topic in topics}
+        if len(kept) == len(member.assigned):
+            return member
+        gone = {topic: each for topic, each in member.assigned.items() if topic not in topics}
+        revoked = _joined(member.pending_revocation, gone)
+        if self.still_owns(revoked):
+            return self._revoking(member.epoch, kept, revoked)
+        return replace(
+            member,
+            previous_epoch=member.epoch,
+            assigned=kept,
+            assignment_epochs=self._epochs(kept),
+        )
+
+    def _revoking(self, epoch: int, kept: Partitions, revoked: Partitions) -> ConsumerMember:
+        return replace(
+            self._member,
+            state=MemberState.UNREVOKED_PARTITIONS,
+            epoch=epoch,
+            previous_epoch=self._member.epoch,
+            assigned=kept,
+            pending_revocation=revoked,
+            assignment_epochs={**self._epochs(kept), **self._epochs(revoked)},
+        )
+
+    def _is_free(self, topic_id: TopicId, number: int) -> bool:
+        """Return whether a partition has no owner, or is one that this member has just revoked."""
+        mine = self._member.pending_revocation.get(topic_id, ())
+        return number in mine or not self._is_owned(topic_id, number)
+
+    def _epochs(self, partitions: Partitions) -> dict[tuple[TopicId, int], int]:
+        known = self._member.assignment_epochs
+        return {place: known.get(place, 0) for place in _places(partitions)}
+
+
+def _places(partitions: Partitions) -> Iterator[tuple[TopicId, int]]:
+    for topic_id, numbers in partitions.items():
+        for number in numbers:
+            yield topic_id, number
+
+
+def _put(into: dict[TopicId, tuple[int, ...]], topic_id: TopicId, numbers: list[int]) -> None:
+    if numbers:
+        into[topic_id] = tuple(numbers)
+
+
+def _joined(first: Partitions, second: Partitions) -> Partitions:
+    return {
+        topic_id: tuple(sorted((*first.get(topic_id, ()), *second.get(topic_id, ()))))
+        for topic_id in sorted({**first, **second})
+    }
+
+
+ASSIGNORS: Mapping[str, Assignor] = MappingProxyType(
+    {"uniform": assign_uniformly, "range": assign_ranges}
+)
+"""The server-side assignors by their names in requests and configs."""
+
+
+def next_targets(
+    group: ConsumerGroup,
+    epoch: int,
+    changed: ConsumerMember,
+    topics: Topics,
+    assignor: str,
+    timestamp_ms: int,
+) -> tuple[list[ConsumerRecord], Partitions]:
+    """Return the records of a new target assignment, and the target of `changed`.
+
+    Args:
+        epoch: the group epoch of the assignment.
+        changed: the new or changed member, which can replace a static one.
+    """
+    replaced = group.static_member(changed.instance_id)
+    members: dict[str, ConsumerMember] = {}
+    for member_id, member in group.members.items():
+        if replaced is not None and member_id == replaced.member_id:
+            members[changed.member_id] = changed
+        elif member_id != changed.member_id:
+            members[member_id] = member
+        else:
+            members[member_id] = changed
+    members[changed.member_id] = changed
+    former = {member_id: group.targets.get(member_id, NO_PARTITIONS) for member_id in members}
+    if replaced is not None:
+        former[changed.member_id] = group.targets.get(replaced.member_id, NO_PARTITIONS)
+    found = ASSIGNORS[assignor](_spec(group, members, former, topics))
+    records: list[ConsumerRecord] = []
+    for member_id in members:
+        target = found.get(member_id, NO_PARTITIONS)
+        if target != group.targets.get(member_id):
+            records.append(TargetAssignment(group.group_id, member_id, target))
+    records.append(TargetEpoch(group.group_id, StoredTarget(epoch, timestamp_ms)))
+    return records, found.get(changed.member_id, NO_PARTITIONS)
+
+
+def _spec(
+    group: ConsumerGroup,
+    members: Mapping[str, ConsumerMember],
+    former: Mapping[str, Partitions],
+    topics: Topics,
+) -> GroupSpec:
+    specs = {
+        member_id: MemberSpec(
+            topics.ids(group.topics_of(member)), former[member_id], member.instance_id
+        )
+        for member_id, member in members.items()
+    }
+    counts: dict[TopicId, int] = {}
+    for spec in specs.values():
+        for topic_id in spec.topic_ids:
+            counts[topic_id] = topics.by_id[topic_id].partition_count
+    subscriptions = {(member.topic_names, member.regex or "") for member in members.values()}
+    return GroupSpec(specs, counts, len(subscriptions) <= 1)
+
+
+def static_member(
+    group: ConsumerGroup,
+    member_id: str,
+    instance_id: str,
+    records: list[GroupRecord],
+    *,
+    speaks_classic: bool = False,
+) -> ConsumerMember:
+    """Return a static member that joins, possibly in place of its old member id (KIP-345).
+
+    Raises:
+        KafkaError: UNRELEASED_INSTANCE_ID if the previous member has not left. A classic member,
+            and the replacement of one, need not wait for that.
+    """
+    holder = group.static_member(instance_id)
+    if holder is None:
+        return group.members.get(member_id, ConsumerMember(member_id))
+    if not speaks_classic and holder.classic is None:
+        check_released(holder, member_id, instance_id)
+    group_id = group.group_id
+    member = replace(holder, member_id=member_id, epoch=0, previous_epoch=0)
+    records += removal(group_id, holder.member_id)
+    records.append(member.metadata_record(group_id))
+    target = group.targets.get(holder.member_id, NO_PARTITIONS)
+    records.append(TargetAssignment(group_id, member_id, target))
+    records.append(member.assignment_record(group_id))
+    return member
+
+
+class Change:
+    """Carries out the three steps for one member, and adds their records to `records`."""
+
+    def __init__(
+        self,
+        table: GroupTable,
+        group: ConsumerGroup,
+        member: ConsumerMember,
+        updated: ConsumerMember,
+        records: list[GroupRecord],
+        now: Moment,
+        may_describe: Callable[[str], bool] | None = None,
+    ) -> None:
+        self._table = table
+        self._group = group
+        self._member = member
+        self._updated = updated
+        self._records = records
+        self._now = now
+        self._may_describe = may_describe
+        self._resubscribes = False
+
+    def carry_out(self, owned: Partitions | None) -> ConsumerMember:
+        """Return the member after all steps.
+
+        Args:
+            owned: the partitions that the member reports as its own, or None for no report.
+        """
+        group, updated, table = self._group, self._updated, self._table
+        epoch = self.next_epoch()
+        if epoch <= group.assignment_epoch or not self._may_assign():
+            return self.follow_target(owned)
+        assignor = self._assignor(self._member, updated)
+        timestamp_ms = self._now.timestamp_ms
+        added, target = next_targets(
+            group, epoch, updated, table.topics, assignor, timestamp_ms
+        )
+        self._records += added
+        return self._reconciled(epoch, target, owned)
+
+    def follow_target(self, owned: Partitions | None) -> ConsumerMember:
+        """Return the member after a step to its current target."""
+        group, updated = self._group, self._updated
+        target = group.target_of(updated.member_id, updated.instance_id)
+        return self._reconciled(group.assignment_epoch, target, owned)
+
+    def _may_assign(self) -> bool:
+        """Return whether enough time has passed since the last target assignment."""
+        last_ms = self._group.assigned_at_ms
+        interval_ms = self._table.times_of(self._group.group_id).assignment_interval_ms
+        return not last_ms or not interval_ms or self._now.timestamp_ms >= last_ms + interval_ms
+
+    def _assignor(
+        self, former: ConsumerMember | None = None, updated: ConsumerMember | None = None
+    ) -> str:
+        preferred = self._group.preferred_assignor(former, updated)
+        return preferred or self._table.limits.consumer.assignors[0]
+
+    def next_epoch(self) -> int:
+        """Add the member's record if it changed, and return the resulting group epoch."""
+        group, member, updated = self._group, self._member, self._updated
+        renamed = False
+        if updated != member:
+            self._records.append(updated.metadata_record(group.group_id))
+            renamed = updated.topic_names != member.topic_names
+        expression = update_expressions(
+            self._table, group, member, updated, self._records, self._now, self._may_describe
+        )
+        self._resubscribes = renamed or expression is not ExpressionChange.NONE
+        bump = renamed or expression is ExpressionChange.RESOLVED
+        if updated.server_assignor != member.server_assignor:
+            bump = bump or self._assignor() != self._assignor(member, updated)
+        if not bump and not group.has_stale_metadata:
+            return group.epoch
+        hashed = group_hash(self._table.topics, group.subscribed((member,), (updated,)))
+        epoch = group.epoch
+        if bump or hashed != group.metadata_hash:
+            epoch += 1
+            self._records.append(GroupEpoch(group.group_id, StoredEpoch(epoch, hashed)))
+        group.fresh_epoch = epoch
+        if group.has_partition_metadata:
+            self._records.append(PartitionMetadata(group.group_id, None))
+        return epoch
+
+    def _reconciled(
+        self, target_epoch: int, target: Partitions, owned: Partitions | None
+    ) -> ConsumerMember:
+        group, updated = self._group, self._updated
+        if not self._resubscribes and updated.is_reconciled_to(target_epoch):
+            return updated
+        owners = group.owners
+        topics = self._table.topics.ids(group.topics_of(updated))
+        reconciled = reconcile(
+            updated,
+            target_epoch,
+            {topic_id: numbers for topic_id, numbers in target.items() if topic_id in topics},
+            lambda topic_id, number: (topic_id, number) in owners,
+            owned,
+            topics if self._resubscribes else None,
+        )
+        if reconciled == updated:
+            return updated
+        self._records.append(reconciled.assignment_record(group.group_id))
+        if reconciled.classic is None:
+            if reconciled.state is MemberState.UNREVOKED_PARTITIONS:
+                expect_revocation(self._table, group.group_id, reconciled, self._now)
+            else:
+                key = ("revocation", group.group_id, reconciled.member_id)
+                self._table.timers.cancel(key)
+        return reconciled

@@ -1,0 +1,273 @@
+"""Converts classic groups with members into consumer groups, and back.
+
+One batch deletes the group's old records and writes the new ones. Members keep their ids, their
+assignments and their protocol. The generation of a classic group becomes the group epoch, and
+conversely. Counterpart: GroupMetadataManager.convertToConsumerGroup, convertToClassicGroup,
+ConsumerGroup.fromClassicGroup, ClassicGroup.fromConsumerGroup. KIP-848.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+
+from minikafka.core.base.decisions import Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicId
+from minikafka.core.groups.assignable_topics import (
+    NO_PARTITIONS,
+    Partitions,
+    Topics,
+    group_hash,
+    partitions_of,
+)
+from minikafka.core.groups.classic.rebalance import expect_heartbeat, prepare_rebalance
+from minikafka.core.groups.embedded_protocol import (
+    assignment_bytes,
+    read_assignment,
+    read_subscription,
+)
+from minikafka.core.groups.group_commands import (
+    UNKNOWN_MEMBER,
+    GroupProtocol,
+    JoinAnswer,
+    SyncAnswer,
+)
+from minikafka.core.groups.records.consumer_group_records import (
+    ClassicMemberMetadata,
+    ConsumerRecord,
+    GroupEpoch,
+    StoredEpoch,
+    StoredTarget,
+    TargetAssignment,
+    TargetEpoch,
+)
+from minikafka.core.groups.records.group_records import GroupMetadata, GroupRecord
+from minikafka.core.groups.state.classic_group import (
+    CONSUMER_PROTOCOL_TYPE,
+    ClassicGroup,
+    ClassicGroupMember,
+)
+from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
+from minikafka.core.groups.state.group_table import GroupTable
+
+__all__ = [
+    "classic_records",
+    "classic_resumes",
+    "may_downgrade",
+    "named",
+    "upgrade",
+    "with_names",
+]
+
+
+def upgrade(
+    table: GroupTable, classic: ClassicGroup, records: list[GroupRecord]
+) -> ConsumerGroup:
+    """Return a classic group with members as a consumer group, with its records.
+
+    Members that wait for a rebalance get a response that makes them join again.
+
+    Raises:
+        KafkaError: GROUP_ID_NOT_FOUND if the group cannot be converted.
+    """
+    limits = table.limits.consumer
+    if not limits.upgrades:
+        raise _stays(classic, "online upgrade is disabled.")
+    if classic.protocol_type != CONSUMER_PROTOCOL_TYPE:
+        raise _stays(classic, "the group does not use the consumer embedded protocol.")
+    if len(classic.members) > limits.max_size:
+        raise _stays(classic, "the group size exceeds the consumer group maximum size.")
+    members = _converted(classic, table.topics)
+    group_id, epoch = classic.group_id, classic.generation_id
+    names = [name for member in members for name in member.topic_names]
+    written: list[ConsumerRecord] = [member.metadata_record(group_id) for member in members]
+    stored = StoredEpoch(epoch, group_hash(table.topics, dict.fromkeys(names)))
+    written.append(GroupEpoch(group_id, stored))
+    written += [TargetAssignment(group_id, each.member_id, each.assigned) for each in members]
+    written.append(TargetEpoch(group_id, StoredTarget(epoch)))
+    written += [member.assignment_record(group_id) for member in members]
+    group = ConsumerGroup(group_id)
+    for record in written:
+        group.replay(record)
+    for waiting in classic.members.values():
+        waiting.complete_join(JoinAnswer(ErrorCode.REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER))
+        waiting.complete_sync(SyncAnswer(ErrorCode.REBALANCE_IN_PROGRESS))
+    records.append(GroupMetadata(group_id, None))
+    records += written
+    return group
+
+
+def _stays(classic: ClassicGroup, reason: str) -> KafkaError:
+    return KafkaError(
+        ErrorCode.GROUP_ID_NOT_FOUND,
+        f"Cannot upgrade classic group {classic.group_id} to consumer group because {reason}",
+    )
+
+
+def _converted(classic: ClassicGroup, topics: Topics) -> list[ConsumerMember]:
+    taken: set[tuple[TopicId, int]] = set()
+    return [_member(classic, member, topics, taken) for member in classic.members.values()]
+
+
+def _member(
+    classic: ClassicGroup,
+    member: ClassicGroupMember,
+    topics: Topics,
+    taken: set[tuple[TopicId, int]],
+) -> ConsumerMember:
+    # The first generation chooses the protocol. Until then, any of them has the subscription.
+    name = classic.protocol_name or member.protocols[0].name
+    subscription = read_subscription(member.metadata(name))
+    assignment = read_assignment(member.assignment)
+    if subscription is None or assignment is None:
+        raise _stays(classic, "the embedded consumer protocol is malformed.")
+    if assignment.user_data:
+        raise _stays(
+            classic,
+            "an unsupported custom assignor is in use. Please refer to the documentation or "
+            "switch to a default assignor before re-attempting the upgrade.",
+        )
+    epoch = classic.generation_id
+    return ConsumerMember(
+        member.member_id,
+        epoch,
+        epoch,
+        instance_id=member.group_instance_id,
+        rack_id=subscription.rack_id,
+        rebalance_timeout_ms=member.rebalance_timeout_ms,
+        client_id=member.client_id,
+        client_host=member.client_host,
+        topic_names=tuple(sorted(set(subscription.topics))),
+        assigned=_once(named(assignment.partitions, topics), taken),
+        classic=ClassicMemberMetadata(
+            member.session_timeout_ms,
+            tuple((each.name, each.metadata) for each in member.protocols),
+        ),
+    )
+
+
+def named(pairs: Sequence[tuple[str, tuple[int, ...]]], topics: Topics) -> Partitions:
+    """Return partitions that are given by topic names, without unknown topics."""
+    return partitions_of(
+        (topics.by_name[name].topic_id, numbers)
+        for name, numbers in pairs
+        if name in topics.by_name
+    )
+
+
+def _once(partitions: Partitions, taken: set[tuple[TopicId, int]]) -> Partitions:
+    """Remove partitions that another member has, because a client-side assignor can repeat them.
+
+    DIVERGENCE(server-errors): Kafka fails on it.
+    """
+    mine = [
+        (topic_id, number)
+        for topic_id, numbers in partitions.items()
+        for number in numbers
+        if (topic_id, number) not in taken
+    ]
+    taken.update(mine)
+    return partitions_of((topic_id, (number,)) for topic_id, number in mine)
+
+
+# --- to a classic group ------------------------------------------------------------------
+
+
+def may_downgrade(
+    table: GroupTable, group: ConsumerGroup, leaving: Collection[str], joining: int = 0
+) -> bool:
+    """Return whether the group can become a classic one: only classic members remain.
+
+    Args:
+        leaving: the ids of members that leave, all of them members of the consumer protocol.
+        joining: the number of members that replace them.
+    """
+    stay = [member for each, member in group.members.items() if each not in leaving]
+    size = len(stay) + joining
+    return (
+        all(member.classic is not None for member in stay)
+        and all(group.members[each].classic is None for each in leaving)
+        and 0 < size <= table.limits.group_max_size
+        and table.limits.consumer.downgrades
+    )
+
+
+def classic_records(
+    table: GroupTable,
+    group: ConsumerGroup,
+    leaving: Collection[str],
+    now: Moment,
+    joining: tuple[str, ConsumerMember] | None = None,
+) -> tuple[GroupRecord, ...]:
+    """Return the records that convert the group into a classic one.
+
+    Args:
+        leaving: the ids of members that the classic group does not contain.
+        joining: a static member that replaces another, and the id of the other.
+    """
+    members = {each: member for each, member in group.members.items() if each not in leaving}
+    renamed = None
+    targets: dict[str, Partitions] = dict(group.targets)
+    if joining is not None:
+        former, newcomer = joining
+        members.pop(former, None)
+        members[newcomer.member_id] = newcomer
+        targets[newcomer.member_id] = group.targets.get(former, NO_PARTITIONS)
+        renamed = (former, newcomer.member_id)
+    classic = ClassicGroup(group.group_id, now.timestamp_ms)
+    classic.generation_id = group.epoch
+    for member in members.values():
+        classic.add(_classic_member(member), None)
+    classic.protocol_name = classic.select_protocol()
+    assignments = {
+        member.member_id: _assignment(
+            member, classic.protocol_name, targets.get(member.member_id, NO_PARTITIONS), table
+        )
+        for member in classic.members.values()
+    }
+    return (*group.tombstones(renamed), classic.record(assignments))
+
+
+def _classic_member(member: ConsumerMember) -> ClassicGroupMember:
+    assert member.classic is not None
+    return ClassicGroupMember(
+        member.member_id,
+        member.instance_id,
+        member.client_id,
+        member.client_host,
+        member.rebalance_timeout_ms,
+        member.classic.session_timeout_ms,
+        CONSUMER_PROTOCOL_TYPE,
+        tuple(GroupProtocol(name, metadata) for name, metadata in member.classic.protocols),
+    )
+
+
+def _assignment(
+    member: ClassicGroupMember, protocol: str, target: Partitions, table: GroupTable
+) -> bytes:
+    subscription = read_subscription(member.metadata(protocol))
+    version = 0 if subscription is None else subscription.version
+    return assignment_bytes(version, with_names(target, table.topics).items())
+
+
+def with_names(partitions: Partitions, topics: Topics) -> Mapping[str, tuple[int, ...]]:
+    """Return partitions by topic name, without deleted topics."""
+    return {
+        topics.by_id[topic_id].name: numbers
+        for topic_id, numbers in partitions.items()
+        if topic_id in topics.by_id
+    }
+
+
+def classic_resumes(
+    table: GroupTable, group_id: str, now: Moment, *, rebalances: bool = True
+) -> None:
+    """Start the deadlines of a converted group, and a rebalance if it needs one."""
+    classic = table.groups.get(group_id)
+    if classic is None:
+        return
+    for member in classic.members.values():
+        expect_heartbeat(table, classic, member, now)
+    if rebalances and classic.members:
+        waiting = prepare_rebalance(table, classic, now)
+        assert not waiting.records, "members have to join first"

@@ -1,0 +1,525 @@
+"""The coordinator of the groups in one partition of `__consumer_offsets`.
+
+It has no I/O. Commands, time and random numbers are arguments, and the results are decisions. The
+caller appends the records of a decision to the partition and passes them to `replay`, except if the
+decision has `settled`. After the commit, the caller calls `commit` and `settled`. If a response has
+to wait for other members, the coordinator sets it through the `Deferred` argument of the command.
+Counterpart: GroupCoordinatorShard, GroupMetadataManager, OffsetMetadataManager. KIP-62, KIP-211.
+
+There are two replays of the offsets. Decisions use all written records, and responses use the
+committed ones. So no client reads an offset that a failover could remove (G4).
+"""
+
+from __future__ import annotations
+
+from collections.abc import (
+    Callable,
+    Collection,
+    Container,
+    Iterable,
+    Iterator,
+    Mapping,
+    Sequence,
+)
+from typing import TYPE_CHECKING, TypeVar
+
+from msgspec.structs import replace
+
+from minikafka.core.base.decisions import NOTHING, Decision, Moment
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.errors import BrokerBug, ErrorCode
+from minikafka.core.base.ids import TopicId, TopicPartition
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.groups import committed_offsets, group_deletion
+from minikafka.core.groups.assignable_topics import Topics
+from minikafka.core.groups.classic import membership, syncing
+from minikafka.core.groups.classic.rebalance import expect_heartbeat, prepare_rebalance
+from minikafka.core.groups.committed_offsets import OffsetTable, committed_at_ms
+from minikafka.core.groups.consumer import classic_members
+from minikafka.core.groups.consumer.consumer_heartbeat import consumer_heartbeat
+from minikafka.core.groups.consumer.consumer_leaving import resume
+from minikafka.core.groups.group_commands import (
+    UNKNOWN_MEMBER,
+    CommitOffsets,
+    ConsumerHeartbeat,
+    ConsumerHeartbeatAnswer,
+    DescribedGroup,
+    Heartbeat,
+    JoinAnswer,
+    JoinGroup,
+    LeaveGroup,
+    ListedGroup,
+    PartitionResult,
+    ShareHeartbeat,
+    ShareHeartbeatAnswer,
+    SyncAnswer,
+    SyncGroup,
+)
+from minikafka.core.groups.records.consumer_group_records import (
+    CONSUMER_RECORDS,
+    ConsumerRecord,
+)
+from minikafka.core.groups.records.group_records import (
+    OFFSET_RECORDS,
+    CommittedOffset,
+    GroupMetadata,
+    GroupRecord,
+)
+from minikafka.core.groups.records.share_group_records import SHARE_RECORDS
+from minikafka.core.groups.records.streams_group_records import STREAMS_RECORDS, StreamsRecord
+from minikafka.core.groups.share.share_heartbeat import expect_share_member, share_heartbeat
+from minikafka.core.groups.share.share_state import (
+    share_topics_removed,
+)
+from minikafka.core.groups.state.classic_group import (
+    CONSUMER_PROTOCOL_TYPE,
+    ClassicGroup,
+    GroupState,
+)
+from minikafka.core.groups.state.consumer_group import ConsumerGroup, replay_consumer_record
+from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimes
+from minikafka.core.groups.state.group_table import GroupTable
+from minikafka.core.groups.state.group_timers import TimerKey
+from minikafka.core.groups.state.share_group import ShareGroup, replay_share_record
+from minikafka.core.groups.state.streams_group import StreamsGroup, replay_streams_record
+
+if TYPE_CHECKING:
+    from minikafka.core.groups.streams.streams_commands import (
+        MemberCommand,
+        StreamsHeartbeat,
+        StreamsHeartbeatAnswer,
+    )
+
+__all__ = ["GroupCoordinator"]
+
+
+T = TypeVar("T")
+
+_CLEANUP = ("cleanup",)
+# The first parts of the names of timers.
+_REBALANCES = ("join", "sync", "revocation")
+_SESSIONS = ("heartbeat", "session")  # of classic members, and of all others
+
+
+class GroupCoordinator:
+    """The groups of one partition.
+
+    Args:
+        limits: the configs of the broker.
+        seeds: unique for this partition and coordinator epoch, so that member ids never repeat.
+
+    Attributes:
+        on_command: if set, it is called with each accepted command of a member.
+    """
+
+    def __init__(self, limits: GroupLimits, seeds: Seeds) -> None:
+        self.table = self._table = GroupTable(limits, seeds)
+        self._written = OffsetTable()
+        self._committed = OffsetTable()
+        self.on_command: Callable[[MemberCommand, Moment], None] | None = None
+        self._skipped = 0
+        self._committed_consumers: dict[str, ConsumerGroup] = {}
+        self._committed_shares: dict[str, ShareGroup] = {}
+        self._committed_streams: dict[str, StreamsGroup] = {}
+
+    # --- the log ---------------------------------------------------------------------------
+
+    def replay(self, records: Iterable[GroupRecord]) -> None:
+        """Apply written records. The later record in the log wins (M76)."""
+        groups = self._table.groups
+        for record in records:
+            if isinstance(record, OFFSET_RECORDS):
+                for group_id in self._written.replay(record):
+                    # A commit without a member id creates a group that only has offsets.
+                    if not self._table.is_known(group_id):
+                        groups[group_id] = ClassicGroup(group_id, committed_at_ms(record))
+            elif isinstance(record, CONSUMER_RECORDS):
+                self._replay_consumer(record)
+            elif isinstance(record, SHARE_RECORDS):
+                replay_share_record(self._table.shares, record)
+            elif isinstance(record, STREAMS_RECORDS):
+                self._replay_streams(record)
+            else:
+                self._replay_group(record)
+
+    def _replay_group(self, record: GroupMetadata) -> None:
+        former = self._table.groups.get(record.group_id)
+        self._table.drop(record.group_id)
+        if record.value is not None:
+            self._table.consumers.pop(record.group_id, None)
+            self._table.groups[record.group_id] = ClassicGroup.load(
+                record.group_id, record.value
+            )
+        elif former is not None:
+            former.transition_to(GroupState.DEAD, former.state_timestamp_ms)
+
+    def _replay_consumer(self, record: ConsumerRecord) -> None:
+        classic = self._table.groups.get(record.group_id)
+        if classic is not None and record.value is not None:
+            # No record deletes a group that only has offsets, so the new type replaces it.
+            if classic.members or classic.protocol_type is not None:
+                raise BrokerBug(f"{record.group_id} is a group of both protocols")
+            self._table.drop(record.group_id)
+        replay_consumer_record(self._table.consumers, record)
+
+    def _replay_streams(self, record: StreamsRecord) -> None:
+        if record.value is not None:
+            # No record deletes a group that only has offsets, so the new type replaces it.
+            self._table.drop(record.group_id)
+        replay_streams_record(self._table.streams, record)
+
+    def commit(self, records: Iterable[GroupRecord]) -> None:
+        """Apply committed records, in the order of the log, to the state that clients can read."""
+        for record in records:
+            if isinstance(record, OFFSET_RECORDS):
+                self._committed.replay(record)
+            elif isinstance(record, CONSUMER_RECORDS):
+                replay_consumer_record(self._committed_consumers, record)
+            elif isinstance(record, SHARE_RECORDS):
+                replay_share_record(self._committed_shares, record)
+            elif isinstance(record, STREAMS_RECORDS):
+                replay_streams_record(self._committed_streams, record)
+
+    def loaded(self, now: Moment) -> None:
+        """Start after the replay of the log. Each member gets a new session.
+
+        A group with more than group.max.size members rebalances. Then the last members to join are
+        removed.
+        """
+        self._schedule_cleanup(now)
+        for group in tuple(self._table.groups.values()):
+            for member in group.members.values():
+                expect_heartbeat(self._table, group, member, now)
+            if len(group.members) > self._table.limits.group_max_size:
+                waiting = prepare_rebalance(self._table, group, now)
+                assert not waiting.records, "members have to join first"
+        for consumers in self._table.consumers.values():
+            resume(self._table, consumers, now)
+        for shares in self._table.shares.values():
+            for member_id in shares.members:
+                expect_share_member(self._table, shares.group_id, member_id, now)
+        if self._table.streams:
+            from minikafka.core.groups.streams.streams_leaving import resume_streams_group
+
+            for streams in self._table.streams.values():
+                resume_streams_group(self._table, streams, now)
+
+    def on_times(
+        self, times: Mapping[str, GroupTimes], default: GroupTimes | None = None
+    ) -> None:
+        """Set the intervals of groups that have configs of their own, and those of all others."""
+        self._table.times = times
+        if default is not None:
+            self._table.default_times = default
+
+    def on_topics(self, topics: Topics, changed: Iterable[str]) -> None:
+        """Set the current topics. Groups check the changed ones at the next heartbeat."""
+        self._table.see_topics(topics, changed)
+
+    def unload(self, error: ErrorCode) -> None:
+        """Stop. Waiting requests get `error`, and the clients look for the new coordinator."""
+        self._table.timers.clear()
+        groups, self._table.groups = self._table.groups, {}
+        self._table.consumers.clear()
+        self._table.shares.clear()
+        self._table.streams.clear()
+        self._committed_consumers.clear()
+        self._committed_shares.clear()
+        self._committed_streams.clear()
+        for group in groups.values():
+            for member in group.members.values():
+                member.complete_join(JoinAnswer(error, UNKNOWN_MEMBER))
+                member.complete_sync(SyncAnswer(error))
+            if group.state is not GroupState.DEAD:
+                group.transition_to(GroupState.DEAD, group.state_timestamp_ms)
+
+    # --- time ------------------------------------------------------------------------------
+
+    def next_deadline_ms(self) -> int | None:
+        """Return the time of the next `tick`, or None if no deadline is set."""
+        return self._table.timers.next_deadline_ms()
+
+    def tick(self, now: Moment) -> Decision[None] | None:
+        """Run the first action that is due, or return None. Call it again until it returns None."""
+        action = self._table.timers.take_due(now.ms)
+        return None if action is None else action(now)
+
+    def members(self) -> Iterator[tuple[str, str]]:
+        """Yield the group id and the member id of all members."""
+        table = self._table
+        for groups in (table.groups, table.consumers, table.shares, table.streams):
+            for group_id, group in groups.items():
+                yield from ((group_id, member_id) for member_id in group.members)
+
+    def end_sessions(self, present: Container[tuple[str, ...]], now: Moment) -> None:
+        """Expire the sessions of all members that are not in `present`; `tick` removes them.
+
+        Args:
+            present: group ids and member ids, as from `members`.
+        """
+        self._table.timers.bring_forward(
+            lambda key: key[0] in _SESSIONS and key[1:] not in present, now.ms
+        )
+
+    def check_now(self, now: Moment) -> None:
+        """Make the next `tick` delete expired offsets, even if the check is not due yet."""
+        self._table.timers.schedule(_CLEANUP, now.ms, self._cleanup)
+
+    def skip(self, ms: int, connected: Container[TimerKey], *, first: bool) -> None:
+        """Prepare for a clock that is about to skip `ms`, in several steps.
+
+        The caller ends with `check_now`, so the periodic check needs no steps. Connected
+        members keep their sessions, because their clients would have sent heartbeats. They had
+        no time to take part in a rebalance that began since the first step, so its timeout does
+        not pass either.
+
+        Args:
+            ms: the time that is left to skip, in this step and the later ones.
+            connected: group id and member id of each member with a connected client.
+            first: True for the first step.
+        """
+
+        def is_spared(key: TimerKey) -> bool:
+            if key[0] in _SESSIONS:
+                return key[1:] in connected
+            return key == _CLEANUP or (not first and key[0] in _REBALANCES)
+
+        since = 0 if first else self._skipped
+        self._skipped = self._table.timers.postpone(ms, is_spared, since)
+
+    # --- members ---------------------------------------------------------------------------
+
+    def join_group(
+        self, command: JoinGroup, answer: Deferred[JoinAnswer], now: Moment
+    ) -> Decision[None]:
+        """Handle JoinGroup; see `membership.join_group` and `classic_members.join_mixed`."""
+        return self._heard(command, now, self._join(command, answer, now))
+
+    def _join(
+        self, command: JoinGroup, answer: Deferred[JoinAnswer], now: Moment
+    ) -> Decision[None]:
+        group_id = command.group_id
+        consumers = self._table.consumers.get(group_id)
+        group = consumers or self._table.streams.get(group_id)
+        if group is None:
+            return membership.join_group(self._table, command, answer, now)
+        if consumers is not None and consumers.members:
+            return classic_members.join_mixed(self._table, consumers, command, answer, now)
+        if group.members:
+            answer.set(JoinAnswer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, command.member_id))
+            return NOTHING
+        if command.member_id != UNKNOWN_MEMBER:
+            answer.set(JoinAnswer(ErrorCode.UNKNOWN_MEMBER_ID, command.member_id))
+            return NOTHING
+        # The first member decides the type of an empty group.
+        self._table.consumers.pop(group_id, None)
+        self._table.streams.pop(group_id, None)
+        decision = membership.join_group(self._table, command, answer, now)
+        return replace(decision, records=(*group.tombstones(), *decision.records))
+
+    def sync_group(
+        self, command: SyncGroup, answer: Deferred[SyncAnswer], now: Moment
+    ) -> Decision[None]:
+        """Handle SyncGroup; see `syncing.sync_group` and `classic_members.sync_mixed`."""
+        group = self._table.consumers.get(command.group_id)
+        if group is not None:
+            decision = classic_members.sync_mixed(self._table, group, command, answer, now)
+        else:
+            decision = syncing.sync_group(self._table, command, answer, now)
+        return self._heard(command, now, decision)
+
+    def heartbeat(self, command: Heartbeat, now: Moment) -> Decision[ErrorCode]:
+        """Handle Heartbeat; see `syncing.heartbeat` and `classic_members.heartbeat_mixed`."""
+        group = self._table.consumers.get(command.group_id)
+        if group is not None:
+            decision = classic_members.heartbeat_mixed(self._table, group, command, now)
+        else:
+            decision = syncing.heartbeat(self._table, command, now)
+        return self._heard(command, now, decision)
+
+    def leave_group(self, command: LeaveGroup, now: Moment) -> Decision[tuple[ErrorCode, ...]]:
+        """Remove members; see `membership.leave_group` and `classic_members.leave_mixed`."""
+        group = self._table.consumers.get(command.group_id)
+        if group is not None:
+            decision = classic_members.leave_mixed(self._table, group, command, now)
+        else:
+            decision = membership.leave_group(self._table, command, now)
+        return self._heard(command, now, decision)
+
+    def _heard(self, command: MemberCommand, now: Moment, decision: Decision[T]) -> Decision[T]:
+        if self.on_command is not None:
+            self.on_command(command, now)
+        return decision
+
+    def consumer_heartbeat(
+        self, command: ConsumerHeartbeat, now: Moment
+    ) -> Decision[ConsumerHeartbeatAnswer]:
+        """Handle ConsumerGroupHeartbeat; see `consumer_heartbeat`."""
+        return self._heard(command, now, consumer_heartbeat(self._table, command, now))
+
+    def share_heartbeat(
+        self, command: ShareHeartbeat, now: Moment
+    ) -> Decision[ShareHeartbeatAnswer]:
+        """Handle ShareGroupHeartbeat; see `share_heartbeat`."""
+        return share_heartbeat(self._table, command, now)
+
+    def streams_heartbeat(
+        self, command: StreamsHeartbeat, now: Moment
+    ) -> Decision[StreamsHeartbeatAnswer]:
+        """Handle StreamsGroupHeartbeat; see `streams_heartbeat`."""
+        # Most clusters have no streams groups.
+        from minikafka.core.groups.streams.streams_heartbeat import streams_heartbeat
+
+        return self._heard(command, now, streams_heartbeat(self._table, command, now))
+
+    # --- offsets ---------------------------------------------------------------------------
+
+    def commit_offsets(
+        self, command: CommitOffsets, now: Moment
+    ) -> Decision[tuple[PartitionResult, ...]]:
+        """Store the offsets of a group; see `committed_offsets.commit_offsets`."""
+        return self._heard(
+            command, now, committed_offsets.commit_offsets(self._table, command, now)
+        )
+
+    def committed(self, group_id: str) -> Mapping[TopicPartition, CommittedOffset]:
+        """Return the committed offsets of a group. An unknown group has none."""
+        return self._committed.of_group(group_id)
+
+    def unstable(self, group_id: str) -> Collection[TopicPartition]:
+        """Return the partitions for which an open transaction has an offset (KIP-447)."""
+        return self._written.unstable(group_id)
+
+    def check_fetch(self, group_id: str, member_id: str | None, member_epoch: int) -> None:
+        """Check the epoch of a member that fetches offsets; see `ConsumerGroup.check_fetch`."""
+        consumers = self._committed_consumers.get(group_id)
+        group = consumers or self._committed_streams.get(group_id)
+        if group is not None:
+            group.check_fetch(member_id, member_epoch)
+
+    def delete_offsets(
+        self, group_id: str, partitions: Sequence[TopicPartition]
+    ) -> Decision[tuple[PartitionResult, ...]]:
+        """Delete some offsets of a group; see `committed_offsets.delete_offsets`."""
+        return committed_offsets.delete_offsets(
+            self._table, self._written, group_id, partitions
+        )
+
+    def topics_removed(
+        self, topics: Sequence[str], topic_ids: Sequence[TopicId] = ()
+    ) -> Decision[None]:
+        """Delete the offsets and the share state of deleted topics."""
+        records: tuple[GroupRecord, ...] = self._written.of_topics(topics, topic_ids)
+        shares = share_topics_removed(self._table.shares.values(), topic_ids)
+        return Decision((*records, *shares), None)
+
+    # --- groups ----------------------------------------------------------------------------
+
+    def delete_groups(
+        self, group_ids: Sequence[str]
+    ) -> Decision[tuple[tuple[str, ErrorCode], ...]]:
+        """Delete groups without members, and their offsets; see `group_deletion.delete_groups`."""
+        return group_deletion.delete_groups(self._table, self._written, group_ids)
+
+    def list_groups(self) -> tuple[ListedGroup, ...]:
+        """Return every group."""
+        return (
+            *(group.listed() for group in self._table.groups.values()),
+            *(
+                ListedGroup(group_id, CONSUMER_PROTOCOL_TYPE, group.state_name, "consumer")
+                for group_id, group in self._committed_consumers.items()
+                if group_id not in self._table.groups
+            ),
+            *(
+                ListedGroup(group_id, "share", group.state_name, "share")
+                for group_id, group in self._committed_shares.items()
+            ),
+            *(
+                ListedGroup(group_id, "streams", streams.state_name, "streams")
+                for group_id, streams in self._committed_streams.items()
+            ),
+        )
+
+    def describe_group(self, group_id: str) -> DescribedGroup:
+        """Return a classic group for DescribeGroups; raises KafkaError GROUP_ID_NOT_FOUND."""
+        group = self._table.groups.get(group_id)
+        if group is None:
+            raise self._table.not_found(group_id, "classic")
+        return group.described()
+
+    def describe_consumer_group(self, group_id: str) -> tuple[ConsumerGroup, str]:
+        """Return the committed state of a consumer group, and the name of its assignor.
+
+        Raises:
+            KafkaError: GROUP_ID_NOT_FOUND.
+        """
+        group = self._committed_consumers.get(group_id)
+        if group is None:
+            raise self._table.not_found(group_id, "consumer")
+        return group, group.preferred_assignor() or self._table.limits.consumer.assignors[0]
+
+    def describe_share_group(self, group_id: str) -> tuple[ShareGroup, str]:
+        """Return the committed state of a share group, and the name of its assignor.
+
+        Raises:
+            KafkaError: GROUP_ID_NOT_FOUND.
+        """
+        group = self._committed_shares.get(group_id)
+        if group is None:
+            raise self._table.not_found(group_id, "share")
+        return group, "simple"
+
+    def describe_streams_group(self, group_id: str) -> tuple[StreamsGroup, StreamsGroup]:
+        """Return the committed state of a streams group, and the group with its latest state.
+
+        Only the second has the state that is not in the log, such as the configured topology.
+
+        Raises:
+            KafkaError: GROUP_ID_NOT_FOUND.
+        """
+        group = self._committed_streams.get(group_id)
+        if group is None:
+            raise self._table.not_found(group_id, "streams")
+        return group, self._table.streams.get(group_id, group)
+
+    def groups(self) -> tuple[ClassicGroup, ...]:
+        """Return all classic groups. Callers must not change them."""
+        return tuple(self._table.groups.values())
+
+    def offsets(self) -> dict[tuple[str, TopicPartition], CommittedOffset]:
+        """Return all written offsets, committed or not."""
+        return self._written.all()
+
+    def group(self, group_id: str) -> ClassicGroup | None:
+        """Return a classic group, or None. Callers must not change it."""
+        return self._table.groups.get(group_id)
+
+    def consumer_group(self, group_id: str) -> ConsumerGroup | None:
+        """Return a consumer group, or None. Callers must not change it."""
+        return self._table.consumers.get(group_id)
+
+    # --- retention -------------------------------------------------------------------------
+
+    def _schedule_cleanup(self, now: Moment) -> None:
+        deadline_ms = now.ms + self._table.limits.offsets_retention_check_interval_ms
+        self._table.timers.schedule(_CLEANUP, deadline_ms, self._cleanup)
+
+    def _cleanup(self, now: Moment) -> Decision[None]:
+        """Delete expired offsets, and groups that have neither members nor offsets."""
+        self._schedule_cleanup(now)
+        return group_deletion.delete_expired(self._table, self._written, now)
+
+    def check_invariants(self) -> None:
+        """Assert the invariants that hold between two commands."""
+        for group_id, group in self._table.groups.items():
+            if group.group_id != group_id:
+                raise BrokerBug(f"group {group.group_id} stands under {group_id}")
+            group.check_invariants()
+        for group_id, consumers in self._table.consumers.items():
+            if group_id in self._table.groups:
+                raise BrokerBug(f"group {group_id} is there twice")
+            consumers.check_invariants()
+        for shares in self._table.shares.values():
+            shares.check_invariants()
+        for streams in self._table.streams.values():
+            streams.check_invariants()

@@ -1,0 +1,297 @@
+"""The records of `__consumer_offsets`, equal to those of Apache Kafka 4.4 byte by byte.
+
+A key begins with the number of its record type, and a value with its version. A null value deletes
+the entry of the key. The decoder reads the same older versions as Kafka. The other modules of
+this folder have the records of consumer groups, share groups and streams groups.
+Counterpart: GroupCoordinatorRecordHelpers, GroupCoordinatorRecordSerde and the generated classes
+OffsetCommitKey, OffsetCommitValue, GroupMetadataKey, GroupMetadataValue. KIP-848, KIP-915.
+"""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Sequence
+from typing import NamedTuple, TypeAlias
+
+from msgspec import Struct
+
+from minikafka.core.base.errors import BrokerBug
+from minikafka.core.base.ids import (
+    NO_LEADER_EPOCH,
+    NO_TIMESTAMP,
+    ZERO_ID,
+    LeaderEpoch,
+    Offset,
+    ProducerId,
+    TopicId,
+    uuid_of,
+)
+from minikafka.core.groups.records.consumer_group_records import (
+    CONSUMER_FORMATS,
+    ConsumerRecord,
+)
+from minikafka.core.groups.records.record_parts import NO_TAGS
+from minikafka.core.groups.records.share_group_records import (
+    SHARE_FORMATS,
+    ShareGroupRecord,
+)
+from minikafka.core.groups.records.streams_group_records import STREAMS_FORMATS, StreamsRecord
+from minikafka.core.wire.framing import FrameError
+from minikafka.core.wire.primitives import INT16, INT32, compact_bytes, legacy_string, uvarint
+from minikafka.core.wire.record_reader import INT64, RecordReader
+
+__all__ = [
+    "OFFSET_RECORDS",
+    "CommittedOffset",
+    "GroupMetadata",
+    "GroupRecord",
+    "OffsetCommitted",
+    "OffsetRecord",
+    "PendingOffset",
+    "StoredGroup",
+    "StoredMember",
+    "TransactionEnded",
+    "decode_record",
+    "encode_record",
+]
+
+_OLD_OFFSET_KEY, _OFFSET_KEY, _GROUP_KEY = 0, 1, 2
+# Only version 1 has the retention that OffsetCommit 2 to 4 can set.
+_OFFSET_VALUE, _OFFSET_VALUE_EXPIRING = 4, 1
+_TOPIC_ID_TAG = uvarint(1) + uvarint(0) + uvarint(16)
+_GROUP_VALUE = 3
+_FORMATS = (*CONSUMER_FORMATS, *SHARE_FORMATS, *STREAMS_FORMATS)
+_FORMAT_BY_RECORD = {each.record: each for each in _FORMATS}
+_FORMAT_BY_KIND = {each.kind: each for each in _FORMATS}
+
+
+class CommittedOffset(Struct, frozen=True):
+    """The committed offset of a group for one partition. Times are wall-clock times.
+
+    `expire_timestamp_ms` is -1 unless the commit set its own retention. `topic_id` is ZERO_ID if an
+    older release wrote the record.
+    """
+
+    offset: Offset
+    leader_epoch: LeaderEpoch
+    metadata: str
+    commit_timestamp_ms: int
+    expire_timestamp_ms: int = NO_TIMESTAMP
+    topic_id: TopicId = ZERO_ID
+
+
+class StoredMember(NamedTuple):
+    """The stored fields of a member. They suffice to continue its session and assignment."""
+
+    member_id: str
+    group_instance_id: str | None
+    client_id: str
+    client_host: str
+    rebalance_timeout_ms: int
+    session_timeout_ms: int
+    subscription: bytes
+    assignment: bytes
+
+
+class StoredGroup(Struct, frozen=True):
+    """The state of a group after a rebalance. A group without members is empty."""
+
+    protocol_type: str
+    generation_id: int
+    protocol: str | None
+    leader: str | None
+    state_timestamp_ms: int
+    members: tuple[StoredMember, ...]
+
+
+class OffsetCommitted(Struct, frozen=True):
+    """The offset of a group for a partition. A value of None deletes it."""
+
+    group_id: str
+    topic: str
+    partition: int
+    value: CommittedOffset | None
+
+
+class GroupMetadata(Struct, frozen=True):
+    """The members of a group and their assignment. A value of None deletes the group."""
+
+    group_id: str
+    value: StoredGroup | None
+
+
+class PendingOffset(Struct, frozen=True):
+    """An offset in a transaction, valid after the commit. It is stored as `OffsetCommitted`."""
+
+    producer_id: ProducerId
+    offset: OffsetCommitted
+
+    @property
+    def group_id(self) -> str:
+        """The group of the offset."""
+        return self.offset.group_id
+
+
+class TransactionEnded(Struct, frozen=True):
+    """The end of a producer's transaction. The partition leader writes it, as a control batch."""
+
+    producer_id: ProducerId
+    committed: bool
+
+
+OffsetRecord: TypeAlias = OffsetCommitted | PendingOffset | TransactionEnded
+OFFSET_RECORDS = (OffsetCommitted, PendingOffset, TransactionEnded)
+GroupRecord: TypeAlias = (
+    OffsetRecord | GroupMetadata | ConsumerRecord | ShareGroupRecord | StreamsRecord
+)
+
+
+def encode_record(record: GroupRecord) -> tuple[bytes, bytes | None]:
+    """Return the key and the value of `record`."""
+    if isinstance(record, TransactionEnded):
+        raise BrokerBug("the partition leader writes transaction markers, not the coordinator")
+    if isinstance(record, PendingOffset):
+        record = record.offset
+    if isinstance(record, GroupMetadata):
+        key = INT16.pack(_GROUP_KEY) + legacy_string(record.group_id)
+        return key, None if record.value is None else _group_value(record.value)
+    if not isinstance(record, OffsetCommitted):
+        return _FORMAT_BY_RECORD[type(record)].encode(record)
+    key = (
+        INT16.pack(_OFFSET_KEY)
+        + legacy_string(record.group_id)
+        + legacy_string(record.topic)
+        + INT32.pack(record.partition)
+    )
+    return key, None if record.value is None else _offset_value(record.value)
+
+
+def decode_record(key: bytes | None, value: bytes | None) -> GroupRecord | None:
+    """Return the record with this key and value, or None for an unsupported type.
+
+    Raises:
+        BrokerBug: the bytes are no valid record, or have an unsupported version.
+    """
+    if key is None:
+        raise BrokerBug("a record of __consumer_offsets has no key")
+    try:
+        return _decode(key, value)
+    except (struct.error, IndexError, ValueError, FrameError) as error:
+        raise BrokerBug(f"invalid record in __consumer_offsets, key {key[:60]!r}") from error
+
+
+def _decode(key: bytes, value: bytes | None) -> GroupRecord | None:
+    reader = RecordReader(key)
+    kind = reader.int16()
+    if kind in (_OLD_OFFSET_KEY, _OFFSET_KEY):
+        group_id, topic, partition = reader.string(), reader.string(), reader.int32()
+        stored = None if value is None else _read_offset(RecordReader(value))
+        return OffsetCommitted(group_id, topic, partition, stored)
+    if kind == _GROUP_KEY:
+        group_id = reader.string()
+        return GroupMetadata(
+            group_id, None if value is None else _read_group(RecordReader(value))
+        )
+    return _FORMAT_BY_KIND[kind].decode(reader, value) if kind in _FORMAT_BY_KIND else None
+
+
+def _offset_value(value: CommittedOffset) -> bytes:
+    if value.expire_timestamp_ms != NO_TIMESTAMP:
+        parts = (
+            INT16.pack(_OFFSET_VALUE_EXPIRING),
+            INT64.pack(value.offset),
+            legacy_string(value.metadata),
+            INT64.pack(value.commit_timestamp_ms),
+            INT64.pack(value.expire_timestamp_ms),
+        )
+        return b"".join(parts)
+    return b"".join(
+        (
+            INT16.pack(_OFFSET_VALUE),
+            INT64.pack(value.offset),
+            INT32.pack(value.leader_epoch),
+            compact_bytes(value.metadata),
+            INT64.pack(value.commit_timestamp_ms),
+            NO_TAGS if value.topic_id == ZERO_ID else _TOPIC_ID_TAG + value.topic_id.bytes,
+        )
+    )
+
+
+def _read_offset(reader: RecordReader) -> CommittedOffset:
+    version = reader.version(_OFFSET_VALUE)
+    offset = reader.int64()
+    leader_epoch = reader.int32() if version >= 3 else NO_LEADER_EPOCH
+    metadata = reader.compact_string() if version >= 4 else reader.string()
+    committed_ms = reader.int64()
+    expire_ms = reader.int64() if version == 1 else NO_TIMESTAMP
+    topic_id = reader.tagged_fields().get(0) if version >= 4 else None
+    return CommittedOffset(
+        offset,
+        leader_epoch,
+        metadata,
+        committed_ms,
+        expire_ms,
+        ZERO_ID if topic_id is None else uuid_of(topic_id),
+    )
+
+
+def _group_value(value: StoredGroup) -> bytes:
+    parts = [
+        INT16.pack(_GROUP_VALUE),
+        legacy_string(value.protocol_type),
+        INT32.pack(value.generation_id),
+        legacy_string(value.protocol),
+        legacy_string(value.leader),
+        INT64.pack(value.state_timestamp_ms),
+        INT32.pack(len(value.members)),
+    ]
+    for member in value.members:
+        parts += [
+            legacy_string(member.member_id),
+            legacy_string(member.group_instance_id),
+            legacy_string(member.client_id),
+            legacy_string(member.client_host),
+            INT32.pack(member.rebalance_timeout_ms),
+            INT32.pack(member.session_timeout_ms),
+            INT32.pack(len(member.subscription)),
+            member.subscription,
+            INT32.pack(len(member.assignment)),
+            member.assignment,
+        ]
+    return b"".join(parts)
+
+
+def _read_group(reader: RecordReader) -> StoredGroup:
+    version = reader.version(3)
+    return StoredGroup(
+        protocol_type=reader.string(),
+        generation_id=reader.int32(),
+        protocol=reader.nullable(),
+        leader=reader.nullable(),
+        state_timestamp_ms=reader.int64() if version >= 2 else NO_TIMESTAMP,
+        members=tuple(_read_members(reader, version)),
+    )
+
+
+def _read_members(reader: RecordReader, version: int) -> Sequence[StoredMember]:
+    members = []
+    for _ in range(reader.int32()):
+        member_id = reader.string()
+        instance_id = reader.nullable() if version >= 3 else None
+        client_id, client_host = reader.string(), reader.string()
+        first_ms = reader.int32()
+        # Version 0 has one timeout for both.
+        session_ms = reader.int32() if version >= 1 else first_ms
+        members.append(
+            StoredMember(
+                member_id,
+                instance_id,
+                client_id,
+                client_host,
+                first_ms,
+                session_ms,
+                reader.data(),
+                reader.data(),
+            )
+        )
+    return members

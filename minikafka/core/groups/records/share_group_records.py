@@ -1,0 +1,240 @@
+"""The records of share groups, equal to those of Apache Kafka 4.4 byte by byte.
+
+They resemble the records of consumer groups, but have other numbers. A value of None deletes the
+entry of the key.
+Counterpart: GroupCoordinatorRecordHelpers and the generated classes ShareGroup*Key and
+ShareGroup*Value. KIP-932.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple, TypeAlias
+
+from msgspec import Struct
+
+from minikafka.core.base.ids import TopicId
+from minikafka.core.groups.assignable_topics import Partitions, partitions_of
+from minikafka.core.groups.records.consumer_group_records import StoredEpoch
+from minikafka.core.groups.records.record_parts import (
+    NO_TAGS,
+    VERSION_0,
+    RecordLayout,
+    RecordOfGroup,
+    RecordOfMember,
+    partitions_bytes,
+    read_partitions,
+    read_strings,
+    record_value,
+    strings_bytes,
+    target_value,
+)
+from minikafka.core.wire.primitives import INT32, compact_bytes, uvarint
+from minikafka.core.wire.record_reader import INT64, RecordReader
+
+__all__ = [
+    "SHARE_FORMATS",
+    "SHARE_RECORDS",
+    "ShareAssignment",
+    "ShareEpoch",
+    "ShareGroupRecord",
+    "ShareMemberMetadata",
+    "ShareStatePartitions",
+    "ShareTargetAssignment",
+    "ShareTargetEpoch",
+    "StoredShareAssignment",
+    "StoredShareMember",
+    "StoredShareTarget",
+    "StoredStatePartitions",
+]
+
+_STABLE = b"\0"
+# One tagged field: number 0, 8 bytes.
+_TIME_TAG = b"\1\0\x08"
+
+
+class ShareEpoch(RecordOfGroup[StoredEpoch], frozen=True):
+    """The epoch of a group (ShareGroupMetadata). A value of None deletes the group."""
+
+
+class StoredShareMember(Struct, frozen=True):
+    """The subscription and the client of a member; see `ShareMember`."""
+
+    rack_id: str | None
+    client_id: str
+    client_host: str
+    topic_names: tuple[str, ...]
+
+
+class ShareMemberMetadata(RecordOfMember[StoredShareMember], frozen=True):
+    """A member and its subscription (ShareGroupMemberMetadata)."""
+
+
+class StoredShareTarget(NamedTuple):
+    """The group epoch of a target assignment, and the time at which it was computed.
+
+    The time is 0 in records before Kafka 4.3 (KIP-1263).
+    """
+
+    epoch: int
+    timestamp_ms: int = 0
+
+
+class ShareTargetEpoch(RecordOfGroup[StoredShareTarget], frozen=True):
+    """The epoch of the target assignment (ShareGroupTargetAssignmentMetadata)."""
+
+
+class ShareTargetAssignment(RecordOfMember[Partitions], frozen=True):
+    """The target assignment of a member (ShareGroupTargetAssignmentMember)."""
+
+
+class StoredShareAssignment(Struct, frozen=True):
+    """The assignment that a member has received, and its epochs."""
+
+    epoch: int
+    previous_epoch: int
+    assigned: Partitions
+
+
+class ShareAssignment(RecordOfMember[StoredShareAssignment], frozen=True):
+    """The current assignment of a member (ShareGroupCurrentMemberAssignment)."""
+
+
+class StoredStatePartitions(Struct, frozen=True):
+    """The partitions for which share coordinators store the state of the group.
+
+    Attributes:
+        initializing: partitions whose state is being created.
+        initialized: partitions that have state, and can be assigned.
+        deleting: topics whose state is being deleted.
+        names: the names of all these topics.
+    """
+
+    initializing: Partitions = {}
+    initialized: Partitions = {}
+    deleting: tuple[TopicId, ...] = ()
+    names: Mapping[TopicId, str] = {}
+
+
+class ShareStatePartitions(RecordOfGroup[StoredStatePartitions], frozen=True):
+    """The partitions with share state (ShareGroupStatePartitionMetadata)."""
+
+
+ShareGroupRecord: TypeAlias = (
+    ShareEpoch
+    | ShareMemberMetadata
+    | ShareTargetEpoch
+    | ShareTargetAssignment
+    | ShareAssignment
+    | ShareStatePartitions
+)
+SHARE_RECORDS = (
+    ShareEpoch,
+    ShareMemberMetadata,
+    ShareTargetEpoch,
+    ShareTargetAssignment,
+    ShareAssignment,
+    ShareStatePartitions,
+)
+
+
+def _state_value(state: StoredStatePartitions) -> bytes:
+    deleting = b"".join(
+        topic_id.bytes + compact_bytes(state.names[topic_id]) + NO_TAGS
+        for topic_id in state.deleting
+    )
+    return record_value(
+        _named(state.initializing, state.names),
+        _named(state.initialized, state.names),
+        uvarint(len(state.deleting) + 1) + deleting,
+    )
+
+
+def _named(partitions: Partitions, names: Mapping[TopicId, str]) -> bytes:
+    parts = [uvarint(len(partitions) + 1)]
+    for topic_id, numbers in partitions.items():
+        parts += [topic_id.bytes, compact_bytes(names[topic_id]), uvarint(len(numbers) + 1)]
+        parts += [INT32.pack(number) for number in numbers]
+        parts.append(NO_TAGS)
+    return b"".join(parts)
+
+
+def _read_named(reader: RecordReader, names: dict[TopicId, str]) -> Partitions:
+    found = []
+    for _ in range(reader.compact_count()):
+        topic_id = reader.uuid()
+        names[topic_id] = reader.compact_string()
+        found.append((topic_id, [reader.int32() for _ in range(reader.compact_count())]))
+        reader.skip_tagged_fields()
+    return partitions_of(found)
+
+
+def _read_state(reader: RecordReader) -> StoredStatePartitions:
+    names: dict[TopicId, str] = {}
+    initializing, initialized = _read_named(reader, names), _read_named(reader, names)
+    deleting = []
+    for _ in range(reader.compact_count()):
+        topic_id = reader.uuid()
+        names[topic_id] = reader.compact_string()
+        deleting.append(topic_id)
+        reader.skip_tagged_fields()
+    return StoredStatePartitions(initializing, initialized, tuple(deleting), names)
+
+
+def _read_member(reader: RecordReader) -> StoredShareMember:
+    rack_id, client_id = reader.compact_nullable(), reader.compact_string()
+    return StoredShareMember(rack_id, client_id, reader.compact_string(), read_strings(reader))
+
+
+def _read_current(reader: RecordReader) -> StoredShareAssignment:
+    epoch, previous = reader.int32(), reader.int32()
+    reader.int8()
+    return StoredShareAssignment(epoch, previous, read_partitions(reader))
+
+
+def _read_epoch(reader: RecordReader) -> StoredEpoch:
+    return StoredEpoch(reader.int32(), reader.int64())
+
+
+def _member_value(member: StoredShareMember) -> bytes:
+    return record_value(
+        compact_bytes(member.rack_id),
+        compact_bytes(member.client_id),
+        compact_bytes(member.client_host),
+        strings_bytes(member.topic_names),
+    )
+
+
+def _current_value(current: StoredShareAssignment) -> bytes:
+    return record_value(
+        INT32.pack(current.epoch),
+        INT32.pack(current.previous_epoch),
+        _STABLE,
+        partitions_bytes(current.assigned),
+    )
+
+
+def _epoch_value(epoch: StoredEpoch) -> bytes:
+    return record_value(INT32.pack(epoch.epoch), INT64.pack(epoch.metadata_hash))
+
+
+def _target_epoch_value(target: StoredShareTarget) -> bytes:
+    if not target.timestamp_ms:
+        return record_value(INT32.pack(target.epoch))
+    time = INT64.pack(target.timestamp_ms)
+    return VERSION_0 + INT32.pack(target.epoch) + _TIME_TAG + time
+
+
+def _read_target_epoch(reader: RecordReader) -> StoredShareTarget:
+    epoch, tags = reader.int32(), reader.tagged_fields()
+    return StoredShareTarget(epoch, INT64.unpack(tags[0])[0] if 0 in tags else 0)
+
+
+SHARE_FORMATS = (
+    RecordLayout(ShareMemberMetadata, 10, _member_value, _read_member),
+    RecordLayout(ShareEpoch, 11, _epoch_value, _read_epoch),
+    RecordLayout(ShareTargetEpoch, 12, _target_epoch_value, _read_target_epoch),
+    RecordLayout(ShareTargetAssignment, 13, target_value, read_partitions),
+    RecordLayout(ShareAssignment, 14, _current_value, _read_current),
+    RecordLayout(ShareStatePartitions, 15, _state_value, _read_state),
+)

@@ -1,0 +1,299 @@
+"""Handles ShareGroupHeartbeat, the only request with which members join and leave share groups.
+
+Counterpart: GroupMetadataManager.shareGroupHeartbeat and what it calls. KIP-932.
+
+Rules of this file
+    1. The member is created or updated. The group epoch increases if subscriptions, topics, or the
+       partitions with share state changed.
+    2. A new group epoch leads to a new target assignment.
+    3. The member gets its target in one step, because no other member has to revoke partitions.
+    Only partitions that have share state are assigned.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+
+from minikafka.core.base.decisions import NOTHING, Decision, Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.assignable_topics import (
+    NO_PARTITIONS,
+    Partitions,
+    group_hash,
+)
+from minikafka.core.groups.assignors import GroupSpec, MemberSpec, assign_simply
+from minikafka.core.groups.group_commands import (
+    JOIN_EPOCH,
+    LEAVE_EPOCH,
+    ShareHeartbeat,
+    ShareHeartbeatAnswer,
+)
+from minikafka.core.groups.records.consumer_group_records import StoredEpoch
+from minikafka.core.groups.records.share_group_records import (
+    ShareEpoch,
+    ShareGroupRecord,
+    ShareTargetAssignment,
+    ShareTargetEpoch,
+    StoredShareTarget,
+)
+from minikafka.core.groups.share.share_state import missing_state
+from minikafka.core.groups.state.group_table import GroupTable
+from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
+
+__all__ = ["check_share_heartbeat", "expect_share_member", "share_heartbeat"]
+
+
+def share_heartbeat(
+    table: GroupTable, command: ShareHeartbeat, now: Moment
+) -> Decision[ShareHeartbeatAnswer]:
+    """Add, update or remove a member.
+
+    Raises:
+        KafkaError: INVALID_REQUEST, GROUP_ID_NOT_FOUND, GROUP_MAX_SIZE_REACHED,
+            UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH.
+    """
+    check_share_heartbeat(command)
+    joins = command.member_epoch == JOIN_EPOCH
+    group = _group(table, command.group_id, joins)
+    if command.member_epoch == LEAVE_EPOCH:
+        member = group.member(command.member_id)
+        answer = ShareHeartbeatAnswer(member.member_id, LEAVE_EPOCH)
+        fenced = _fence(table, group, member)
+        return Decision(fenced.records, answer, fenced.settled, fenced.replays)
+    _check_room(group, command.member_id, table.limits.share.max_size)
+    known = group.members.get(command.member_id)
+    member = known or (
+        ShareMember(command.member_id) if joins else group.member(command.member_id)
+    )
+    _check_epoch(member, command.member_epoch)
+    updated = _updated(member, command)
+    records: list[ShareGroupRecord] = []
+    epoch = _next_epoch(table, group, member, updated, records, is_new=known is None)
+    updated = _reconciled(table, group, epoch, updated, records, now)
+    expect_share_member(table, group.group_id, updated.member_id, now)
+    told = joins or command.topic_names is not None or member.assigned != updated.assigned
+    answer = ShareHeartbeatAnswer(
+        updated.member_id,
+        updated.epoch,
+        table.share_times_of(group.group_id)[1],
+        updated.assigned if told else None,
+        epoch,
+        missing_state(table, group, updated, records, now),
+    )
+    return Decision(tuple(records), answer)
+
+
+def check_share_heartbeat(command: ShareHeartbeat) -> None:
+    """Raise KafkaError INVALID_REQUEST if a field is invalid, independent of the group."""
+    _check_text(command.member_id, "MemberId can't be empty.")
+    _check_text(command.group_id, "GroupId can't be empty.")
+    _check_text(command.rack_id, "RackId can't be empty.")
+    if command.member_epoch == JOIN_EPOCH and not command.topic_names:
+        raise _invalid("SubscribedTopicNames must be set in first request.")
+    if command.member_epoch < LEAVE_EPOCH:
+        raise _invalid("MemberEpoch is invalid.")
+
+
+def _check_text(text: str | None, message: str) -> None:
+    if text is not None and not text.strip():
+        raise _invalid(message)
+
+
+def _invalid(message: str) -> KafkaError:
+    return KafkaError(ErrorCode.INVALID_REQUEST, message)
+
+
+def _group(table: GroupTable, group_id: str, joins: bool) -> ShareGroup:
+    group = table.shares.get(group_id)
+    if group is not None:
+        return group
+    if table.is_known(group_id):
+        text = f"Group {group_id} is not a share group."
+        raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, text)
+    if not joins:
+        text = f"Share group {group_id} not found."
+        raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, text)
+    return ShareGroup(group_id)
+
+
+def _check_room(group: ShareGroup, member_id: str, size_max: int) -> None:
+    if len(group.members) >= size_max and member_id not in group.members:
+        raise KafkaError(
+            ErrorCode.GROUP_MAX_SIZE_REACHED,
+            f"The share group has reached its maximum capacity of {size_max} members.",
+        )
+
+
+def _check_epoch(member: ShareMember, epoch: int) -> None:
+    """Permit the member's epoch, and the previous one, because a response can be lost.
+
+    A member may join again at any time.
+    """
+    if epoch in (JOIN_EPOCH, member.epoch, member.previous_epoch):
+        return
+    if epoch > member.epoch:
+        text = (
+            f"The share group member has a greater member epoch ({epoch}) than the one known "
+            f"by the group coordinator ({member.epoch}). "
+        )
+    else:
+        text = (
+            f"The share group member has a smaller member epoch ({epoch}) than the one known "
+            f"by the group coordinator ({member.epoch}), and it does not match the previous "
+            f"member epoch ({member.previous_epoch}). "
+        )
+    text += "The member must abandon all its partitions and rejoin."
+    raise KafkaError(ErrorCode.FENCED_MEMBER_EPOCH, text)
+
+
+def _updated(member: ShareMember, command: ShareHeartbeat) -> ShareMember:
+    names = command.topic_names
+    return replace(
+        member,
+        rack_id=member.rack_id if command.rack_id is None else command.rack_id,
+        topic_names=member.topic_names if names is None else tuple(sorted(set(names))),
+        client_id=command.client_id,
+        client_host=command.client_host,
+    )
+
+
+def _next_epoch(
+    table: GroupTable,
+    group: ShareGroup,
+    member: ShareMember,
+    updated: ShareMember,
+    records: list[ShareGroupRecord],
+    *,
+    is_new: bool,
+) -> int:
+    """Add the member's record if it changed, and return the resulting group epoch."""
+    pending = group.assignment_epoch >= group.epoch and _has_begun_more(table, group)
+    bump = is_new or pending
+    if is_new or updated != member:
+        records.append(updated.metadata_record(group.group_id))
+        bump = bump or updated.topic_names != member.topic_names
+    if not bump and not group.has_stale_metadata:
+        return group.epoch
+    hashed = group_hash(table.topics, group.subscribed(updated))
+    epoch = group.epoch
+    if bump or hashed != group.metadata_hash:
+        epoch += 1
+        records.append(ShareEpoch(group.group_id, StoredEpoch(epoch, hashed)))
+    group.fresh_epoch = epoch
+    return epoch
+
+
+def _has_begun_more(table: GroupTable, group: ShareGroup) -> bool:
+    """Return whether the assignable partitions of the subscribed topics have changed."""
+    if not group.members:
+        return False
+    assigned, initialized = group.assigned(), group.state.initialized
+    return any(
+        each in initialized and initialized[each] != assigned.get(each)
+        for each in table.topics.ids(group.subscribed())
+    )
+
+
+def _reconciled(
+    table: GroupTable,
+    group: ShareGroup,
+    epoch: int,
+    updated: ShareMember,
+    records: list[ShareGroupRecord],
+    now: Moment,
+) -> ShareMember:
+    """Return the member with its target assignment, and add the records of the changes.
+
+    Args:
+        epoch: the group epoch. A new target assignment is computed if the last one is older, but
+            at most once in `group.share.assignment.interval.ms` (KIP-1263).
+    """
+    interval_ms = table.share_times_of(group.group_id)[2]
+    last_ms = group.assigned_at_ms
+    waits = last_ms and interval_ms and now.timestamp_ms < last_ms + interval_ms
+    if epoch > group.assignment_epoch and not waits:
+        target_epoch = epoch
+        target = _next_targets(table, group, epoch, updated, records, now)
+    else:
+        target_epoch = group.assignment_epoch
+        target = group.targets.get(updated.member_id, NO_PARTITIONS)
+    if epoch == group.epoch and updated.epoch == target_epoch:
+        return updated
+    subscribed = table.topics.ids(updated.topic_names)
+    assigned = {each: target[each] for each in target if each in subscribed}
+    found = replace(updated, assigned=assigned)
+    if updated.epoch != target_epoch:
+        found = replace(found, epoch=target_epoch, previous_epoch=updated.epoch)
+    if found != updated:
+        records.append(found.assignment_record(group.group_id))
+    return found
+
+
+def _next_targets(
+    table: GroupTable,
+    group: ShareGroup,
+    epoch: int,
+    updated: ShareMember,
+    records: list[ShareGroupRecord],
+    now: Moment,
+) -> Partitions:
+    """Add the records of a new target assignment, and return the target of `updated`."""
+    members: Mapping[str, ShareMember] = {**group.members, updated.member_id: updated}
+    specs = {
+        member_id: MemberSpec(
+            table.topics.ids(member.topic_names), group.targets.get(member_id, NO_PARTITIONS)
+        )
+        for member_id, member in members.items()
+    }
+    unlike = {member.topic_names for member in members.values()}
+    spec = GroupSpec(specs, {}, len(unlike) <= 1)
+    found = assign_simply(spec, group.state.initialized)
+    for member_id, target in found.items():
+        if target != group.targets.get(member_id):
+            records.append(ShareTargetAssignment(group.group_id, member_id, target))
+    target_epoch = StoredShareTarget(epoch, now.timestamp_ms)
+    records.append(ShareTargetEpoch(group.group_id, target_epoch))
+    return found[updated.member_id]
+
+
+# --- leaving -----------------------------------------------------------------------------
+
+
+def _fence(table: GroupTable, group: ShareGroup, member: ShareMember) -> Decision[None]:
+    """Remove a member. The next heartbeat of another member distributes its partitions.
+
+    If the records are not committed, the member stays, and gets a new session.
+    """
+    group_id, key = group.group_id, ("session", group.group_id, member.member_id)
+    hashed = group_hash(table.topics, group.subscribed(gone=member.member_id))
+    table.timers.cancel(key)
+    stored = StoredEpoch(group.epoch + 1, hashed)
+
+    def settled(error: ErrorCode, then: Moment) -> None:
+        if error is not ErrorCode.NONE and not table.timers.is_set(key):
+            expect_share_member(table, group_id, member.member_id, then)
+
+    records: tuple[ShareGroupRecord, ...] = (
+        *group.removal(member.member_id),
+        ShareEpoch(group_id, stored),
+    )
+    if len(group.members) == 1:
+        # The next member need not wait for `group.share.assignment.interval.ms`.
+        records = (*records, ShareTargetEpoch(group_id, StoredShareTarget(stored.epoch)))
+    return Decision(records, None, settled, replays=True)
+
+
+def expect_share_member(table: GroupTable, group_id: str, member_id: str, now: Moment) -> None:
+    """Restart the session timeout of a member, after which it is removed."""
+
+    def expire(then: Moment) -> Decision[None]:
+        group = table.shares.get(group_id)
+        member = None if group is None else group.members.get(member_id)
+        if group is None or member is None:
+            return NOTHING
+        return _fence(table, group, member)
+
+    deadline_ms = now.ms + table.share_times_of(group_id)[0]
+    table.timers.schedule_until_taken(("session", group_id, member_id), deadline_ms, expire)

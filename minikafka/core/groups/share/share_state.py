@@ -1,0 +1,223 @@
+"""The share state of groups: which partitions need it, have it, or lose it.
+
+Counterpart: the parts of GroupMetadataManager that deal with ShareGroup. KIP-932.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from minikafka.core.base.decisions import NOTHING, Decision, Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicId
+from minikafka.core.groups.assignable_topics import NO_PARTITIONS, Partitions, partitions_of
+from minikafka.core.groups.records.share_group_records import (
+    ShareGroupRecord,
+    ShareStatePartitions,
+    StoredStatePartitions,
+)
+from minikafka.core.groups.state.group_table import GroupTable
+from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
+
+__all__ = [
+    "begin_altering",
+    "begin_deletion",
+    "end_deletion",
+    "missing_state",
+    "share_state_begun",
+    "share_topics_removed",
+    "state_to_delete",
+]
+
+
+def share_state_begun(
+    table: GroupTable, group_id: str, begun: Partitions, *, ok: bool
+) -> Decision[None]:
+    """Store that the creation of share state succeeded or failed."""
+    table.share_asked_ms.pop(group_id, None)
+    group = table.shares.get(group_id)
+    if group is None or not begun:
+        return NOTHING
+    return Decision((_with_state_begun(group, begun, ok=ok),), None)
+
+
+def share_topics_removed(
+    groups: Iterable[ShareGroup], topic_ids: Sequence[TopicId]
+) -> tuple[ShareGroupRecord, ...]:
+    """Return the records that remove deleted topics from share groups."""
+    return tuple(
+        _without_topics(group, topic_ids)
+        for group in groups
+        if any(
+            each in group.state.initialized or each in group.state.initializing
+            for each in topic_ids
+        )
+    )
+
+
+def state_to_delete(table: GroupTable, group_id: str) -> Partitions:
+    """Return the partitions whose share state is deleted with a group; none if it has members."""
+    group = table.shares.get(group_id)
+    return {} if group is None or group.members else group.state.initialized
+
+
+# --- offsets -----------------------------------------------------------------------------
+
+
+def _empty_group(table: GroupTable, group_id: str) -> ShareGroup:
+    group = table.shares.get(group_id)
+    if group is None:
+        raise table.not_found(group_id, "share")
+    return _checked_empty(group)
+
+
+def _checked_empty(group: ShareGroup) -> ShareGroup:
+    if group.members:
+        raise KafkaError(ErrorCode.NON_EMPTY_GROUP, "The group is not empty.")
+    return group
+
+
+def begin_altering(table: GroupTable, group_id: str, partitions: Partitions) -> Decision[int]:
+    """Mark partitions for new share state, and return the state epoch to create it with.
+
+    A group that does not exist is created.
+
+    Raises:
+        KafkaError: GROUP_ID_NOT_FOUND if it is another kind of group, NON_EMPTY_GROUP.
+    """
+    if group_id not in table.shares and table.is_known(group_id):
+        text = f"Group {group_id} is not a share group."
+        raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, text)
+    group = _checked_empty(table.shares.get(group_id) or ShareGroup(group_id))
+    names = {each: table.topics.by_id[each].name for each in partitions}
+    return Decision((_with_state_beginning(group, partitions, names),), group.epoch)
+
+
+def begin_deletion(
+    table: GroupTable, group_id: str, topic_ids: Sequence[TopicId]
+) -> Decision[Partitions]:
+    """Stop assigning the partitions of these topics, and return those whose state must be deleted.
+
+    Raises:
+        KafkaError: as `begin_altering`.
+    """
+    group = _empty_group(table, group_id)
+    state = group.state
+    found = {each: state.initialized[each] for each in topic_ids if each in state.initialized}
+    for each in topic_ids:
+        topic = table.topics.by_id.get(each)
+        if each in state.deleting and topic is not None:
+            # An earlier deletion failed.
+            found[each] = tuple(range(topic.partition_count))
+    records = (_deleting(group, tuple(found)),) if found else ()
+    return Decision(records, found)
+
+
+def end_deletion(
+    table: GroupTable, group_id: str, topic_ids: Sequence[TopicId]
+) -> Decision[None]:
+    """Store that the share state of these topics is deleted."""
+    group = table.shares.get(group_id)
+    return NOTHING if group is None else Decision((_without_topics(group, topic_ids),), None)
+
+
+# --- the record of share state -----------------------------------------------------------
+
+
+def missing_state(
+    table: GroupTable,
+    group: ShareGroup,
+    updated: ShareMember,
+    records: list[ShareGroupRecord],
+    now: Moment,
+) -> Partitions:
+    """Return the partitions that need share state now, and add their record.
+
+    Partitions of an earlier request are left out until `retry_ms` has passed.
+    """
+    state = group.state
+    asked_ms = table.share_asked_ms.get(group.group_id)
+    waits = asked_ms is not None and now.ms - asked_ms < table.limits.share.retry_ms
+    begun = _merged(state.initialized, state.initializing if waits else NO_PARTITIONS)
+    missing: list[tuple[TopicId, list[int]]] = []
+    names: dict[TopicId, str] = {}
+    for topic_id in table.topics.ids(group.subscribed(updated)):
+        topic = table.topics.by_id[topic_id]
+        known = begun.get(topic_id, ())
+        missing.append((topic_id, [n for n in range(topic.partition_count) if n not in known]))
+        names[topic_id] = topic.name
+    wanted = partitions_of(missing)
+    if not wanted:
+        return NO_PARTITIONS
+    table.share_asked_ms[group.group_id] = now.ms
+    records.append(_with_state_beginning(group, wanted, names))
+    return wanted
+
+
+def _with_state_beginning(
+    group: ShareGroup, partitions: Partitions, names: Mapping[TopicId, str]
+) -> ShareGroupRecord:
+    """Return the record of a group whose partitions are getting share state."""
+    state = group.state
+    stored = replace(
+        state,
+        initializing=_merged(state.initializing, partitions),
+        deleting=tuple(each for each in state.deleting if each not in partitions),
+        names={**state.names, **names},
+    )
+    return ShareStatePartitions(group.group_id, _tidy(stored))
+
+
+def _deleting(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGroupRecord:
+    """Return the record of a group while the share state of these topics is being deleted."""
+    state = group.state
+    stored = replace(
+        state,
+        initialized=_others(state.initialized, topic_ids),
+        deleting=tuple(dict.fromkeys((*state.deleting, *topic_ids))),
+    )
+    return ShareStatePartitions(group.group_id, _tidy(stored))
+
+
+def _with_state_begun(group: ShareGroup, begun: Partitions, *, ok: bool) -> ShareGroupRecord:
+    """Return the record of a group after the creation of share state succeeded or failed."""
+    state = group.state
+    left = _without(state.initializing, begun)
+    initialized = _merged(state.initialized, begun) if ok else state.initialized
+    stored = replace(state, initializing=left, initialized=initialized)
+    return ShareStatePartitions(group.group_id, _tidy(stored))
+
+
+def _without_topics(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGroupRecord:
+    """Return the record of a group without these topics."""
+    state = group.state
+    stored = replace(
+        state,
+        initializing=_others(state.initializing, topic_ids),
+        initialized=_others(state.initialized, topic_ids),
+        deleting=tuple(each for each in state.deleting if each not in topic_ids),
+    )
+    return ShareStatePartitions(group.group_id, _tidy(stored))
+
+
+def _others(partitions: Partitions, topic_ids: Sequence[TopicId]) -> Partitions:
+    return {each: found for each, found in partitions.items() if each not in topic_ids}
+
+
+def _merged(left: Partitions, right: Partitions) -> Partitions:
+    return partitions_of((*left.items(), *right.items()))
+
+
+def _without(left: Partitions, right: Partitions) -> Partitions:
+    return partitions_of(
+        (topic_id, [each for each in numbers if each not in right.get(topic_id, ())])
+        for topic_id, numbers in left.items()
+    )
+
+
+def _tidy(state: StoredStatePartitions) -> StoredStatePartitions:
+    """Remove the names of topics that the state no longer contains."""
+    used = {**state.initializing, **state.initialized, **dict.fromkeys(state.deleting, ())}
+    return replace(state, names={each: state.names[each] for each in used})

@@ -1,0 +1,597 @@
+"""One consumer group and its members: the replay of its records.
+
+The state changes only by records that are in the log. The modules of `consumer/` create them.
+Counterpart: ConsumerGroup, ConsumerGroupMember, MemberState. KIP-848, KIP-1251.
+
+Rules of this file
+    A partition has one owner: the member that has it assigned or has not revoked it yet.
+    The group epoch increases when members or topics change. The target assignment belongs to one
+    group epoch, and each member has the epoch that it has reached.
+    Members keep the order in which they joined.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from enum import Enum, IntEnum
+from typing import TypeVar
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicId
+from minikafka.core.groups.assignable_topics import NO_PARTITIONS, Partitions
+from minikafka.core.groups.group_commands import LEAVE_EPOCH, OffsetToCommit
+from minikafka.core.groups.records.consumer_group_records import (
+    ClassicMemberMetadata,
+    ConsumerRecord,
+    CurrentAssignment,
+    GroupEpoch,
+    MemberMetadata,
+    PartitionMetadata,
+    RegularExpression,
+    StoredAssignment,
+    StoredConsumer,
+    StoredExpression,
+    StoredTarget,
+    TargetAssignment,
+    TargetEpoch,
+)
+from minikafka.core.groups.state.modern_group import ModernGroup
+
+__all__ = [
+    "ConsumerGroup",
+    "ConsumerMember",
+    "ConsumerState",
+    "MemberState",
+    "replay_consumer_record",
+]
+
+
+class MemberState(IntEnum):
+    """The progress of a member towards its target assignment, by Kafka's numbers."""
+
+    STABLE = 0
+    """It has its whole target assignment of `epoch`."""
+    UNREVOKED_PARTITIONS = 1
+    """It has to revoke partitions, and has not confirmed that yet."""
+    UNRELEASED_PARTITIONS = 2
+    """It waits for other members to revoke partitions."""
+    UNKNOWN = 127
+    """A newer release wrote another state."""
+
+
+class ConsumerMember(Struct, frozen=True):
+    """A member.
+
+    Attributes:
+        epoch: the group epoch that the member has reached, or -2 for a static member that is away.
+        previous_epoch: the epoch before, valid because the response with `epoch` can be lost.
+        topic_names: ascending.
+        regex: a subscription in addition to `topic_names`; "" or None if there is none.
+        assigned: the partitions that the member can read.
+        pending_revocation: partitions that the member must revoke, and has not confirmed yet.
+        assignment_epochs: for each of these partitions, the epoch in which the member got it.
+        classic: set if the member uses the classic protocol.
+    """
+
+    member_id: str
+    epoch: int = 0
+    previous_epoch: int = -1
+    state: MemberState = MemberState.STABLE
+    instance_id: str | None = None
+    rack_id: str | None = None
+    rebalance_timeout_ms: int = -1
+    client_id: str = ""
+    client_host: str = ""
+    topic_names: tuple[str, ...] = ()
+    regex: str | None = ""
+    server_assignor: str | None = None
+    assigned: Partitions = {}
+    pending_revocation: Partitions = {}
+    assignment_epochs: Mapping[tuple[TopicId, int], int] = {}
+    classic: ClassicMemberMetadata | None = None
+
+    def is_reconciled_to(self, assignment_epoch: int) -> bool:
+        """Return whether the member has its whole target assignment of that epoch."""
+        return self.state is MemberState.STABLE and self.epoch == assignment_epoch
+
+    # --- the log ---------------------------------------------------------------------------
+
+    def metadata_record(self, group_id: str) -> MemberMetadata:
+        """Return the record of the member's subscription and settings."""
+        value = StoredConsumer(
+            self.instance_id,
+            self.rack_id,
+            self.client_id,
+            self.client_host,
+            self.topic_names,
+            self.regex,
+            self.rebalance_timeout_ms,
+            self.server_assignor,
+            self.classic,
+        )
+        return MemberMetadata(group_id, self.member_id, value)
+
+    def assignment_record(self, group_id: str) -> CurrentAssignment:
+        """Return the record of the member's assignment."""
+        value = StoredAssignment(
+            self.epoch,
+            self.previous_epoch,
+            int(self.state),
+            self.assigned,
+            self.pending_revocation,
+            self.assignment_epochs,
+        )
+        return CurrentAssignment(group_id, self.member_id, value)
+
+    def with_metadata(self, value: StoredConsumer) -> ConsumerMember:
+        """Return the member with the subscription and the settings of a record."""
+        return replace(
+            self,
+            instance_id=value.instance_id,
+            rack_id=value.rack_id,
+            client_id=value.client_id,
+            client_host=value.client_host,
+            topic_names=tuple(sorted(value.topic_names)),
+            regex=value.regex,
+            rebalance_timeout_ms=value.rebalance_timeout_ms,
+            server_assignor=value.server_assignor,
+            classic=value.classic,
+        )
+
+    def with_assignment(self, value: StoredAssignment | None) -> ConsumerMember:
+        """Return the member with the assignment of a record. The member is deleted after None."""
+        if value is None:
+            return replace(
+                self,
+                epoch=LEAVE_EPOCH,
+                previous_epoch=LEAVE_EPOCH,
+                assigned=NO_PARTITIONS,
+                pending_revocation=NO_PARTITIONS,
+                assignment_epochs={},
+            )
+        known = value.state in tuple(MemberState)
+        return replace(
+            self,
+            epoch=value.epoch,
+            previous_epoch=value.previous_epoch,
+            state=MemberState(value.state) if known else MemberState.UNKNOWN,
+            assigned=value.assigned,
+            pending_revocation=value.pending_revocation,
+            assignment_epochs=_epochs(value),
+        )
+
+
+def _epochs(value: StoredAssignment) -> Mapping[tuple[TopicId, int], int]:
+    """Return the epoch of each partition. Records before Kafka 4.3 do not have it."""
+    default = max(value.epoch, 0)
+    return {
+        (topic_id, number): value.assignment_epochs.get((topic_id, number), default)
+        for partitions in (value.assigned, value.pending_revocation)
+        for topic_id, numbers in partitions.items()
+        for number in numbers
+    }
+
+
+T = TypeVar("T")
+
+
+class ConsumerState(Enum):
+    """The state of a group. The values are the names that clients get."""
+
+    EMPTY = "Empty"
+    ASSIGNING = "Assigning"
+    """It needs a new target assignment."""
+    RECONCILING = "Reconciling"
+    """Not all members have reached their target assignment."""
+    STABLE = "Stable"
+    DEAD = "Dead"
+
+
+class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
+    """A consumer group.
+
+    Attributes:
+        static_members: member ids by group.instance.id.
+        owners: the owner of each partition, by member id.
+        expressions: the resolved regular expressions.
+        has_partition_metadata: an older release wrote a record that has to be deleted.
+        assigned_at_ms: the time at which `targets` was computed; 0 if the next assignment need not
+            wait for `group.consumer.assignment.interval.ms`.
+    """
+
+    def __init__(self, group_id: str) -> None:
+        super().__init__(group_id)
+        self.epoch = self.assignment_epoch = 1
+        self.assigned_at_ms = 0
+        self.static_members: dict[str, str] = {}
+        self.owners: dict[tuple[TopicId, int], str] = {}
+        self.expressions: dict[str, StoredExpression] = {}
+        self.has_partition_metadata = False
+        # The numbers of members that name each topic, expression, and assignor.
+        self._topics: dict[str, int] = {}
+        self._regexes: dict[str, int] = {}
+        self._assignors: dict[str, int] = {}
+
+    # --- inspection ------------------------------------------------------------------------
+
+    @property
+    def state(self) -> ConsumerState:
+        """The current state."""
+        if not self.members:
+            return ConsumerState.EMPTY
+        if self.epoch > self.assignment_epoch:
+            return ConsumerState.ASSIGNING
+        if all(
+            member.is_reconciled_to(self.assignment_epoch) for member in self.members.values()
+        ):
+            return ConsumerState.STABLE
+        return ConsumerState.RECONCILING
+
+    @property
+    def state_name(self) -> str:
+        """The name of the state that clients get."""
+        return self.state.value
+
+    def static_member(self, instance_id: str | None) -> ConsumerMember | None:
+        """Return the member with this group.instance.id, or None."""
+        member_id = None if instance_id is None else self.static_members.get(instance_id)
+        return None if member_id is None else self.members[member_id]
+
+    def target_of(self, member_id: str, instance_id: str | None) -> Partitions:
+        """Return the target of a member. A static member gets that of the member it replaces."""
+        if instance_id is not None:
+            member_id = self.static_members.get(instance_id, member_id)
+        return self.targets.get(member_id, NO_PARTITIONS)
+
+    def topics_of(self, member: ConsumerMember) -> tuple[str, ...]:
+        """Return all topics of a member's subscription, including those of its expression."""
+        found = self.expressions.get(member.regex) if member.regex else None
+        if found is None:
+            return member.topic_names
+        return tuple(dict.fromkeys((*member.topic_names, *found.topics)))
+
+    def subscribed(
+        self,
+        former: Sequence[ConsumerMember] = (),
+        updated: Sequence[ConsumerMember] = (),
+        expressions: Mapping[str, StoredExpression] | None = None,
+    ) -> dict[str, None]:
+        """Return the names of all topics that members subscribe to.
+
+        Args:
+            former: members that change or leave.
+            updated: the new state of the changed members, and new members.
+            expressions: resolved expressions to use instead of the group's.
+        """
+        known = self.expressions if expressions is None else expressions
+        counts = _changed(
+            self._topics,
+            (name for member in former for name in member.topic_names),
+            (name for member in updated for name in member.topic_names),
+        )
+        names = dict.fromkeys(counts)
+        for regex in self.regexes(former, updated):
+            found = known.get(regex)
+            if found is not None:
+                names.update(dict.fromkeys(found.topics))
+        return names
+
+    def regexes(
+        self, former: Sequence[ConsumerMember] = (), updated: Sequence[ConsumerMember] = ()
+    ) -> Mapping[str, int]:
+        """Return the regular expressions, and the number of members that use each.
+
+        The arguments are as for `subscribed`.
+        """
+        if not former and not updated:
+            return self._regexes
+        return _changed(
+            self._regexes,
+            (member.regex for member in former if member.regex),
+            (member.regex for member in updated if member.regex),
+        )
+
+    def preferred_assignor(
+        self, former: ConsumerMember | None = None, updated: ConsumerMember | None = None
+    ) -> str | None:
+        """Return the assignor that most members name, or None. In a tie, the first one wins.
+
+        Args:
+            former: a member that changes to `updated`.
+        """
+        votes = _changed(
+            self._assignors,
+            (each.server_assignor for each in (former,) if each and each.server_assignor),
+            (each.server_assignor for each in (updated,) if each and each.server_assignor),
+        )
+        return max(votes, key=lambda name: votes[name]) if votes else None
+
+    def check_commit(
+        self,
+        member_id: str,
+        member_epoch: int,
+        offsets: Sequence[OffsetToCommit],
+        *,
+        speaks_epochs: bool,
+    ) -> None:
+        """Permit commits of members, and any commit while there are no members (G3).
+
+        A member can send an older epoch, because it may not have received the current one. Then it
+        must have had the partitions in that epoch already (KIP-1251).
+
+        Raises:
+            KafkaError: UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH; ILLEGAL_GENERATION for a classic
+                member; UNSUPPORTED_VERSION if the API version has no member epochs.
+        """
+        if member_epoch < 0 and not self.members:
+            return
+        member = self.member(member_id)
+        if member.classic is None and not speaks_epochs:
+            raise KafkaError(
+                ErrorCode.UNSUPPORTED_VERSION,
+                "OffsetCommit version 9 or above must be used by members using the consumer "
+                "group protocol",
+            )
+        _check_commit(member, member_epoch, offsets)
+
+    def check_fetch(self, member_id: str | None, member_epoch: int) -> None:
+        """Permit requests of members in their epoch, and of clients that are no members.
+
+        Raises:
+            KafkaError: as `check_commit`.
+        """
+        if member_id is None and member_epoch < 0:
+            return
+        _check_epoch(self.member(member_id or ""), member_epoch)
+
+    def is_subscribed_to(self, topic: str) -> bool:
+        """Return whether a member subscribes to the topic."""
+        return topic in self._topics or any(
+            topic in found.topics
+            for regex, found in self.expressions.items()
+            if regex in self._regexes
+        )
+
+    @property
+    def classic_count(self) -> int:
+        """The number of classic members."""
+        return sum(member.classic is not None for member in self.members.values())
+
+    def is_waiting(self, member: ConsumerMember) -> bool:
+        """Return whether another member still owns a partition of this member's target."""
+        return any(
+            number not in member.assigned.get(topic_id, ())
+            and (topic_id, number) in self.owners
+            for topic_id, numbers in self.targets.get(member.member_id, NO_PARTITIONS).items()
+            for number in numbers
+        )
+
+    # --- the log ---------------------------------------------------------------------------
+
+    def replay(self, record: ConsumerRecord) -> None:
+        """Apply a record."""
+        match record:
+            case GroupEpoch(_, epoch):
+                assert epoch is not None, "a group's tombstone is for the table"
+                self.epoch, self.metadata_hash = epoch
+            case PartitionMetadata(_, raw):
+                self.has_partition_metadata = raw is not None
+            case TargetEpoch(_, target):
+                self._replay_target_epoch(target)
+            case TargetAssignment(_, member_id, partitions):
+                _put(self.targets, member_id, partitions)
+            case RegularExpression(_, regex, found):
+                _put(self.expressions, regex, found)
+            case MemberMetadata(_, member_id, stored):
+                if stored is None:
+                    self._remove(member_id)
+                else:
+                    self._set(self._known(member_id).with_metadata(stored))
+            case CurrentAssignment(_, member_id, current):
+                if current is not None or member_id in self.members:
+                    self._release(self.members.get(member_id))
+                    self._set(self._known(member_id).with_assignment(current))
+                    self._claim(self.members[member_id])
+
+    def _known(self, member_id: str) -> ConsumerMember:
+        return self.members.get(member_id) or ConsumerMember(member_id)
+
+    def _replay_target_epoch(self, target: StoredTarget | None) -> None:
+        if target is None and self.targets:
+            raise BrokerBug(f"group {self.group_id} has targets, but no epoch of them")
+        self.assignment_epoch, self.assigned_at_ms = target or (-1, 0)
+
+    def _set(self, member: ConsumerMember) -> None:
+        former = self.members.get(member.member_id)
+        self._count(former, -1)
+        self._count(member, 1)
+        if former is not None and former.instance_id != member.instance_id:
+            self._forget_instance(former)
+        self.members[member.member_id] = member
+        if member.instance_id is not None:
+            self.static_members[member.instance_id] = member.member_id
+
+    def _count(self, member: ConsumerMember | None, change: int) -> None:
+        if member is not None:
+            _add(self._topics, member.topic_names, change)
+            _add(self._regexes, (member.regex,) if member.regex else (), change)
+            _add(
+                self._assignors,
+                (member.server_assignor,) if member.server_assignor else (),
+                change,
+            )
+
+    def _claim(self, member: ConsumerMember) -> None:
+        """Make a member the owner of its assigned partitions. The later record in the log wins.
+
+        A partition has another owner only if the record of its revocation is missing. That record
+        can be lost in an unclean election. Or compaction removed it, while this replica was down
+        and kept the older record (KAFKA-19862).
+        """
+        for partitions in (member.assigned, member.pending_revocation):
+            for topic_id, numbers in partitions.items():
+                for number in numbers:
+                    self.owners[topic_id, number] = member.member_id
+
+    def _release(self, member: ConsumerMember | None) -> None:
+        if member is None:
+            return
+        for partitions in (member.assigned, member.pending_revocation):
+            for topic_id, numbers in partitions.items():
+                for number in numbers:
+                    if self.owners.get((topic_id, number)) == member.member_id:
+                        del self.owners[topic_id, number]
+
+    def _remove(self, member_id: str) -> None:
+        member = self.members.get(member_id)
+        if member is None:
+            return
+        if member.epoch != LEAVE_EPOCH or member_id in self.targets:
+            raise BrokerBug(f"member {member_id} of {self.group_id} goes, its assignment stays")
+        del self.members[member_id]
+        self._count(member, -1)
+        self._forget_instance(member)
+
+    def _forget_instance(self, member: ConsumerMember) -> None:
+        instance_id = member.instance_id
+        # Another member may have replaced this one.
+        if instance_id is not None and self.static_members.get(instance_id) == member.member_id:
+            del self.static_members[instance_id]
+
+    def tombstones(self, renamed: tuple[str, str] | None = None) -> tuple[ConsumerRecord, ...]:
+        """Return the records that delete the group, in the order that the replay needs.
+
+        Args:
+            renamed: the old and the new id of a static member that the same batch replaced.
+        """
+        old, new = renamed or ("", "")
+        ids = [new if member_id == old else member_id for member_id in self.members]
+        group_id = self.group_id
+        records: list[ConsumerRecord] = [
+            CurrentAssignment(group_id, each, None) for each in ids
+        ]
+        records += [TargetAssignment(group_id, each, None) for each in ids]
+        records.append(TargetEpoch(group_id, None))
+        records += [MemberMetadata(group_id, each, None) for each in ids]
+        records += [RegularExpression(group_id, regex, None) for regex in self.expressions]
+        records.append(PartitionMetadata(group_id, None))
+        records.append(GroupEpoch(group_id, None))
+        return tuple(records)
+
+    def check_invariants(self) -> None:
+        """Assert the invariants that hold between two commands."""
+        owned: dict[tuple[TopicId, int], str] = {}
+        for member_id, member in self.members.items():
+            assert member.member_id == member_id
+            for partitions in (member.assigned, member.pending_revocation):
+                for topic_id, numbers in partitions.items():
+                    for number in numbers:
+                        assert (topic_id, number) not in owned, "two owners"
+                        owned[topic_id, number] = member_id
+            assert member.epoch <= self.epoch
+        assert owned == self.owners
+        names = {name for member in self.members.values() for name in member.topic_names}
+        assert names == self._topics.keys()
+        for instance_id, member_id in self.static_members.items():
+            assert self.members[member_id].instance_id == instance_id
+        given = [
+            (topic_id, number)
+            for target in self.targets.values()
+            for topic_id, numbers in target.items()
+            for number in numbers
+        ]
+        assert len(given) == len(set(given)), "two targets"
+        assert self.assignment_epoch <= self.epoch
+
+
+def _put(into: dict[str, T], key: str, value: T | None) -> None:
+    if value is None:
+        into.pop(key, None)
+    else:
+        into[key] = value
+
+
+def _add(counts: dict[str, int], keys: Iterable[str], change: int) -> None:
+    for key in keys:
+        count = counts.get(key, 0) + change
+        if count:
+            counts[key] = count
+        else:
+            del counts[key]
+
+
+def _changed(
+    counts: dict[str, int], former: Iterable[str], updated: Iterable[str]
+) -> dict[str, int]:
+    """Return counts without the former keys, and with the updated ones."""
+    changed = dict(counts)
+    _add(changed, updated, 1)
+    _add(changed, former, -1)
+    return changed
+
+
+def _check_commit(
+    member: ConsumerMember, received: int, offsets: Sequence[OffsetToCommit]
+) -> None:
+    if received == member.epoch:
+        return
+    code, name = _epoch_error(member)
+    if received > member.epoch:
+        raise KafkaError(
+            code,
+            f"Received {name} {received} is newer than current member epoch {member.epoch}.",
+        )
+    for offset in offsets:
+        since = member.assignment_epochs.get((offset.topic_id, offset.partition))
+        partition = f"{offset.topic}-{offset.partition}"
+        if since is None:
+            raise KafkaError(
+                code, f"Partition {partition} is not assigned or pending revocation for member."
+            )
+        if received < since:
+            raise KafkaError(
+                code,
+                f"Received {name} {received} is older than assignment epoch {since} for "
+                f"partition {partition}.",
+            )
+
+
+def _epoch_error(member: ConsumerMember) -> tuple[ErrorCode, str]:
+    """Return the error for a wrong epoch, and the name of the epoch in this member's protocol."""
+    if member.classic is None:
+        return ErrorCode.STALE_MEMBER_EPOCH, "member epoch"
+    return ErrorCode.ILLEGAL_GENERATION, "generation id"
+
+
+def _check_epoch(member: ConsumerMember, received: int) -> None:
+    if received == member.epoch:
+        return
+    code, name = _epoch_error(member)
+    raise KafkaError(
+        code,
+        f"The received {name} {received} does not match the expected member epoch "
+        f"{member.epoch}.",
+    )
+
+
+def replay_consumer_record(groups: dict[str, ConsumerGroup], record: ConsumerRecord) -> None:
+    """Apply a record to `groups`. The first record creates the group, and its tombstone deletes it.
+
+    Tombstones of missing groups and members are ignored.
+    """
+    group = groups.get(record.group_id)
+    if isinstance(record, GroupEpoch) and record.value is None:
+        if group is None:
+            return
+        if group.members or group.targets or group.assignment_epoch != -1:
+            raise BrokerBug(f"group {record.group_id} is deleted, but not empty")
+        del groups[record.group_id]
+        return
+    if group is None:
+        if record.value is None:
+            return
+        group = groups[record.group_id] = ConsumerGroup(record.group_id)
+    group.replay(record)

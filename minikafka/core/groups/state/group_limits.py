@@ -1,0 +1,257 @@
+"""The configs of group coordinators. Counterpart: GroupCoordinatorConfig, ShareGroupConfig."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from functools import lru_cache
+
+from msgspec import Struct
+
+from minikafka.core.base.config import BrokerConfig, ConfigError
+from minikafka.core.base.config_groups import resolve_group_config
+from minikafka.core.base.config_keys import ConfigValue
+
+__all__ = [
+    "ConsumerLimits",
+    "GroupLimits",
+    "GroupTimes",
+    "ShareGroupLimits",
+    "StreamsSettings",
+]
+
+_CACHED_COUNT = 32
+_PACKAGE = "org.apache.kafka.coordinator.group.assignor."
+_CLASSES = {f"{_PACKAGE}UniformAssignor": "uniform", f"{_PACKAGE}RangeAssignor": "range"}
+
+
+class StreamsSettings(Struct, frozen=True):
+    """The `streams.*` configs of one group, or the broker's defaults for them.
+
+    Attributes:
+        task_offset_interval_ms: the interval in which members report the offsets of their tasks.
+        acceptable_recovery_lag: the lag at which a copy of a task counts as complete.
+        rack_tags: names of client tags, over which standby tasks should be distributed.
+    """
+
+    session_timeout_ms: int
+    heartbeat_interval_ms: int
+    standby_replicas: int
+    initial_delay_ms: int
+    assignment_interval_ms: int
+    task_offset_interval_ms: int
+    acceptable_recovery_lag: int
+    rack_tags: tuple[str, ...]
+
+    @classmethod
+    def of(cls, value: Callable[[str], ConfigValue]) -> StreamsSettings:
+        """Return the configs; `value` takes the names without the prefix of streams groups."""
+
+        def whole(name: str) -> int:
+            found = value(name)
+            assert isinstance(found, int)
+            return found
+
+        tags = value("rack.aware.assignment.tags")
+        return cls(
+            whole("session.timeout.ms"),
+            whole("heartbeat.interval.ms"),
+            whole("num.standby.replicas"),
+            whole("initial.rebalance.delay.ms"),
+            whole("assignment.interval.ms"),
+            whole("task.offset.interval.ms"),
+            whole("acceptable.recovery.lag"),
+            tags if isinstance(tags, tuple) else (),
+        )
+
+    @property
+    def assignment_configs(self) -> tuple[tuple[str, str], ...]:
+        """The configs whose change leads to a new assignment, sorted by name."""
+        configs = [("num.standby.replicas", str(self.standby_replicas))]
+        if self.rack_tags:
+            configs.append(("rack.aware.assignment.tags", ",".join(self.rack_tags)))
+        return tuple(configs)
+
+
+class GroupTimes(Struct, frozen=True):
+    """The intervals of one group.
+
+    `share` has the session timeout and the heartbeat interval of share groups, and `streams` all
+    configs of streams groups. The other fields are for consumer groups.
+    """
+
+    session_timeout_ms: int
+    heartbeat_interval_ms: int
+    share: tuple[int, int, int] | None = None
+    streams: StreamsSettings | None = None
+    assignment_interval_ms: int = 0
+
+    @classmethod
+    def of(cls, broker: BrokerConfig, overrides: Mapping[str, str]) -> GroupTimes:
+        """Return the timeouts of a group with configs of its own."""
+        values = resolve_group_config(broker, overrides)
+
+        def whole(name: str) -> int:
+            value = values[name]
+            assert isinstance(value, int)
+            return value
+
+        return cls(
+            whole("consumer.session.timeout.ms"),
+            whole("consumer.heartbeat.interval.ms"),
+            (
+                whole("share.session.timeout.ms"),
+                whole("share.heartbeat.interval.ms"),
+                whole("share.assignment.interval.ms"),
+            ),
+            StreamsSettings.of(lambda name: values[f"streams.{name}"]),
+            whole("consumer.assignment.interval.ms"),
+        )
+
+
+class ConsumerLimits(Struct, frozen=True):
+    """The `group.consumer.*` configs.
+
+    Attributes:
+        assignors: the names of the assignors. The first one is the default.
+        upgrades: whether classic groups with members can become consumer groups.
+        downgrades: whether consumer groups with members can become classic groups.
+    """
+
+    session_timeout_ms: int
+    heartbeat_interval_ms: int
+    max_size: int
+    assignors: tuple[str, ...]
+    upgrades: bool
+    downgrades: bool
+    regex_refresh_interval_ms: int
+    assignment_interval_ms: int
+
+    @classmethod
+    def of(cls, config: BrokerConfig) -> ConsumerLimits:
+        """Return the configs of a broker; raises ConfigError if they contradict each other."""
+        _check_times(config, "group.consumer.")
+        _check_between(config, "group.consumer.", "assignment.interval.ms")
+        policy = str(config.value("group.consumer.migration.policy")).lower()
+        return cls(
+            config.whole("group.consumer.session.timeout.ms"),
+            config.whole("group.consumer.heartbeat.interval.ms"),
+            config.whole("group.consumer.max.size"),
+            _assignors(config),
+            policy in ("upgrade", "bidirectional"),
+            policy in ("downgrade", "bidirectional"),
+            config.whole("group.consumer.regex.refresh.interval.ms"),
+            config.whole("group.consumer.assignment.interval.ms"),
+        )
+
+
+class ShareGroupLimits(Struct, frozen=True):
+    """The `group.share.*` configs of members.
+
+    Attributes:
+        retry_ms: the time after which the creation of share state is requested again.
+    """
+
+    session_timeout_ms: int
+    heartbeat_interval_ms: int
+    max_size: int
+    retry_ms: int
+    assignment_interval_ms: int
+
+    @classmethod
+    def of(cls, config: BrokerConfig) -> ShareGroupLimits:
+        """Return the configs of a broker; raises ConfigError if they contradict each other."""
+        _check_times(config, "group.share.")
+        _check_between(config, "group.share.", "record.lock.duration.ms")
+        _check_between(config, "group.share.", "assignment.interval.ms")
+        if config.value("group.share.assignors") not in (
+            ("simple",),
+            (f"{_PACKAGE}SimpleAssignor",),
+        ):
+            raise ConfigError("group.share.assignors must be simple, the only share assignor")
+        return cls(
+            config.whole("group.share.session.timeout.ms"),
+            config.whole("group.share.heartbeat.interval.ms"),
+            config.whole("group.share.max.size"),
+            config.whole("group.share.initialize.retry.interval.ms"),
+            config.whole("group.share.assignment.interval.ms"),
+        )
+
+
+def _streams_settings(config: BrokerConfig) -> StreamsSettings:
+    _check_times(config, "group.streams.")
+    _check_between(config, "group.streams.", "assignment.interval.ms")
+    if config.value("group.streams.assignors") != ("sticky",):
+        raise ConfigError("group.streams.assignors must be sticky, the only task assignor")
+    return StreamsSettings.of(lambda name: config.value(f"group.streams.{name}"))
+
+
+class GroupLimits(Struct, frozen=True):
+    """The configs of a group coordinator, by Kafka's names."""
+
+    group_initial_rebalance_delay_ms: int
+    group_max_size: int
+    offset_metadata_max_bytes: int
+    offsets_retention_ms: int
+    offsets_retention_check_interval_ms: int
+    consumer: ConsumerLimits
+    share: ShareGroupLimits
+    streams: StreamsSettings
+    streams_max_size: int
+
+    @classmethod
+    @lru_cache(maxsize=_CACHED_COUNT)
+    def of(cls, config: BrokerConfig) -> GroupLimits:
+        """Return the configs of a broker; raises ConfigError if they contradict each other."""
+        _check_protocols(config)
+        return cls(
+            config.group_initial_rebalance_delay_ms,
+            config.group_max_size,
+            config.offset_metadata_max_bytes,
+            config.offsets_retention_minutes * 60 * 1000,
+            config.offsets_retention_check_interval_ms,
+            ConsumerLimits.of(config),
+            ShareGroupLimits.of(config),
+            _streams_settings(config),
+            config.whole("group.streams.max.size"),
+        )
+
+
+def _check_protocols(config: BrokerConfig) -> None:
+    protocols = config.value("group.coordinator.rebalance.protocols")
+    assert isinstance(protocols, tuple)
+    if "classic" not in protocols:
+        raise ConfigError(
+            "group.coordinator.rebalance.protocols must contain classic, which cannot be disabled"
+        )
+
+
+def _assignors(config: BrokerConfig) -> tuple[str, ...]:
+    value = config.value("group.consumer.assignors")
+    assert isinstance(value, tuple)
+    names = tuple(_CLASSES.get(str(name), str(name)) for name in value)
+    for name in names:
+        if name not in _CLASSES.values():
+            raise ConfigError(
+                f"group.consumer.assignors: {name} is not a server-side assignor; "
+                "use uniform or range"
+            )
+    if not names or len(set(names)) < len(names):
+        raise ConfigError("group.consumer.assignors must name each assignor once")
+    return names
+
+
+def _check_times(config: BrokerConfig, prefix: str) -> None:
+    interval, timeout = "heartbeat.interval.ms", "session.timeout.ms"
+    _check_between(config, prefix, timeout)
+    _check_between(config, prefix, interval)
+    if config.whole(prefix + interval) >= config.whole(prefix + timeout):
+        raise ConfigError(f"{prefix}{interval} must be less than {prefix}{timeout}")
+
+
+def _check_between(config: BrokerConfig, prefix: str, name: str) -> None:
+    key, lowest, highest = (f"{prefix}{part}{name}" for part in ("", "min.", "max."))
+    for greater, less in ((highest, lowest), (key, lowest)):
+        if config.whole(greater) < config.whole(less):
+            raise ConfigError(f"{greater} must be greater than or equal to {less}")
+    if config.whole(key) > config.whole(highest):
+        raise ConfigError(f"{key} must be less than or equal to {highest}")

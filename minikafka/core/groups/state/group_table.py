@@ -1,0 +1,129 @@
+"""The state that all parts of a group coordinator share: groups, deadlines, and configs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import cached_property
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import short_id
+from minikafka.core.base.seeds import Generator, Seeds, random_id
+from minikafka.core.groups.assignable_topics import NO_TOPICS, Topics
+from minikafka.core.groups.state.classic_group import ClassicGroup
+from minikafka.core.groups.state.consumer_group import ConsumerGroup
+from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimes, StreamsSettings
+from minikafka.core.groups.state.group_timers import Timers
+from minikafka.core.groups.state.share_group import ShareGroup
+from minikafka.core.groups.state.streams_group import StreamsGroup
+
+__all__ = ["NEW_MEMBER_JOIN_TIMEOUT_MS", "GroupTable"]
+
+NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000
+"""The time limit for the JoinGroup of a new member. A live client sends the request again."""
+
+
+class GroupTable:
+    """The groups of one partition of `__consumer_offsets`, by id, with their timers.
+
+    `groups` has the classic groups, `consumers` the consumer groups, `shares` the share groups, and
+    `streams` the streams groups. Each id is in at most one of them.
+
+    Args:
+        seeds: the source of member ids.
+
+    Attributes:
+        times: the intervals of groups that have configs of their own.
+        default_times: those of other consumer groups.
+        share_asked_ms: the time of the last request to create share state, by group id.
+    """
+
+    def __init__(self, limits: GroupLimits, seeds: Seeds) -> None:
+        self.limits = limits
+        self.groups: dict[str, ClassicGroup] = {}
+        self.consumers: dict[str, ConsumerGroup] = {}
+        self.shares: dict[str, ShareGroup] = {}
+        self.streams: dict[str, StreamsGroup] = {}
+        self.share_asked_ms: dict[str, int] = {}
+        self.topics: Topics = NO_TOPICS
+        self.times: Mapping[str, GroupTimes] = {}
+        consumer = limits.consumer
+        self.default_times = GroupTimes(
+            consumer.session_timeout_ms,
+            consumer.heartbeat_interval_ms,
+            assignment_interval_ms=consumer.assignment_interval_ms,
+        )
+        self.timers = Timers()
+        self._seeds = seeds
+
+    @cached_property
+    def _member_ids(self) -> Generator:
+        # Made for the first member: a broker has many partitions without any.
+        return self._seeds.generator("member-ids")
+
+    def new_member_id(self, name: str) -> str:
+        """Return a new member id that begins with a client id or an instance id."""
+        return f"{name}-{random_id(self._member_ids)}"
+
+    def new_uuid(self) -> str:
+        """Return a new id for a member of a consumer group."""
+        return short_id(random_id(self._member_ids))
+
+    def times_of(self, group_id: str) -> GroupTimes:
+        """Return the intervals of a consumer group: its own configs, or the broker's."""
+        return self.times.get(group_id, self.default_times)
+
+    def share_times_of(self, group_id: str) -> tuple[int, int, int]:
+        """Return the session timeout, heartbeat interval and assignment interval of a share group."""
+        own = self.times.get(group_id)
+        limits = self.limits.share
+        default = (
+            limits.session_timeout_ms,
+            limits.heartbeat_interval_ms,
+            limits.assignment_interval_ms,
+        )
+        return default if own is None or own.share is None else own.share
+
+    def streams_settings(self, group_id: str) -> StreamsSettings:
+        """Return the configs of a streams group: its own, or the broker's."""
+        own = self.times.get(group_id)
+        return self.limits.streams if own is None or own.streams is None else own.streams
+
+    def is_known(self, group_id: str) -> bool:
+        """Return whether a group of any type has this id."""
+        return any(
+            group_id in each
+            for each in (self.groups, self.consumers, self.shares, self.streams)
+        )
+
+    def see_topics(self, topics: Topics, changed: Iterable[str]) -> None:
+        """Set the current topics. Groups check the changed ones at the next heartbeat."""
+        self.topics = topics
+        names = tuple(changed)
+        groups: tuple[ConsumerGroup | ShareGroup | StreamsGroup, ...]
+        groups = (*self.consumers.values(), *self.shares.values(), *self.streams.values())
+        for group in groups:
+            subscribed = group.subscribed()
+            if any(name in subscribed for name in names):
+                group.fresh_epoch = -1
+
+    def not_found(self, group_id: str, wanted: str, subject: str = "Group") -> KafkaError:
+        """Return the error for a group that does not exist, or that is of another type.
+
+        Args:
+            wanted: the type that the request is for: classic, consumer, share or streams.
+        """
+        other = f"Group {group_id} is not a {wanted} group."
+        missing = f"{subject} {group_id} not found."
+        return KafkaError(
+            ErrorCode.GROUP_ID_NOT_FOUND, other if self.is_known(group_id) else missing
+        )
+
+    def drop(self, group_id: str) -> None:
+        """Remove a classic group and its deadlines."""
+        group = self.groups.pop(group_id, None)
+        if group is None:
+            return
+        self.timers.cancel(("join", group_id))
+        self.timers.cancel(("sync", group_id))
+        for member_id in (*group.members, *group.pending_joins):
+            self.timers.cancel(("heartbeat", group_id, member_id))

@@ -1,0 +1,113 @@
+"""Named deadlines of groups, such as session timeouts. Counterpart: CoordinatorTimer."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from heapq import heapify, heappop, heappush
+from typing import TypeAlias
+
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.errors import ErrorCode
+
+__all__ = ["RETRY_MS", "Action", "TimerKey", "Timers"]
+
+RETRY_MS = 500
+"""The time after which an action is repeated if its records were not committed. As in Kafka."""
+_SLACK = 64
+
+TimerKey: TypeAlias = tuple[str, ...]
+Action: TypeAlias = Callable[[Moment], Decision[None]]
+
+
+class Timers:
+    """At most one deadline for each key. Equal deadlines keep the order in which they were set."""
+
+    def __init__(self) -> None:
+        self._set: dict[TimerKey, tuple[int, int, Action]] = {}
+        self._heap: list[tuple[int, int, TimerKey]] = []
+        self._count = 0
+
+    def schedule(self, key: TimerKey, deadline_ms: int, action: Action) -> None:
+        """Run `action` at `deadline_ms`. This replaces an earlier deadline of the key."""
+        self._count += 1
+        self._set[key] = (deadline_ms, self._count, action)
+        heappush(self._heap, (deadline_ms, self._count, key))
+        if len(self._heap) > 2 * len(self._set) + _SLACK:
+            # Each commit and each heartbeat replaces a deadline, and leaves an outdated entry.
+            self._rebuild()
+
+    def schedule_until_taken(self, key: TimerKey, deadline_ms: int, action: Action) -> None:
+        """Run `action` at `deadline_ms`, and repeat it until its records are committed.
+
+        It stops if the key gets another deadline.
+        """
+
+        def act(now: Moment) -> Decision[None]:
+            decision = action(now)
+            if not decision.records:
+                return decision
+
+            def settled(error: ErrorCode, then: Moment) -> None:
+                again = error is not ErrorCode.NONE and not self.is_set(key)
+                if decision.settled is not None:
+                    decision.settled(error, then)
+                if again:
+                    self.schedule_until_taken(key, then.ms + RETRY_MS, action)
+
+            replays = decision.replays or decision.settled is None
+            return Decision(decision.records, None, settled, replays)
+
+        self.schedule(key, deadline_ms, act)
+
+    def bring_forward(self, chosen: Callable[[TimerKey], bool], now_ms: int) -> None:
+        """Set the deadlines of the chosen keys to now."""
+        for key, (_, _, action) in tuple(self._set.items()):
+            if chosen(key):
+                self.schedule(key, now_ms, action)
+
+    def postpone(self, ms: int, is_spared: Callable[[TimerKey], bool], since: int) -> int:
+        """Delay by `ms` the deadlines that `is_spared` selects, if set after number `since`.
+
+        Return the number of the last deadline that was set.
+        """
+        for key, (deadline_ms, number, action) in self._set.items():
+            if number > since and is_spared(key):
+                self._set[key] = (deadline_ms + ms, number, action)
+        self._rebuild()
+        return self._count
+
+    def _rebuild(self) -> None:
+        self._heap = [(due, number, name) for name, (due, number, _) in self._set.items()]
+        heapify(self._heap)
+
+    def is_set(self, key: TimerKey) -> bool:
+        """Return whether the key has a deadline."""
+        return key in self._set
+
+    def cancel(self, key: TimerKey) -> None:
+        """Remove the deadline of the key."""
+        self._set.pop(key, None)
+
+    def clear(self) -> None:
+        """Remove all deadlines."""
+        self._set.clear()
+        self._heap.clear()
+
+    def next_deadline_ms(self) -> int | None:
+        """Return the earliest deadline, or None."""
+        heap = self._heap
+        while heap:
+            deadline_ms, number, key = heap[0]
+            current = self._set.get(key)
+            if current is not None and current[1] == number:
+                return deadline_ms
+            heappop(heap)
+        return None
+
+    def take_due(self, now_ms: int) -> Action | None:
+        """Remove and return the first action that is due, or None."""
+        deadline_ms = self.next_deadline_ms()
+        if deadline_ms is None or deadline_ms > now_ms:
+            return None
+        _, _, key = heappop(self._heap)
+        return self._set.pop(key)[2]

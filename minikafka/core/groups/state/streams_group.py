@@ -1,0 +1,467 @@
+"""One streams group and its members: the replay of its records.
+
+The state changes by records that are in the log, except for the attributes that `StreamsGroup`
+names. The modules of `core/groups/streams/` create the records.
+Counterpart: StreamsGroup, StreamsGroupMember, MemberState. KIP-1071.
+
+Rules of this file
+    An active task runs in one process: that of the member that has the task assigned, or has not
+    revoked it yet. A process holds at most one copy of a task.
+    The log has the topology, and the topology epoch whose topics were complete. Before that, the
+    group is not ready and gets no tasks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from enum import IntEnum
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
+from minikafka.core.groups.group_commands import LEAVE_EPOCH
+from minikafka.core.groups.records.streams_group_records import (
+    NO_TASKS,
+    AssignedTasks,
+    InternalTopic,
+    StoredStreamsAssignment,
+    StoredStreamsEpoch,
+    StoredStreamsMember,
+    StreamsAssignment,
+    StreamsGroupEpoch,
+    StreamsGroupTopology,
+    StreamsMemberMetadata,
+    StreamsRecord,
+    StreamsTargetAssignment,
+    StreamsTargetEpoch,
+    Subtopology,
+    TargetTasks,
+    TaskId,
+    Topology,
+)
+from minikafka.core.groups.state.modern_group import ModernGroup
+
+__all__ = [
+    "ConfiguredSubtopology",
+    "ConfiguredTopology",
+    "GroupStatus",
+    "StreamsGroup",
+    "StreamsMember",
+    "StreamsMemberState",
+    "TaskOffsets",
+    "replay_streams_record",
+]
+
+
+class StreamsMemberState(IntEnum):
+    """The progress of a member towards its target assignment, by Kafka's numbers."""
+
+    STABLE = 1
+    """It has its whole target assignment of `epoch`."""
+    UNREVOKED_TASKS = 2
+    """It has to revoke tasks, and has not confirmed that yet."""
+    UNRELEASED_TASKS = 3
+    """It waits for other members to revoke tasks."""
+    UNKNOWN = 127
+    """A newer release wrote another state."""
+
+
+class StreamsMember(Struct, frozen=True):
+    """A member: one thread of an application.
+
+    Attributes:
+        epoch: the group epoch that the member has reached, or -2 for a static member that is away.
+        previous_epoch: the epoch before, valid because the response with `epoch` can be lost.
+        process_id: the process of the thread. Its threads share local state.
+        endpoint: host and port for interactive queries.
+        tags: names and values, sorted by name.
+        pending_revocation: tasks that the member must revoke, and has not confirmed yet.
+    """
+
+    member_id: str
+    epoch: int = 0
+    previous_epoch: int = 0
+    state: StreamsMemberState = StreamsMemberState.STABLE
+    instance_id: str | None = None
+    rack_id: str | None = None
+    client_id: str = ""
+    client_host: str = ""
+    rebalance_timeout_ms: int = -1
+    topology_epoch: int = -1
+    process_id: str = ""
+    endpoint: tuple[str, int] | None = None
+    tags: tuple[tuple[str, str], ...] = ()
+    assigned: AssignedTasks = NO_TASKS
+    pending_revocation: AssignedTasks = NO_TASKS
+
+    def is_reconciled_to(self, assignment_epoch: int) -> bool:
+        """Return whether the member has its whole target assignment of that epoch."""
+        return self.state is StreamsMemberState.STABLE and self.epoch == assignment_epoch
+
+    # --- the log ---------------------------------------------------------------------------
+
+    def metadata_record(self, group_id: str) -> StreamsMemberMetadata:
+        """Return the record of the member's process and settings."""
+        stored = StoredStreamsMember(
+            self.instance_id,
+            self.rack_id,
+            self.client_id,
+            self.client_host,
+            self.rebalance_timeout_ms,
+            self.topology_epoch,
+            self.process_id,
+            self.endpoint,
+            self.tags,
+        )
+        return StreamsMemberMetadata(group_id, self.member_id, stored)
+
+    def assignment_record(self, group_id: str) -> StreamsAssignment:
+        """Return the record of the member's assignment."""
+        stored = StoredStreamsAssignment(
+            self.epoch,
+            self.previous_epoch,
+            int(self.state),
+            self.assigned,
+            self.pending_revocation,
+        )
+        return StreamsAssignment(group_id, self.member_id, stored)
+
+    def with_metadata(self, stored: StoredStreamsMember) -> StreamsMember:
+        """Return the member with the process and the settings of a record."""
+        return replace(
+            self,
+            instance_id=stored.instance_id,
+            rack_id=stored.rack_id,
+            client_id=stored.client_id,
+            client_host=stored.client_host,
+            rebalance_timeout_ms=stored.rebalance_timeout_ms,
+            topology_epoch=stored.topology_epoch,
+            process_id=stored.process_id,
+            endpoint=stored.endpoint,
+            tags=stored.tags,
+        )
+
+    def with_assignment(self, stored: StoredStreamsAssignment | None) -> StreamsMember:
+        """Return the member with the assignment of a record, or without any."""
+        if stored is None:
+            stored = StoredStreamsAssignment(
+                LEAVE_EPOCH, LEAVE_EPOCH, int(self.state), NO_TASKS, NO_TASKS
+            )
+        known = stored.state in tuple(StreamsMemberState)
+        return replace(
+            self,
+            epoch=stored.epoch,
+            previous_epoch=stored.previous_epoch,
+            state=StreamsMemberState(stored.state) if known else StreamsMemberState.UNKNOWN,
+            assigned=stored.assigned,
+            pending_revocation=stored.pending_revocation,
+        )
+
+
+# --- state that is not in the log --------------------------------------------------------
+
+
+class GroupStatus(Struct, frozen=True):
+    """A condition of the group that its members get, with Kafka's number and text."""
+
+    code: int
+    detail: str
+
+
+class ConfiguredSubtopology(Struct, frozen=True):
+    """A subtopology with the number of its tasks, and the partitions of its internal topics."""
+
+    source: Subtopology
+    task_count: int
+    repartition_source_topics: tuple[InternalTopic, ...]
+    state_changelog_topics: tuple[InternalTopic, ...]
+
+
+class ConfiguredTopology(Struct, frozen=True):
+    """A topology compared with the topics of the cluster.
+
+    Attributes:
+        subtopologies: by id, ascending; None if the source topics do not suffice.
+        missing: internal topics to create.
+        problem: the reason why there can be no tasks yet, or None.
+    """
+
+    epoch: int
+    subtopologies: Mapping[str, ConfiguredSubtopology] | None
+    missing: tuple[InternalTopic, ...] = ()
+    problem: GroupStatus | None = None
+
+
+class TaskOffsets(Struct, frozen=True):
+    """How much of the state of each task a member has, as sums of changelog offsets."""
+
+    offsets: Mapping[TaskId, int] = {}
+    end_offsets: Mapping[TaskId, int] = {}
+
+
+class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
+    """A streams group.
+
+    Attributes:
+        stored: the last record of the group epoch.
+        assigned_at_ms: the wall-clock time of the last target assignment; 0 for none.
+        topology: None while the first record is being replayed.
+        configured: the topology and the topics at the last check. Like the attributes below, it is
+            not in the log, and is lost with the coordinator.
+        task_offsets: the offsets that members reported, by member id.
+        shutdown_member_id: the member that requested the shutdown of the application.
+        endpoint_epoch: increases when the endpoints or their tasks change.
+    """
+
+    def __init__(self, group_id: str) -> None:
+        super().__init__(group_id)
+        self.epoch = self.assignment_epoch = 1
+        self.stored = StoredStreamsEpoch(1)
+        self.assigned_at_ms = 0
+        self.topology: Topology | None = None
+        self.static_members: dict[str, str] = {}
+        self.active_process: dict[TaskId, str] = {}
+        self.standby_processes: dict[TaskId, set[str]] = {}
+        self.warmup_processes: dict[TaskId, set[str]] = {}
+        self.configured: ConfiguredTopology | None = None
+        self.task_offsets: dict[str, TaskOffsets] = {}
+        self.shutdown_member_id: str | None = None
+        self.endpoint_epoch = 0
+
+    @property
+    def state_name(self) -> str:
+        """The name of the state that clients get."""
+        if not self.members:
+            return "Empty"
+        if self.topology is None or self.topology.epoch != self.stored.validated_topology_epoch:
+            return "NotReady"
+        if self.epoch > self.assignment_epoch:
+            return "Assigning"
+        reached = (
+            each.is_reconciled_to(self.assignment_epoch) for each in self.members.values()
+        )
+        return "Stable" if all(reached) else "Reconciling"
+
+    def subscribed(self) -> Mapping[str, None]:
+        """Return the names of all topics of the topology."""
+        return {} if self.topology is None else self.topology.required_topics()
+
+    def is_subscribed_to(self, topic: str) -> bool:
+        """Return whether the tasks of a member read the topic."""
+        return bool(self.members) and self._reader_of(topic) is not None
+
+    def _reader_of(self, topic: str) -> str | None:
+        """Return the id of the subtopology that reads a topic, or None."""
+        subtopologies = () if self.topology is None else self.topology.subtopologies
+        found = [each.subtopology_id for each in subtopologies if topic in each.sources]
+        return found[-1] if found else None
+
+    def request_shutdown(self, member_id: str) -> None:
+        """Request that all members stop. The first request counts until the group is empty."""
+        self.shutdown_member_id = self.shutdown_member_id or member_id
+
+    # --- offsets ---------------------------------------------------------------------------
+
+    def check_commit(
+        self,
+        member_id: str,
+        member_epoch: int,
+        partitions: Iterable[tuple[str, int]],
+        *,
+        speaks_epochs: bool,
+    ) -> None:
+        """Permit commits of members in their epoch, and any commit while there are no members.
+
+        In an older epoch, a member can commit the offsets of the active tasks that it had then.
+
+        Raises:
+            KafkaError: UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH; UNSUPPORTED_VERSION if the API
+                version has no member epochs.
+        """
+        if member_epoch < 0 and not self.members:
+            return
+        member = self.member(member_id)
+        if not speaks_epochs:
+            raise KafkaError(
+                ErrorCode.UNSUPPORTED_VERSION,
+                "OffsetCommit version 9 or above must be used by members using the streams "
+                "group protocol",
+            )
+        if member_epoch > member.epoch:
+            raise _stale(
+                f"Received member epoch {member_epoch} is newer than current member epoch "
+                f"{member.epoch}."
+            )
+        if member_epoch < member.epoch:
+            for topic, partition in partitions:
+                self._check_task(member, member_epoch, topic, partition)
+
+    def _check_task(
+        self, member: StreamsMember, received: int, topic: str, partition: int
+    ) -> None:
+        reader = self._reader_of(topic)
+        if reader is None:
+            raise _stale(f"Topic {topic} is not in the topology.")
+        task, name = TaskId(reader, partition), f"{reader}-{partition}"
+        pending = member.pending_revocation.active.get(task)
+        since = member.assigned.active.get(task, pending)
+        if since is None:
+            raise _stale(f"Task {name} is not assigned or pending revocation for member.")
+        if received < since:
+            raise _stale(
+                f"Received member epoch {received} is older than assignment epoch {since} for "
+                f"task {name}."
+            )
+
+    def check_fetch(self, member_id: str | None, member_epoch: int) -> None:
+        """Permit requests of members in their epoch, and of clients that are no members.
+
+        Raises:
+            KafkaError: UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH.
+        """
+        if member_id is None and member_epoch < 0:
+            return
+        expected = self.member(member_id or "").epoch
+        if member_epoch != expected:
+            raise _stale(
+                f"The received member epoch {member_epoch} does not match the expected member "
+                f"epoch {expected}."
+            )
+
+    # --- the log ---------------------------------------------------------------------------
+
+    def replay(self, record: StreamsRecord) -> None:
+        """Apply a record."""
+        match record:
+            case StreamsGroupEpoch(_, stored):
+                assert stored is not None, "a group's tombstone is for the table"
+                self.stored = stored
+                self.epoch, self.metadata_hash = stored.epoch, stored.metadata_hash
+            case StreamsGroupTopology(_, topology):
+                self.topology = topology
+            case StreamsTargetEpoch(_, target):
+                if target is None and self.targets:
+                    raise BrokerBug(f"group {self.group_id} has targets, but no epoch of them")
+                self.assignment_epoch, self.assigned_at_ms = target or (-1, 0)
+            case _:
+                self._replay_member(record)
+
+    def _replay_member(
+        self, record: StreamsTargetAssignment | StreamsMemberMetadata | StreamsAssignment
+    ) -> None:
+        member_id = record.member_id
+        match record:
+            case StreamsTargetAssignment(value=None):
+                self.targets.pop(member_id, None)
+            case StreamsTargetAssignment(value=TargetTasks() as tasks):
+                self.targets[member_id] = tasks
+            case StreamsMemberMetadata(value=None):
+                self._remove(member_id)
+            case StreamsMemberMetadata(value=StoredStreamsMember() as stored):
+                self._update(self._known(member_id).with_metadata(stored))
+            case StreamsAssignment(value=current):
+                if current is not None or member_id in self.members:
+                    self._update(self._known(member_id).with_assignment(current))
+
+    def _known(self, member_id: str) -> StreamsMember:
+        return self.members.get(member_id) or StreamsMember(member_id)
+
+    def _update(self, member: StreamsMember) -> None:
+        former = self.members.get(member.member_id)
+        if former is not None:
+            self._release(former)
+        self.members[member.member_id] = member
+        if member.instance_id is not None:
+            self.static_members[member.instance_id] = member.member_id
+        for tasks in (member.assigned, member.pending_revocation):
+            self.active_process |= dict.fromkeys(tasks.active, member.process_id)
+            for held, kind in self._replicas(tasks):
+                for task in held:
+                    kind.setdefault(task, set()).add(member.process_id)
+
+    def _replicas(
+        self, tasks: AssignedTasks
+    ) -> tuple[tuple[frozenset[TaskId], dict[TaskId, set[str]]], ...]:
+        return (tasks.standby, self.standby_processes), (tasks.warmup, self.warmup_processes)
+
+    def _release(self, member: StreamsMember) -> None:
+        for tasks in (member.assigned, member.pending_revocation):
+            for task in tasks.active:
+                if self.active_process.get(task) == member.process_id:
+                    del self.active_process[task]
+            for held, kind in self._replicas(tasks):
+                for task in held:
+                    kind.get(task, set()).discard(member.process_id)
+
+    def _remove(self, member_id: str) -> None:
+        member = self.members.get(member_id)
+        if member is None:
+            return
+        if member.epoch != LEAVE_EPOCH or member_id in self.targets:
+            raise BrokerBug(f"member {member_id} of {self.group_id} goes, its assignment stays")
+        del self.members[member_id]
+        self.task_offsets.pop(member_id, None)
+        instance_id = member.instance_id
+        # Another member may have replaced this one.
+        if instance_id is not None and self.static_members.get(instance_id) == member_id:
+            del self.static_members[instance_id]
+        if not self.members:
+            self.shutdown_member_id = None
+
+    def removal(self, member_id: str) -> tuple[StreamsRecord, ...]:
+        """Return the records that delete a member, in the order that the replay needs."""
+        group_id = self.group_id
+        return (
+            StreamsAssignment(group_id, member_id, None),
+            StreamsTargetAssignment(group_id, member_id, None),
+            StreamsMemberMetadata(group_id, member_id, None),
+        )
+
+    def tombstones(self) -> tuple[StreamsRecord, ...]:
+        """Return the records that delete the group, which has no members."""
+        group_id = self.group_id
+        return (
+            StreamsTargetEpoch(group_id, None),
+            StreamsGroupEpoch(group_id, None),
+            StreamsGroupTopology(group_id, None),
+        )
+
+    def check_invariants(self) -> None:
+        """Assert the invariants that hold between two commands."""
+        active: dict[TaskId, str] = {}
+        for member_id, member in self.members.items():
+            assert member.member_id == member_id
+            assert member.epoch <= self.epoch
+            for tasks in (member.assigned, member.pending_revocation):
+                for task in tasks.active:
+                    assert task not in active, f"{task} is active at two members"
+                    active[task] = member.process_id
+        assert active == self.active_process
+        targets = [task for target in self.targets.values() for task in target.active]
+        assert len(targets) == len(set(targets)), "two targets"
+        assert self.assignment_epoch <= self.epoch
+
+
+def _stale(text: str) -> KafkaError:
+    return KafkaError(ErrorCode.STALE_MEMBER_EPOCH, text)
+
+
+def replay_streams_record(groups: dict[str, StreamsGroup], record: StreamsRecord) -> None:
+    """Apply a record to `groups`. The first record creates the group, and its tombstone deletes it.
+
+    Tombstones of missing groups and members are ignored.
+    """
+    group = groups.get(record.group_id)
+    if isinstance(record, StreamsGroupEpoch) and record.value is None:
+        if group is None:
+            return
+        if group.members or group.assignment_epoch != -1:
+            raise BrokerBug(f"group {record.group_id} is deleted, but not empty")
+        del groups[record.group_id]
+        return
+    if group is None:
+        if record.value is None:
+            return
+        group = groups[record.group_id] = StreamsGroup(record.group_id)
+    group.replay(record)

@@ -1,0 +1,238 @@
+"""Compares a topology with the topics of the cluster, and finds the internal topics to create.
+
+The number of tasks of a subtopology is the highest partition count of its source topics. A
+repartition topic without a count of its own gets that of the subtopologies that write to it, or
+of the topics that it is joined with. A changelog topic has one partition per task.
+Counterpart: InternalTopicManager, RepartitionTopics, CopartitionedTopicsEnforcer, ChangelogTopics.
+KIP-1071.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from enum import IntEnum
+
+from msgspec.structs import replace
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.assignable_topics import Topics
+from minikafka.core.groups.records.streams_group_records import (
+    InternalTopic,
+    Subtopology,
+    Topology,
+)
+from minikafka.core.groups.state.streams_group import (
+    ConfiguredSubtopology,
+    ConfiguredTopology,
+    GroupStatus,
+)
+
+__all__ = ["StatusCode", "configure_topics"]
+
+_SHOWN_MAX = 3
+
+
+class StatusCode(IntEnum):
+    """The conditions of a streams group, by the numbers in heartbeat responses."""
+
+    STALE_TOPOLOGY = 0
+    MISSING_SOURCE_TOPICS = 1
+    INCORRECTLY_PARTITIONED_TOPICS = 2
+    MISSING_INTERNAL_TOPICS = 3
+    SHUTDOWN_APPLICATION = 4
+    ASSIGNMENT_DELAYED = 5
+    MISSING_CLIENT_TAGS = 6
+
+
+class _UnfitTopicsError(Exception):
+    """The topics of the cluster do not fit the topology."""
+
+
+def configure_topics(topology: Topology, topics: Topics) -> ConfiguredTopology:
+    """Return the numbers of tasks and partitions, and the internal topics that are missing.
+
+    Raises:
+        KafkaError: STREAMS_INVALID_TOPOLOGY if no topics could fit the topology.
+    """
+    absent = {
+        name
+        for each in topology.subtopologies
+        for name in each.source_topics
+        if name not in topics.by_name
+    }
+    if absent:
+        text = f"Source topics {_summary(sorted(absent))} are missing."
+        status = GroupStatus(StatusCode.MISSING_SOURCE_TOPICS, text)
+        return ConfiguredTopology(topology.epoch, None, problem=status)
+    try:
+        counts = _Counts(topology, topics)
+        missing = counts.missing_topics()
+    except _UnfitTopicsError as error:
+        status = GroupStatus(StatusCode.INCORRECTLY_PARTITIONED_TOPICS, str(error))
+        return ConfiguredTopology(topology.epoch, None, problem=status)
+    problem = None
+    if missing:
+        text = f"Internal topics are missing: {_summary([each.name for each in missing])}"
+        problem = GroupStatus(StatusCode.MISSING_INTERNAL_TOPICS, text)
+    return ConfiguredTopology(topology.epoch, counts.subtopologies, missing, problem)
+
+
+def _summary(names: list[str]) -> str:
+    text = ", ".join(names[:_SHOWN_MAX])
+    more = len(names) - _SHOWN_MAX
+    return f"{text} and {more} additional topics" if more > 0 else text
+
+
+def _invalid(text: str) -> KafkaError:
+    return KafkaError(ErrorCode.STREAMS_INVALID_TOPOLOGY, text)
+
+
+class _Counts:
+    """The partition counts of the topics of a topology, existing or to be created.
+
+    Attributes:
+        subtopologies: the result, by id, ascending.
+    """
+
+    def __init__(self, topology: Topology, topics: Topics) -> None:
+        self._topics = topics
+        self._topology = sorted(topology.subtopologies, key=lambda each: each.subtopology_id)
+        self._decided = self._repartition_counts()
+        self._copartition()
+        for each in self._topology:
+            tasks = self._task_count(each)
+            self._decided |= {topic.name: tasks for topic in each.state_changelog_topics}
+        self.subtopologies: Mapping[str, ConfiguredSubtopology] = {
+            each.subtopology_id: ConfiguredSubtopology(
+                each,
+                self._task_count(each),
+                self._counted(each.repartition_source_topics),
+                self._counted(each.state_changelog_topics),
+            )
+            for each in self._topology
+        }
+
+    def _count(self, name: str) -> int | None:
+        topic = self._topics.by_name.get(name)
+        return self._decided.get(name) if topic is None else topic.partition_count
+
+    def _task_count(self, subtopology: Subtopology) -> int:
+        if not subtopology.sources:
+            raise _invalid(
+                f"No source topics found for subtopology {subtopology.subtopology_id}"
+            )
+        return max(self._count(name) or 0 for name in subtopology.sources)
+
+    def _counted(self, topics: Iterable[InternalTopic]) -> tuple[InternalTopic, ...]:
+        return tuple(
+            replace(each, partitions=each.partitions or self._decided[each.name])
+            for each in topics
+        )
+
+    # --- repartition topics ----------------------------------------------------------------
+
+    def _repartition_counts(self) -> dict[str, int]:
+        """Return the partition count of each repartition topic, upstream topics first."""
+        sources = [each for part in self._topology for each in part.repartition_source_topics]
+        counts = {each.name: each.partitions for each in sources if each.partitions}
+        waiting = [
+            (sink, part) for part in self._topology for sink in part.repartition_sink_topics
+        ]
+        while waiting:
+            later = []
+            for sink, part in waiting:
+                count = self._highest(part, counts)
+                if sink not in counts and count is None:
+                    later.append((sink, part))
+                elif count is not None:
+                    counts.setdefault(sink, count)
+            if len(later) == len(waiting):
+                raise _invalid(
+                    "Failed to compute number of partitions for all repartition topics. There "
+                    "may be loops in the topology that cannot be resolved."
+                )
+            waiting = later
+        if any(each.name not in counts for each in sources):
+            raise _invalid(
+                "Failed to compute number of partitions for all repartition topics, because a "
+                "repartition source topic is never used as a sink topic."
+            )
+        return counts
+
+    def _highest(self, part: Subtopology, counts: Mapping[str, int]) -> int | None:
+        known = [
+            counts[each.name] for each in part.repartition_source_topics if each.name in counts
+        ]
+        known += [self._topics.by_name[name].partition_count for name in part.source_topics]
+        return max(known, default=None)
+
+    # --- joins -----------------------------------------------------------------------------
+
+    def _copartition(self) -> None:
+        """Give joined repartition topics the partition count of the topics they are joined with."""
+        sources = [each for part in self._topology for each in part.repartition_source_topics]
+        fixed = {each.name: None for each in sources if each.partitions}
+        internal = {each.name: None for each in sources}
+        for part in self._topology:
+            for group in part.copartition_groups:
+                names = [part.source_topics[index] for index in group.source_topics]
+                names += [
+                    part.repartition_source_topics[index].name
+                    for index in group.repartition_source_topics
+                ]
+                counts = {name: self._count(name) or 0 for name in sorted(names)}
+                self._decided |= self._joined(counts, fixed, internal)
+
+    def _joined(
+        self, counts: dict[str, int], fixed: Mapping[str, None], internal: Mapping[str, None]
+    ) -> dict[str, int]:
+        mine = {name: count for name, count in counts.items() if name in internal}
+        others = {name: count for name, count in counts.items() if name not in internal}
+        if others:
+            count = _equal(others, others)
+        elif fixed:
+            count = _equal({name: self._count(name) or 0 for name in fixed}, mine)
+        else:
+            count = max(mine.values(), default=0)
+        for name, found in mine.items():
+            if name in fixed and found != count:
+                raise _UnfitTopicsError(
+                    f"Number of partitions [{found}] of repartition topic [{name}] doesn't "
+                    f"match number of partitions [{count}] of the source topic."
+                )
+        return dict.fromkeys(mine, count)
+
+    # --- creation --------------------------------------------------------------------------
+
+    def missing_topics(self) -> tuple[InternalTopic, ...]:
+        """Return the internal topics that do not exist yet, by name.
+
+        Raises:
+            _UnfitTopicsError: one exists with another number of partitions.
+        """
+        wanted = {
+            topic.name: topic
+            for each in self.subtopologies.values()
+            for topic in (*each.repartition_source_topics, *each.state_changelog_topics)
+        }
+        for name, topic in sorted(wanted.items()):
+            existing = self._topics.by_name.get(name)
+            if existing is not None and existing.partition_count != topic.partitions:
+                raise _UnfitTopicsError(
+                    f"Existing topic {name} has different number of partitions: expected "
+                    f"{topic.partitions}, found {existing.partition_count}"
+                )
+        return tuple(
+            topic for name, topic in sorted(wanted.items()) if name not in self._topics.by_name
+        )
+
+
+def _equal(counts: Mapping[str, int], shown: Mapping[str, int]) -> int:
+    """Return the count that all topics have; raise _UnfitTopicsError if they differ."""
+    highest = max(counts.values())
+    if min(counts.values()) < highest:
+        text = ", ".join(f"{name}={count}" for name, count in sorted(shown.items()))
+        raise _UnfitTopicsError(
+            f"Following topics do not have the same number of partitions: [{{{text}}}]"
+        )
+    return highest

@@ -1,0 +1,455 @@
+"""Handles StreamsGroupHeartbeat, the only request with which members join and leave streams groups.
+
+Counterpart: GroupMetadataManager.streamsGroupHeartbeat, TargetAssignmentBuilder. KIP-1071.
+
+Rules of this file
+    1. The member is created or updated, and the first one sets the topology of the group.
+    2. The topology is compared with the topics of the cluster. The caller creates missing internal
+       topics.
+    3. The group epoch grows if members, topics or configs changed, and leads to a new target
+       assignment. That waits a while for the first members, and is empty until all topics exist.
+    4. The member takes one step towards its target; see `task_reconciliation`.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from minikafka.core.base.decisions import NOTHING, Decision, Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.assignable_topics import group_hash
+from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
+from minikafka.core.groups.records.group_records import GroupMetadata, GroupRecord
+from minikafka.core.groups.records.streams_group_records import (
+    StoredStreamsTarget,
+    StreamsGroupEpoch,
+    StreamsGroupTopology,
+    StreamsTargetAssignment,
+    StreamsTargetEpoch,
+    TargetTasks,
+    Topology,
+)
+from minikafka.core.groups.state.classic_group import GroupState
+from minikafka.core.groups.state.group_limits import StreamsSettings
+from minikafka.core.groups.state.group_table import GroupTable
+from minikafka.core.groups.state.streams_group import (
+    ConfiguredTopology,
+    GroupStatus,
+    StreamsGroup,
+    StreamsMember,
+    StreamsMemberState,
+    TaskOffsets,
+)
+from minikafka.core.groups.streams.internal_topics import StatusCode, configure_topics
+from minikafka.core.groups.streams.streams_checks import (
+    check_streams_epoch,
+    check_streams_heartbeat,
+    check_streams_room,
+    check_tasks,
+    known_static_member,
+)
+from minikafka.core.groups.streams.streams_commands import (
+    StreamsHeartbeat,
+    StreamsHeartbeatAnswer,
+)
+from minikafka.core.groups.streams.streams_leaving import (
+    expect_streams_member,
+    expect_task_revocation,
+    leave_streams_group,
+)
+from minikafka.core.groups.streams.task_assignor import TaskMember, TaskSource, assign_tasks
+from minikafka.core.groups.streams.task_endpoints import endpoint_partitions
+from minikafka.core.groups.streams.task_reconciliation import reconcile_tasks
+
+__all__ = ["streams_heartbeat"]
+
+_NO_TARGET = TargetTasks()
+
+
+def streams_heartbeat(
+    table: GroupTable, command: StreamsHeartbeat, now: Moment
+) -> Decision[StreamsHeartbeatAnswer]:
+    """Add, update or remove a member.
+
+    Raises:
+        KafkaError: INVALID_REQUEST, STREAMS_INVALID_TOPOLOGY, GROUP_ID_NOT_FOUND,
+            GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH,
+            UNRELEASED_INSTANCE_ID, FENCED_INSTANCE_ID.
+    """
+    check_streams_heartbeat(command)
+    if command.member_epoch in (LEAVE_EPOCH, LEAVE_STATIC_EPOCH):
+        return leave_streams_group(table, command)
+    records: list[GroupRecord] = []
+    group = _group(table, command, records)
+    if command.member_epoch == JOIN_EPOCH:
+        check_streams_room(group, command, table.limits.streams_max_size)
+    beat = _Beat(table, group, command, records, now)
+    answer = beat.carry_out()
+    expect_streams_member(table, group.group_id, command.member_id, now)
+    return Decision(tuple(records), answer)
+
+
+def _group(
+    table: GroupTable, command: StreamsHeartbeat, records: list[GroupRecord]
+) -> StreamsGroup:
+    """Return the group. If it does not exist or is an empty classic group, create it."""
+    group_id = command.group_id
+    group = table.streams.get(group_id)
+    if group is not None:
+        return group
+    if command.member_epoch != JOIN_EPOCH:
+        raise table.not_found(group_id, "streams", "Streams group")
+    classic = table.groups.get(group_id)
+    if classic is not None and classic.state is GroupState.EMPTY:
+        records.append(GroupMetadata(group_id, None))
+    elif table.is_known(group_id):
+        raise table.not_found(group_id, "streams")
+    return StreamsGroup(group_id)
+
+
+class _Beat:
+    """Carries out the steps for one heartbeat, and adds their records to `records`.
+
+    Attributes:
+        replaced_id: the former id of a static member that returns.
+    """
+
+    def __init__(
+        self,
+        table: GroupTable,
+        group: StreamsGroup,
+        command: StreamsHeartbeat,
+        records: list[GroupRecord],
+        now: Moment,
+    ) -> None:
+        self._table = table
+        self._group = group
+        self._command = command
+        self._records = records
+        self._now = now
+        self._settings: StreamsSettings = table.streams_settings(group.group_id)
+        self._statuses: list[GroupStatus] = []
+        self._joins = command.member_epoch == JOIN_EPOCH
+        self.replaced_id: str | None = None
+
+    def carry_out(self) -> StreamsHeartbeatAnswer:
+        """Return the response after all steps."""
+        group, command = self._group, self._command
+        member = self._member()
+        updated = self._updated(member)
+        changed = updated != member
+        if changed:
+            self._records.append(updated.metadata_record(group.group_id))
+            # A static member that returns unchanged keeps its tasks.
+            changed = command.instance_id is None or _matters(member, updated)
+        topology = self._topology(updated)
+        configured, hashed = self._configured(topology)
+        check_tasks(configured, command.owned)
+        self._note_offsets()
+        epoch = self._next_epoch(configured, hashed, changed)
+        target_epoch, target = self._target(epoch, configured, updated)
+        reconciled = self._reconciled(updated, target_epoch, target)
+        if command.shuts_down:
+            group.request_shutdown(command.member_id)
+        return self._answer(member, reconciled, configured)
+
+    # --- the member ------------------------------------------------------------------------
+
+    def _member(self) -> StreamsMember:
+        group, command = self._group, self._command
+        member_id, instance_id = command.member_id, command.instance_id
+        if instance_id is not None and self._joins and instance_id in group.static_members:
+            return self._returned(group.members[group.static_members[instance_id]])
+        if self._joins:
+            return group.members.get(member_id, StreamsMember(member_id))
+        if instance_id is None:
+            member = group.member(member_id)
+        else:
+            member = known_static_member(group, instance_id, member_id)
+        check_streams_epoch(member, command.member_epoch, command.owned)
+        return member
+
+    def _returned(self, holder: StreamsMember) -> StreamsMember:
+        """Return a static member that joins in place of its old member id (KIP-345)."""
+        group, member_id = self._group, self._command.member_id
+        if holder.epoch != LEAVE_STATIC_EPOCH:
+            raise KafkaError(
+                ErrorCode.UNRELEASED_INSTANCE_ID,
+                f"Static member {member_id} with instance id {holder.instance_id} cannot join "
+                f"the group because the instance id is owned by {holder.member_id} member.",
+            )
+        if holder.member_id != member_id:
+            self.replaced_id = holder.member_id
+        member = replace(holder, member_id=member_id, epoch=0, previous_epoch=0)
+        target = group.targets.get(holder.member_id, _NO_TARGET)
+        self._records += group.removal(holder.member_id)
+        self._records.append(member.metadata_record(group.group_id))
+        self._records.append(StreamsTargetAssignment(group.group_id, member_id, target))
+        self._records.append(member.assignment_record(group.group_id))
+        return member
+
+    def _updated(self, member: StreamsMember) -> StreamsMember:
+        """Return the member with the settings of this request. Omitted fields keep their values."""
+        command = self._command
+        given: dict[str, object] = {
+            "instance_id": command.instance_id,
+            "rack_id": command.rack_id,
+            "process_id": command.process_id,
+            "endpoint": command.endpoint,
+            "tags": command.tags,
+            "topology_epoch": None if command.topology is None else command.topology.epoch,
+            "rebalance_timeout_ms": (
+                None if command.rebalance_timeout_ms == -1 else command.rebalance_timeout_ms
+            ),
+        }
+        fields = {name: value for name, value in given.items() if value is not None}
+        if self._joins:
+            fields["endpoint"] = command.endpoint
+        return replace(
+            member, client_id=command.client_id, client_host=command.client_host, **fields
+        )
+
+    def _note_offsets(self) -> None:
+        command, known = self._command, self._group.task_offsets
+        if command.offsets is None and command.end_offsets is None:
+            return
+        former = known.get(command.member_id, TaskOffsets())
+        known[command.member_id] = TaskOffsets(
+            former.offsets if command.offsets is None else command.offsets,
+            former.end_offsets if command.end_offsets is None else command.end_offsets,
+        )
+
+    # --- the topology ----------------------------------------------------------------------
+
+    def _topology(self, updated: StreamsMember) -> Topology:
+        """Return the topology of the group. The first member sets it."""
+        given, known = self._command.topology, self._group.topology
+        if known is None:
+            if given is None:
+                raise KafkaError(
+                    ErrorCode.UNKNOWN_SERVER_ERROR,
+                    "The topology is null and the group topology is also null.",
+                )
+            self._records.append(StreamsGroupTopology(self._group.group_id, given))
+            return given
+        if given is not None and given.epoch >= known.epoch and not _equal(given, known):
+            raise KafkaError(
+                ErrorCode.INVALID_REQUEST, "Topology updates are not supported yet."
+            )
+        if updated.topology_epoch < known.epoch:
+            self._tell(
+                StatusCode.STALE_TOPOLOGY,
+                f"The member's topology epoch {updated.topology_epoch} is behind the group's "
+                f"topology epoch {known.epoch}.",
+            )
+        return known
+
+    def _configured(self, topology: Topology) -> tuple[ConfiguredTopology, int]:
+        """Return the topology with its topics, and their hash. Compare them if they may differ."""
+        group, topics = self._group, self._table.topics
+        configured, hashed = group.configured, group.metadata_hash
+        if configured is None or group.has_stale_metadata:
+            hashed = group_hash(topics, topology.required_topics())
+            if configured is None or hashed != group.metadata_hash:
+                configured = group.configured = configure_topics(topology, topics)
+        return configured, hashed
+
+    def _tell(self, code: StatusCode, detail: str) -> None:
+        self._statuses.append(GroupStatus(code, detail))
+
+    # --- the assignment --------------------------------------------------------------------
+
+    def _next_epoch(self, configured: ConfiguredTopology, hashed: int, changed: bool) -> int:
+        """Return the resulting group epoch; add its record if it is a new one."""
+        group, stored = self._group, self._group.stored
+        validated = -1 if configured.problem else configured.epoch
+        following = replace(
+            stored,
+            metadata_hash=hashed,
+            validated_topology_epoch=validated,
+            assignment_configs=self._settings.assignment_configs,
+        )
+        if not changed and following == stored:
+            group.fresh_epoch = group.epoch
+            return group.epoch
+        epoch = group.epoch + 1
+        self._records.append(StreamsGroupEpoch(group.group_id, replace(following, epoch=epoch)))
+        group.fresh_epoch = epoch
+        return epoch
+
+    def _target(
+        self, epoch: int, configured: ConfiguredTopology, updated: StreamsMember
+    ) -> tuple[int, TargetTasks]:
+        """Return the epoch of the target assignment, and the member's part of it."""
+        group, settings, now = self._group, self._settings, self._now
+        key = ("initial-rebalance", group.group_id)
+        if (
+            not group.members
+            and settings.initial_delay_ms
+            and not self._table.timers.is_set(key)
+        ):
+            _schedule_first_assignment(self._table, group.group_id, settings, now)
+        if self._table.timers.is_set(key):
+            text = "Assignment delayed due to the configured initial rebalance delay."
+            self._tell(StatusCode.ASSIGNMENT_DELAYED, text)
+            return group.assignment_epoch, _NO_TARGET
+        former = group.targets.get(self.replaced_id or updated.member_id, _NO_TARGET)
+        if group.assignment_epoch >= epoch:
+            return group.assignment_epoch, former
+        interval_ms = settings.assignment_interval_ms
+        if (
+            group.assigned_at_ms
+            and interval_ms
+            and now.timestamp_ms < group.assigned_at_ms + interval_ms
+        ):
+            text = "Assignment delayed due to the configured assignment interval."
+            self._tell(StatusCode.ASSIGNMENT_DELAYED, text)
+            return group.assignment_epoch, former
+        members = dict(group.members)
+        members.pop(self.replaced_id or "", None)
+        members[updated.member_id] = updated
+        targets = _assign(group, members, configured, settings)
+        for member_id, target in targets.items():
+            held = group.targets.get(member_id)
+            if self.replaced_id is not None and member_id == updated.member_id:
+                held = former
+            if target != held:
+                self._records.append(StreamsTargetAssignment(group.group_id, member_id, target))
+        stored = StoredStreamsTarget(epoch, now.timestamp_ms)
+        self._records.append(StreamsTargetEpoch(group.group_id, stored))
+        return epoch, targets[updated.member_id]
+
+    def _reconciled(
+        self, updated: StreamsMember, target_epoch: int, target: TargetTasks
+    ) -> StreamsMember:
+        group = self._group
+        if updated.is_reconciled_to(target_epoch):
+            return updated
+        owned = self._command.owned
+        reconciled = reconcile_tasks(group, updated, target_epoch, target, owned)
+        if reconciled == updated:
+            return updated
+        self._records.append(reconciled.assignment_record(group.group_id))
+        if reconciled.state is StreamsMemberState.UNREVOKED_TASKS:
+            expect_task_revocation(self._table, group.group_id, reconciled, self._now)
+        else:
+            key = ("revocation", group.group_id, reconciled.member_id)
+            self._table.timers.cancel(key)
+        return reconciled
+
+    # --- the response ----------------------------------------------------------------------
+
+    def _answer(
+        self, member: StreamsMember, updated: StreamsMember, configured: ConfiguredTopology
+    ) -> StreamsHeartbeatAnswer:
+        group, command, settings = self._group, self._command, self._settings
+        moved = member.assigned != updated.assigned
+        if member.endpoint != updated.endpoint or (moved and updated.endpoint is not None):
+            group.endpoint_epoch += 1
+        endpoints = None
+        if group.endpoint_epoch != command.endpoint_epoch:
+            shown = [
+                each
+                for member_id, each in group.members.items()
+                if member_id not in (updated.member_id, self.replaced_id)
+            ]
+            endpoints = endpoint_partitions((*shown, updated), configured, self._table.topics)
+        self._tell_conditions(updated, configured)
+        return StreamsHeartbeatAnswer(
+            updated.member_id,
+            updated.epoch,
+            settings.heartbeat_interval_ms,
+            settings.task_offset_interval_ms,
+            settings.acceptable_recovery_lag,
+            tuple(self._statuses),
+            updated.assigned if self._joins or moved else None,
+            group.endpoint_epoch if group.group_id in self._table.streams else 0,
+            endpoints,
+            configured.missing,
+        )
+
+    def _tell_conditions(self, updated: StreamsMember, configured: ConfiguredTopology) -> None:
+        if configured.problem is not None:
+            self._statuses.append(configured.problem)
+        asking = self._group.shutdown_member_id
+        if asking is not None:
+            self._tell(
+                StatusCode.SHUTDOWN_APPLICATION,
+                f"Streams group member {asking} encountered a fatal error and requested a "
+                "shutdown for the entire application.",
+            )
+        names = [name for name, _ in updated.tags]
+        absent = [tag for tag in self._settings.rack_tags if tag not in names]
+        if absent and self._command.gets_tag_status:
+            self._tell(
+                StatusCode.MISSING_CLIENT_TAGS,
+                f"Missing required client tags for rack-aware standby assignment: "
+                f"[{', '.join(absent)}]. Configure them via 'client.tag.<tagKey>' in your "
+                "Streams config.",
+            )
+
+
+def _equal(given: Topology, known: Topology) -> bool:
+    """Return whether two topologies are equal, in whatever order their parts are."""
+    parts = {each.subtopology_id: each for each in given.subtopologies}
+    return given.epoch == known.epoch and parts == {
+        each.subtopology_id: each for each in known.subtopologies
+    }
+
+
+def _matters(member: StreamsMember, updated: StreamsMember) -> bool:
+    """Return whether the change of a static member can affect the assignment."""
+    names = ("topology_epoch", "rack_id", "tags", "process_id")
+    return any(getattr(member, name) != getattr(updated, name) for name in names)
+
+
+def _assign(
+    group: StreamsGroup,
+    members: dict[str, StreamsMember],
+    configured: ConfiguredTopology,
+    settings: StreamsSettings,
+) -> dict[str, TargetTasks]:
+    """Return the new target of each member; no tasks as long as topics are missing.
+
+    Kafka 4.4 assigns no warm-up tasks yet, although the protocol has them.
+    """
+    subtopologies = configured.subtopologies
+    if subtopologies is None or configured.problem is not None:
+        return dict.fromkeys(members, _NO_TARGET)
+    task_members = {
+        member_id: TaskMember(
+            member.process_id,
+            frozenset(member.assigned.active),
+            member.assigned.standby,
+            group.task_offsets.get(member_id, TaskOffsets()).offsets,
+        )
+        for member_id, member in members.items()
+    }
+    sources = {
+        name: TaskSource(each.task_count, bool(each.state_changelog_topics))
+        for name, each in subtopologies.items()
+    }
+    return assign_tasks(task_members, sources, settings.standby_replicas)
+
+
+def _schedule_first_assignment(
+    table: GroupTable, group_id: str, settings: StreamsSettings, now: Moment
+) -> None:
+    """Compute the first assignment of a new group after more members had time to join."""
+
+    def assign(then: Moment) -> Decision[None]:
+        group = table.streams.get(group_id)
+        if group is None or not group.members or group.configured is None:
+            return NOTHING
+        targets = _assign(group, group.members, group.configured, settings)
+        records: list[GroupRecord] = [
+            StreamsTargetAssignment(group_id, member_id, target)
+            for member_id, target in targets.items()
+            if target != group.targets.get(member_id)
+        ]
+        stored = StoredStreamsTarget(group.epoch, then.timestamp_ms)
+        records.append(StreamsTargetEpoch(group_id, stored))
+        return Decision(tuple(records), None)
+
+    deadline_ms = now.ms + settings.initial_delay_ms
+    table.timers.schedule(("initial-rebalance", group_id), deadline_ms, assign)

@@ -1,0 +1,182 @@
+"""Moves one member of a streams group a step towards its target assignment.
+
+Counterpart: org.apache.kafka.coordinator.group.streams.CurrentAssignmentBuilder. KIP-1071.
+
+Rules of this file
+    1. A member first revokes tasks, and keeps its epoch until it confirms that.
+    2. A member gets an active task when no process runs it any more. A process gets a copy of a task
+       when it has no other copy.
+    3. If the member itself has the state of a task, the task changes its role without a revocation.
+       A standby task stays one until the member gets the task as an active one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.records.streams_group_records import (
+    NO_TASKS,
+    AssignedTasks,
+    TargetTasks,
+    TaskId,
+)
+from minikafka.core.groups.state.streams_group import (
+    StreamsGroup,
+    StreamsMember,
+    StreamsMemberState,
+)
+
+__all__ = ["reconcile_tasks"]
+
+
+def reconcile_tasks(
+    group: StreamsGroup,
+    member: StreamsMember,
+    target_epoch: int,
+    target: TargetTasks,
+    owned: TargetTasks | None,
+) -> StreamsMember:
+    """Return the member after the next step to its target, or the same member if it has to wait.
+
+    Args:
+        target_epoch: the group epoch of `target`.
+        owned: the tasks that the member reports as its own, or None if it reports nothing.
+
+    Raises:
+        KafkaError: FENCED_MEMBER_EPOCH if a newer release wrote the state of the member. It has to
+            join again.
+    """
+    step = _TaskStep(group, member, target_epoch, target, owned)
+    if member.state is StreamsMemberState.STABLE:
+        return member if member.epoch == target_epoch else step.next(member.epoch)
+    if member.state is StreamsMemberState.UNREVOKED_TASKS:
+        if step.still_owns(member.pending_revocation):
+            return member
+        return step.next(member.epoch + 1)
+    if member.state is StreamsMemberState.UNRELEASED_TASKS:
+        return step.next(member.epoch)
+    if owned is None or owned != TargetTasks():
+        raise KafkaError(
+            ErrorCode.FENCED_MEMBER_EPOCH,
+            "The streams group member is in a unknown state. "
+            "The member must abandon all its tasks and rejoin.",
+        )
+    return step.next(target_epoch)
+
+
+class _TaskStep:
+    def __init__(
+        self,
+        group: StreamsGroup,
+        member: StreamsMember,
+        target_epoch: int,
+        target: TargetTasks,
+        owned: TargetTasks | None,
+    ) -> None:
+        self._group = group
+        self._member = member
+        self._target_epoch = target_epoch
+        self._target = target
+        self._owned = owned
+
+    def still_owns(self, tasks: AssignedTasks) -> bool:
+        """Return True if the member reports any of these tasks, or sends no report."""
+        owned = self._owned
+        if owned is None:
+            return True
+        return bool(
+            owned.active & frozenset(tasks.active)
+            or owned.standby & tasks.standby
+            or owned.warmup & tasks.warmup
+        )
+
+    def next(self, epoch: int) -> StreamsMember:
+        """Return the member after it revoked tasks or got free ones.
+
+        Args:
+            epoch: its epoch if it still has tasks to revoke.
+        """
+        had, target = self._member.assigned, self._target
+        ran = frozenset(had.active)
+        missing = TargetTasks(
+            target.active - ran,
+            target.standby - had.standby,
+            target.warmup - had.warmup,
+        )
+        free = self._free(missing)
+        # The member has the state of these, so they only change their role.
+        to_standby = free.standby & (ran | had.warmup)
+        to_warmup = free.warmup & had.standby
+        revoked = AssignedTasks(
+            {task: since for task, since in had.active.items() if task not in target.active},
+            had.standby - target.standby - to_warmup - target.active,
+            had.warmup - target.warmup - to_standby - target.active,
+        )
+        revokes = not revoked.is_empty and self.still_owns(revoked)
+        waits_for_role = target.active if revokes else target.active - free.active
+        kept = AssignedTasks(
+            {task: since for task, since in had.active.items() if task in target.active},
+            (had.standby & (target.standby | waits_for_role)) | to_standby,
+            (had.warmup & (target.warmup | waits_for_role)) | to_warmup,
+        )
+        if revokes:
+            state = StreamsMemberState.UNREVOKED_TASKS
+        else:
+            revoked, epoch = NO_TASKS, self._target_epoch
+            waits = free != missing
+            state = StreamsMemberState.UNRELEASED_TASKS if waits else StreamsMemberState.STABLE
+            kept = AssignedTasks(
+                {**kept.active, **dict.fromkeys(sorted(free.active), epoch)},
+                kept.standby | free.standby,
+                kept.warmup | free.warmup,
+            )
+        return replace(
+            self._member,
+            state=state,
+            epoch=epoch,
+            previous_epoch=self._member.epoch,
+            assigned=kept,
+            pending_revocation=revoked,
+        )
+
+    def _free(self, tasks: TargetTasks) -> TargetTasks:
+        """Return the tasks that the member can get now."""
+        group, had, process_id = self._group, self._member.assigned, self._member.process_id
+        active, standby, warmup = (
+            group.active_process,
+            group.standby_processes,
+            group.warmup_processes,
+        )
+
+        def is_held(copies: Mapping[TaskId, set[str]], task: TaskId) -> bool:
+            return process_id in copies.get(task, ())
+
+        def is_copied(task: TaskId) -> bool:
+            """Return whether another member of the process has a copy."""
+            return (is_held(standby, task) and task not in had.standby) or (
+                is_held(warmup, task) and task not in had.warmup
+            )
+
+        def runs_here(task: TaskId) -> bool:
+            return active.get(task) == process_id
+
+        return TargetTasks(
+            frozenset(
+                task for task in tasks.active if task not in active and not is_copied(task)
+            ),
+            frozenset(
+                task
+                for task in tasks.standby
+                if not (runs_here(task) and task not in had.active)
+                and not is_held(standby, task)
+                and not is_copied(task)
+            ),
+            frozenset(
+                task
+                for task in tasks.warmup
+                if not runs_here(task) and not is_held(warmup, task) and not is_copied(task)
+            ),
+        )

@@ -1,0 +1,227 @@
+"""Loads the segments of a log at the start of a broker, and turns their damage into holes.
+
+Three things show that a log had more than its files have now: the record of a clean shutdown, a
+recovery point, and valid batches after the damage. Without any of them, an incomplete end is what
+a power loss leaves, and it is removed as in Kafka.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterator
+
+from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset
+from minikafka.core.log.clean_shutdown import LogExtent
+from minikafka.core.log.damage.damage_scan import FilePlace, KnownFile, damage_in, header_at
+from minikafka.core.log.damage.mending import keep_cut, set_damage_aside
+from minikafka.core.log.directory import claim_directory, claimed_by
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.log.file_batches import checked_batches
+from minikafka.core.log.log_memory import DamagedRecords, LogMemory
+from minikafka.core.log.opening import loaded_segments
+from minikafka.core.log.recovery import LostPart, read_log_start, write_log_start
+from minikafka.core.log.recovery_point import delete_points, latest_point, offsets_of
+from minikafka.core.log.segment import Segment, segment_name
+from minikafka.core.log.segments import Segments
+from minikafka.core.log.storage import Storage
+
+__all__ = ["MendedStart"]
+
+logger = logging.getLogger(__name__)
+
+
+class MendedStart:
+    """The segments of one log on a disk.
+
+    Args:
+        known: the log at the last shutdown, if that was clean.
+
+    Attributes:
+        segments: the result.
+        is_mended: True if the log has got a hole.
+
+    Raises:
+        DamagedFile: the broker must not start.
+    """
+
+    def __init__(
+        self, storage: Storage, name: str, memory: LogMemory | None, known: LogExtent | None
+    ) -> None:
+        self._storage, self._name = storage, name
+        self._bases = list(offsets_of(storage.list(f"{name}/"), ".log"))
+        self._known = known if known is not None and self._are_files_of(known) else None
+        # The offset that each file had reached, by base offset.
+        self._ends = {} if self._known is None else {b: e for b, e, _ in self._known.segments}
+        self._durable_end = max(offsets_of(storage.list(f"{name}/"), ".snapshot"), default=0)
+        if known is not None and not known.segments and self._size() < known.size:
+            self._durable_end = known.log_end_offset  # an earlier release wrote the record
+        self._read: dict[Offset, None] = {}
+        self.is_mended = False
+        self._create_missing_files()
+        self.segments = loaded_segments(storage, name, memory, repair=False)
+        while self._mend_one() or self._drop_wrong_points():
+            self.segments.close()
+            self.segments = loaded_segments(storage, name, memory, repair=False)
+        for part in self.segments.lost:
+            self._report(part)
+        self.segments.repair()
+
+    def _size(self) -> int:
+        return sum(self._storage.size(segment_name(self._name, base)) for base in self._bases)
+
+    def _are_files_of(self, known: LogExtent) -> bool:
+        """Return False if a user has put other files in, such as those of another replica."""
+        sizes = {base: size for base, _, size in known.segments}
+        return bool(sizes) and all(
+            self._storage.size(segment_name(self._name, base)) <= sizes.get(base, -1)
+            for base in self._bases
+        )
+
+    def _create_missing_files(self) -> None:
+        """Create an empty file for each segment that the log is known to have had."""
+        storage, name, known = self._storage, self._name, self._known
+        start = read_log_start(storage, name)
+        if known is None and self._bases:
+            if start is not None and start < self._bases[0]:
+                self._ends[start] = self._bases[0]
+        elif known is None:
+            first = min(offsets_of(storage.list(f"{name}/"), ".index"), default=start or 0)
+            if first < self._durable_end:
+                self._ends[first] = self._durable_end
+        missing = sorted(self._ends.keys() - self._bases)
+        if missing and known is not None:
+            if known.topic_id is not None and claimed_by(storage, name) is None:
+                claim_directory(storage, name, known.topic_id)
+            if start is None and known.log_start_offset:
+                write_log_start(storage, name, known.log_start_offset)
+        for base in missing:
+            storage.append(segment_name(name, base), b"")
+            storage.fsync(segment_name(name, base))
+        self._bases = sorted([*self._bases, *missing])
+
+    def _mend_one(self) -> bool:
+        """Mend the first file that is damaged; return False if there is none."""
+        for segment in self._suspects():
+            base = segment.base_offset
+            if base in self._read:
+                continue
+            self._read[base] = None
+            expected = self._expected(base)
+            if not self._is_only_torn(segment, expected):
+                first = expected.start(base, self.segments.epoch_before(segment))
+                if set_damage_aside(self._storage, segment.name, first, expected):
+                    self.is_mended = True
+                    return True
+        return False
+
+    def _suspects(self) -> Iterator[Segment]:
+        segments, known = self.segments, self._known
+        if segments.lost and not segments.lost[0].position:
+            # A file cannot follow the one before it if that ends with a wrong epoch or offset.
+            yield from [each for each in segments if each.size][-1:]
+        for segment in segments:
+            if self._ends.get(segment.base_offset, segment.next_offset) != segment.next_offset:
+                yield segment
+        if known is not None:
+            offsets = known.log_start_offset, known.log_end_offset
+            yield from _in_other_epochs(segments, EpochCache(known.epochs), *offsets)
+        if segments and (segments.lost or segments.active.next_offset < self._durable_end):
+            yield segments.active
+
+    def _is_only_torn(self, segment: Segment, expected: KnownFile) -> bool:
+        """Return True if nothing valid follows the loaded batches of the last file.
+
+        This saves reading the whole file after a power loss.
+        """
+        following = next(checked_batches(self._storage, segment.name, segment.size), None)
+        if expected.limit is not None or following is not None:
+            return False
+        end = FilePlace(segment.size, segment.next_offset, NO_LEADER_EPOCH)
+        return next(damage_in(self._storage, segment.name, end, expected), None) is None
+
+    def _expected(self, base: Offset) -> KnownFile:
+        gaps_below, known = self.segments.gaps_below, self._known
+        if known is not None:
+            end = self._ends[base]
+            return KnownFile(
+                gaps_below, end, end, EpochCache(known.epochs), known.log_end_offset
+            )
+        limit = next((each for each in self._bases if each > base), None)
+        if limit is None:
+            end = self._durable_end
+        else:
+            end = limit if limit > gaps_below or base in self._ends else 0
+        point = latest_point(self._storage, self._name)
+        epochs, below = ((), 0) if point is None else (point.epochs, point.offset)
+        next_epoch = NO_LEADER_EPOCH
+        if limit is not None:
+            following = next(
+                checked_batches(self._storage, segment_name(self._name, limit)), None
+            )
+            next_epoch = NO_LEADER_EPOCH if following is None else following.leader_epoch
+        return KnownFile(gaps_below, end, limit, EpochCache(epochs), below, next_epoch)
+
+    def _drop_wrong_points(self) -> bool:
+        """Delete the recovery points if their epochs are not those of the batches."""
+        point = self.segments.point
+        if point is None or not self._bases:
+            return False
+        epochs = EpochCache(point.epochs)
+        start = read_log_start(self._storage, self._name) or self._bases[0]
+        wrong = _in_other_epochs(self.segments, epochs, start, point.offset)
+        if self._known is not None:
+            known = [each for each in self._known.epochs if each[1] < point.offset]
+            if _from(epochs, self._known.log_start_offset) == known:
+                return False
+        if next(wrong, None) is None:
+            return False
+        logger.warning(
+            "%s/leader-epoch-checkpoint does not match the log: this broker reads the whole log",
+            self._name,
+        )
+        delete_points(self._storage, self._name, 0)
+        return True
+
+    def _report(self, part: LostPart) -> None:
+        """Name a part that leaves the log, and keep it unless it is the start of a batch."""
+        header = header_at(self._storage, part.file, part.position)
+        place = f"at byte {part.position}: removed {part.size} bytes"
+        if header is None or (
+            header.base_offset == part.next_offset and header.size > part.size
+        ):
+            problem = f"is incomplete {place}"
+        else:
+            end = part.position + part.size
+            kept = keep_cut(self._storage, part.file, part.position, end, part.next_offset)
+            problem = f"is damaged {place}, which {kept} keeps"
+        logger.warning(
+            "%s %s. This broker copies the records from offset %d on if the leader has them.",
+            part.file,
+            problem,
+            part.next_offset,
+        )
+
+
+def _from(epochs: EpochCache, start: Offset) -> list[tuple[int, Offset]]:
+    later = epochs.copy()
+    later.truncate_from_start(start)
+    return later.entries
+
+
+def _in_other_epochs(
+    segments: Segments, epochs: EpochCache, start: Offset, end: Offset
+) -> Iterator[Segment]:
+    """Yield the segments in which a batch next to the start of an epoch has another epoch."""
+    edges = [offset for _, first in epochs.entries for offset in (first - 1, first)]
+    for offset in (start, *edges, end - 1):
+        if not segments or not start <= offset < end:
+            continue
+        segment = segments.items[segments.index_of(offset)]
+        try:
+            header = segment.header_of(offset)
+        except DamagedRecords:
+            continue  # the verification finds it
+        if header is None or header.base_offset >= end:
+            continue
+        if epochs.epoch_of(max(offset, header.base_offset)) != header.leader_epoch:
+            yield segment

@@ -1,0 +1,59 @@
+"""Small files that are replaced as a whole: a power loss leaves the old or the new content.
+
+Counterpart: org.apache.kafka.server.common.CheckpointFile.
+"""
+
+from __future__ import annotations
+
+from minikafka.core.log.storage import Storage
+
+__all__ = [
+    "DAMAGED_METADATA",
+    "METADATA_FIX",
+    "DamagedFile",
+    "read_checkpoint",
+    "write_checkpoint",
+]
+
+_TEMPORARY_SUFFIX = ".tmp"
+DAMAGED_METADATA = "metadata.damaged"
+"""If a user has moved the metadata log here, the broker copies it from the other voters."""
+# Not an empty data directory: the broker may be the next leader of a partition, and its followers
+# would delete their records.
+METADATA_FIX = (
+    "Restore it from a backup. If the other voters are intact, run this in the data directory "
+    f"instead, and the broker copies the metadata from them: mv __cluster_metadata-0 {DAMAGED_METADATA}"
+)
+"""The advice to the user if a file of the metadata quorum is damaged."""
+
+
+class DamagedFile(Exception):
+    """A broker cannot start, because a file on its disk is damaged or missing.
+
+    Args:
+        name: of the file in the broker's storage.
+        reason: what is wrong, as a clause.
+        fix: what the user can do, as a sentence.
+    """
+
+    def __init__(self, name: str, reason: str, fix: str) -> None:
+        super().__init__(f"{name} {reason}. {fix}")
+        self.name = name
+
+
+def write_checkpoint(storage: Storage, name: str, content: str | bytes) -> None:
+    """Replace the content of file `name`; it is durable on return."""
+    temporary = name + _TEMPORARY_SUFFIX
+    storage.delete(temporary)  # left by a crash between the steps below
+    storage.append(temporary, content.encode() if isinstance(content, str) else content)
+    storage.fsync(temporary)
+    storage.rename(temporary, name)
+
+
+def read_checkpoint(storage: Storage, name: str) -> str | None:
+    """Return the content of file `name`, or None if it is missing or empty.
+
+    Bytes that are not UTF-8 are replaced, so that the reader can refuse the text.
+    """
+    data = b"".join(storage.read(name, 0, storage.size(name)))
+    return data.decode(errors="replace") if data else None

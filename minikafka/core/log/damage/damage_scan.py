@@ -1,0 +1,211 @@
+"""Finds the damaged parts of a segment's file, and the valid batches after them.
+
+A CRC covers neither the base offset nor the leader epoch of a batch. So these must agree with the
+neighbours of the batch, and with what is known about the log.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.log.file_batches import checked_batches
+from minikafka.core.log.storage import Storage
+from minikafka.core.records.batch import ATTRIBUTES_POSITION, HEADER_BYTES, Batch
+from minikafka.core.records.crc import crc32c
+
+__all__ = ["Damage", "FilePlace", "KnownFile", "damage_in", "header_at"]
+
+_PART_BYTES = 1 << 20
+_TAIL_BYTES_MAX = 128 << 20
+# An offset below 2^48, a length and an epoch, and the magic of format v2.
+_HEADER_START = rb"(?s)(?=\x00\x00.{6}[\x00-\x7f].{7}\x02)"
+
+
+class KnownFile(NamedTuple):
+    """The known offsets and epochs of one file.
+
+    Attributes:
+        gaps_below: compaction may have left gaps below this offset.
+        end: the file had batches up to this offset, at least.
+        limit: the file has no batches from this offset on; None for the end of a log.
+        epochs: the leader epochs of the offsets below `epochs_below`.
+        next_epoch: of the first batch in the next file; -1 if it is unknown.
+    """
+
+    gaps_below: Offset
+    end: Offset
+    limit: Offset | None
+    epochs: EpochCache
+    epochs_below: Offset
+    next_epoch: LeaderEpoch = NO_LEADER_EPOCH
+
+    def start(self, base_offset: Offset, epoch_before: LeaderEpoch) -> FilePlace:
+        """Return the start of the file; a known epoch overrules that of the file before it."""
+        known = self.epoch_of(base_offset)
+        return FilePlace(
+            0, base_offset, epoch_before if known < 0 else min(known, epoch_before)
+        )
+
+    def epoch_of(self, offset: Offset) -> LeaderEpoch:
+        """Return the leader epoch of an offset, or -1 if it is unknown."""
+        return self.epochs.epoch_of(offset) if offset < self.epochs_below else NO_LEADER_EPOCH
+
+
+class FilePlace(NamedTuple):
+    """A position between two batches, with the offset there and the epoch of one of them."""
+
+    position: int
+    offset: Offset
+    epoch: LeaderEpoch
+
+
+class Damage(NamedTuple):
+    """The bytes between two valid batches. Each place has the epoch of its valid batch, or -1."""
+
+    first: FilePlace
+    after: FilePlace
+
+
+def damage_in(
+    storage: Storage, name: str, place: FilePlace, expected: KnownFile
+) -> Iterator[Damage]:
+    """Yield the damaged and the missing parts of a file, from a place on."""
+    size = storage.size(name)
+    while True:
+        place = _end_of_valid(storage, name, place, expected)
+        after = _next_valid(storage, name, place, expected)
+        if after is None:
+            break
+        yield Damage(place, after)
+        place = after
+    if place.offset < expected.end:
+        yield Damage(place, FilePlace(size, expected.end, NO_LEADER_EPOCH))
+    elif place.position < size and expected.limit is not None:
+        yield Damage(place, FilePlace(size, expected.limit, NO_LEADER_EPOCH))
+    elif (last := _complete_last_batch(storage, name, place)) is not None:
+        end = place.offset + last.record_count
+        yield Damage(place, FilePlace(size, end, last.leader_epoch))
+
+
+def header_at(storage: Storage, name: str, position: int) -> Batch | None:
+    """Return the bytes at a position as the header of a batch; None if there are too few."""
+    data = b"".join(storage.read(name, position, HEADER_BYTES))
+    return Batch(memoryview(data)) if len(data) == HEADER_BYTES else None
+
+
+def _end_of_valid(
+    storage: Storage, name: str, place: FilePlace, expected: KnownFile
+) -> FilePlace:
+    """Return the place after the valid batches that begin at `place`."""
+    before_jump = None
+    for batch in checked_batches(storage, name, place.position):
+        if not _follows(batch, place, expected):
+            # If the last batch jumped ahead and this one goes back, the last one is wrong.
+            goes_back = batch.base_offset < place.offset or batch.leader_epoch < place.epoch
+            if (
+                before_jump is not None
+                and goes_back
+                and _is_later(batch, before_jump, expected)
+            ):
+                return before_jump
+            break
+        is_new_epoch = batch.leader_epoch > max(place.epoch, expected.epoch_of(place.offset))
+        before_jump = place if is_new_epoch or batch.base_offset > place.offset else None
+        place = _after(batch, place.position)
+    is_last = place.position == storage.size(name)
+    if (
+        is_last
+        and before_jump is not None
+        and max(before_jump.epoch, 0) <= expected.next_epoch < place.epoch
+    ):
+        return before_jump
+    return place
+
+
+def _next_valid(
+    storage: Storage, name: str, place: FilePlace, expected: KnownFile
+) -> FilePlace | None:
+    """Return the place of the first valid batch after the damage at `place`, or None."""
+    header = header_at(storage, name, place.position)
+    if header is None:
+        return None
+    if header.size >= HEADER_BYTES:
+        position = place.position + header.size
+        batch = _valid_at(storage, name, position, place, expected)
+        if batch is not None:
+            return FilePlace(position, batch.base_offset, batch.leader_epoch)
+    for position in _candidates(storage, name, place.position + 1):
+        batch = _valid_at(storage, name, position, place, expected)
+        # The value of a record may look like a batch, but the next batch does not follow it.
+        if batch is not None and _is_continued(
+            storage, name, _after(batch, position), expected
+        ):
+            return FilePlace(position, batch.base_offset, batch.leader_epoch)
+    return None
+
+
+def _candidates(storage: Storage, name: str, position: int) -> Iterator[int]:
+    """Yield the positions from `position` on whose bytes can begin a batch."""
+    for start in range(position, storage.size(name), _PART_BYTES):
+        part = b"".join(storage.read(name, start, _PART_BYTES + HEADER_BYTES))
+        for found in re.finditer(_HEADER_START, part):
+            if found.start() < _PART_BYTES:
+                yield start + found.start()
+
+
+def _valid_at(
+    storage: Storage, name: str, position: int, place: FilePlace, expected: KnownFile
+) -> Batch | None:
+    """Return the batch at a position, if it is valid and can be somewhere after `place`."""
+    header = header_at(storage, name, position)
+    if header is None or not HEADER_BYTES <= header.size <= storage.size(name) - position:
+        return None
+    is_plausible = 0 <= header.record_count <= header.next_offset - header.base_offset
+    if not is_plausible or not _is_later(header, place, expected):
+        return None
+    return next(checked_batches(storage, name, position, header.size), None)
+
+
+def _is_continued(storage: Storage, name: str, place: FilePlace, expected: KnownFile) -> bool:
+    """Return True if the file ends at `place`, or has the header of a batch that follows."""
+    header = header_at(storage, name, place.position)
+    if header is None:
+        return place.position == storage.size(name)
+    return _follows(header, place, expected)
+
+
+def _complete_last_batch(storage: Storage, name: str, place: FilePlace) -> Batch | None:
+    """Return the header at `place` if the rest of the file is one batch, and not a torn one."""
+    header = header_at(storage, name, place.position)
+    if header is None or not 0 < header.record_count == header.next_offset - header.base_offset:
+        return None
+    size = storage.size(name) - place.position
+    if header.size == size:
+        return header
+    if size > _TAIL_BYTES_MAX:
+        return None
+    rest = b"".join(storage.read(name, place.position, size))
+    return header if crc32c(memoryview(rest)[ATTRIBUTES_POSITION:]) == header.crc else None
+
+
+def _follows(batch: Batch, place: FilePlace, expected: KnownFile) -> bool:
+    first = batch.base_offset
+    is_next = first == place.offset or first <= expected.gaps_below
+    return is_next and _is_later(batch, place, expected)
+
+
+def _is_later(batch: Batch, place: FilePlace, expected: KnownFile) -> bool:
+    return (
+        place.offset <= batch.base_offset <= batch.last_offset
+        and (expected.limit is None or batch.last_offset < expected.limit)
+        and batch.leader_epoch >= place.epoch
+        and expected.epoch_of(batch.base_offset) in (NO_LEADER_EPOCH, batch.leader_epoch)
+    )
+
+
+def _after(batch: Batch, position: int) -> FilePlace:
+    return FilePlace(position + batch.size, batch.next_offset, batch.leader_epoch)

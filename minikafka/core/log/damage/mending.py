@@ -1,0 +1,139 @@
+"""Turns the damage in a segment's file into holes, and replaces parts of such a file.
+
+Damaged bytes are durable in a file beside the log before they leave the log, and every valid batch
+stays.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset
+from minikafka.core.log.checkpoint import DamagedFile
+from minikafka.core.log.damage.damage_scan import Damage, FilePlace, KnownFile, damage_in
+from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX, hole_file, placeholders
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.log.segment import REPLACEMENT_SUFFIX
+from minikafka.core.log.storage import Storage
+from minikafka.core.records.batch import Batch
+
+__all__ = ["Splice", "keep_cut", "set_damage_aside", "splice"]
+
+logger = logging.getLogger(__name__)
+
+_PART_BYTES = 4 << 20
+
+
+class Splice(NamedTuple):
+    """The batches that replace the bytes between two positions of a file."""
+
+    position: int
+    end: int
+    batches: Iterable[Batch]
+
+
+def set_damage_aside(
+    storage: Storage, name: str, first: FilePlace, expected: KnownFile
+) -> bool:
+    """Replace the damaged parts of a file by placeholders; return False if there are none.
+
+    Raises:
+        DamagedFile: the file cannot belong to this log.
+    """
+    found = list(damage_in(storage, name, first, expected))
+    for damage in found:
+        _keep(storage, name, damage)
+    if found:
+        parts = [
+            Splice(each.first.position, each.after.position, _placeholders(each, expected))
+            for each in found
+        ]
+        splice(storage, name, parts)
+    return bool(found)
+
+
+def splice(storage: Storage, name: str, parts: Iterable[Splice], new_name: str = "") -> None:
+    """Replace parts of a segment's file, in one step; delete its offset and time indexes.
+
+    Args:
+        parts: in the order of their positions.
+        new_name: of the file, if it changes.
+    """
+    replacement = name + REPLACEMENT_SUFFIX
+    storage.delete(replacement)
+    position = 0
+    for part in parts:
+        _copy(storage, name, position, part.position, replacement)
+        for batch in part.batches:
+            storage.append(replacement, batch.view)
+        position = part.end
+    _copy(storage, name, position, storage.size(name), replacement)
+    storage.fsync(replacement)
+    for suffix in (".index", ".timeindex"):
+        storage.delete(name.removesuffix(".log") + suffix)
+    if new_name not in ("", name):
+        storage.delete(name)
+    storage.rename(replacement, new_name or name)
+
+
+def keep_cut(storage: Storage, name: str, position: int, end: int, offset: Offset) -> str:
+    """Copy bytes that belong to no offset into a file beside the log; return its name.
+
+    Args:
+        offset: of the log at this place.
+    """
+    kept = f"{name.rpartition('/')[0]}/{offset:020d}.cut"
+    _copy(storage, name, position, end, kept)
+    storage.fsync(kept)
+    return kept
+
+
+def _keep(storage: Storage, name: str, damage: Damage) -> None:
+    (position, start, _), (end_position, end, _) = damage
+    log_name = name.rpartition("/")[0]
+    if end - start > HOLE_OFFSETS_MAX:
+        reason = f"ends at offset {start}, and the log continues at offset {end}"
+        raise DamagedFile(name, reason, f"Move the files of other logs out of {log_name}.")
+    if start == end:
+        kept = keep_cut(storage, name, position, end_position, start)
+        logger.warning("%s has bytes of no batch at byte %d: moved to %s", name, position, kept)
+        return
+    kept = hole_file(log_name, start, end)
+    if storage.size(kept) <= end_position - position:  # or an earlier damage has left more
+        storage.delete(kept)
+        _copy(storage, name, position, end_position, kept)
+        storage.fsync(kept)
+    logger.warning(
+        "%s is %s at byte %d: offsets %d to %d are unreadable. "
+        "This broker keeps the rest of the log, and asks the other replicas for a copy.",
+        name,
+        "damaged" if position < end_position else "incomplete",
+        position,
+        start,
+        end - 1,
+    )
+
+
+def _placeholders(damage: Damage, expected: KnownFile) -> Iterator[Batch]:
+    """Return the batches for the offsets of a damaged part.
+
+    Offsets of an unknown epoch get the epoch of the batch after them. A copy from that epoch is
+    certainly right, because one leader has written both.
+    """
+    first, after = damage
+    is_last = after.epoch == NO_LEADER_EPOCH
+    known = expected.epochs.entries
+    epochs = EpochCache([each for each in known if each[1] < expected.epochs_below])
+    unknown_from = max(first.offset, expected.epochs_below)
+    if not is_last and unknown_from < after.offset and after.epoch > epochs.latest_epoch:
+        epochs.assign(after.epoch, unknown_from)
+    return placeholders(first.offset, after.offset, epochs, max(first.epoch, 0))
+
+
+def _copy(storage: Storage, name: str, position: int, end: int, target: str) -> None:
+    storage.append(target, b"")
+    for start in range(position, end, _PART_BYTES):
+        for piece in storage.read(name, start, min(_PART_BYTES, end - start)):
+            storage.append(target, piece)

@@ -1,0 +1,42 @@
+"""The names that a broker gives to the directories and files of logs.
+
+A user may keep other files in a data directory, such as a copy of a log before a repair.
+
+Rules of this file
+    only-own-files: A broker reads, changes and deletes only files with the names that it writes.
+"""
+
+from __future__ import annotations
+
+import re
+
+from minikafka.core.log.storage import Storage
+
+__all__ = ["delete_log", "is_own_file", "log_names"]
+
+_DIRECTORY = r"[a-zA-Z0-9._-]+-(0|[1-9][0-9]*)"
+_FILE = (
+    r"([0-9]{20}\.(log|log\.cleaned|index|timeindex|txnindex|snapshot|cut)"
+    r"|[0-9]{20}-[0-9]{20}\.damaged"
+    r"|(log-start-offset|leader-epoch|compaction)-checkpoint|partition\.metadata|missing-records"
+    r"|replica\.copy"
+    r")(\.tmp)?"
+)
+
+
+def log_names(storage: Storage) -> list[str]:
+    """Return the directories that are named `<topic>-<partition>`, sorted."""
+    directories = dict.fromkeys(name.rpartition("/")[0] for name in storage.list(""))
+    return sorted(name for name in directories if re.fullmatch(_DIRECTORY, name))
+
+
+def is_own_file(name: str) -> bool:
+    """Return True for the name of a file that a broker writes for the log of a partition."""
+    return re.fullmatch(f"{_DIRECTORY}/{_FILE}", name) is not None
+
+
+def delete_log(storage: Storage, log_name: str) -> None:
+    """Delete the files that a broker has written into the directory of a log."""
+    for name in storage.list(f"{log_name}/"):
+        if is_own_file(name):
+            storage.delete(name)

@@ -1,0 +1,64 @@
+"""Finds the record batches in a file, a part of it at a time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.log.storage import Storage
+from minikafka.core.records.batch import PREFIX_BYTES, Batch, batch_size, check_crc
+
+__all__ = ["checked_batches", "framed_batches"]
+
+_PART_BYTES = 4 << 20
+
+
+def framed_batches(
+    storage: Storage, name: str, position: int, end: int, part_bytes: int = _PART_BYTES
+) -> Iterator[Batch]:
+    """Yield the batches from `position` to `end`, up to the first with an invalid length or magic.
+
+    The checksums are not checked.
+
+    Args:
+        part_bytes: how much to read at a time; a larger batch is read whole.
+    """
+    while position < end:
+        left = end - position
+        rest = memoryview(b"")
+        found = 0
+        for piece in storage.read(name, position, min(part_bytes, left)):
+            # MemoryStorage returns whole batches, without a copy; other storages may split them.
+            rest = piece if not rest else memoryview(bytes(rest) + piece)
+            while rest:
+                try:
+                    size = batch_size(rest, 0)
+                except KafkaError:
+                    return
+                if size is None:
+                    break
+                yield Batch(rest[:size])
+                found += size
+                rest = rest[size:]
+        if not found:
+            if part_bytes >= left or _size(rest) > left:
+                return
+            part_bytes = max(_size(rest), 2 * part_bytes)
+        position += found
+
+
+def checked_batches(
+    storage: Storage, name: str, position: int = 0, part_bytes: int = _PART_BYTES
+) -> Iterator[Batch]:
+    """Yield the batches of a file from `position` up to the first that is torn or corrupt."""
+    for batch in framed_batches(storage, name, position, storage.size(name), part_bytes):
+        try:
+            check_crc(batch)
+        except KafkaError:
+            return
+        yield batch
+
+
+def _size(start: memoryview) -> int:
+    """Return the size that the first bytes of a batch state."""
+    return PREFIX_BYTES + int.from_bytes(start[8:PREFIX_BYTES], signed=True)

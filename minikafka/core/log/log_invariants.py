@@ -1,0 +1,152 @@
+"""Invariants of a partition's log, for tests and the simulator.
+
+Recomputes from the batches the state that the log maintains incrementally.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from minikafka.core.base.errors import BrokerBug
+from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.log.producer_state import ProducerEntry, ProducerStates
+from minikafka.core.log.segment import Segment
+from minikafka.core.records.batch import Batch
+
+__all__ = ["check_epochs", "check_log", "check_producers", "check_segments"]
+
+
+def check_log(
+    segments: Sequence[Segment],
+    epochs: EpochCache,
+    log_start_offset: Offset,
+    high_watermark: Offset,
+    log_end_offset: Offset,
+    gaps_below: Offset = 0,
+) -> None:
+    """Raise BrokerBug if an invariant of a log does not hold."""
+    start, end = log_start_offset, log_end_offset
+    _demand(
+        start <= high_watermark <= end,
+        f"log start {start}, high watermark {high_watermark}, log end {end}",
+    )
+    first = segments[0].base_offset
+    _demand(start >= first, f"log start {start} before its first segment {first}")
+    check_segments(segments, end, gaps_below)
+    check_epochs(epochs, segments, start, end, gaps_below)
+
+
+def check_segments(
+    segments: Sequence[Segment], log_end_offset: Offset, gaps_below: Offset = 0
+) -> None:
+    """Raise BrokerBug unless the segments have all offsets from `gaps_below` to the log end."""
+    expected = segments[0].base_offset
+    epoch = NO_LEADER_EPOCH
+    for segment in segments:
+        if expected < segment.base_offset <= gaps_below:
+            expected = segment.base_offset
+        _demand(segment.base_offset == expected, f"segment {segment.name} at {expected}")
+        size = 0
+        for batch in segment.all_batches():
+            size += batch.size
+            if expected < batch.base_offset <= gaps_below:
+                expected = batch.base_offset
+            # Build messages only on failure: one for each batch would take most of the time.
+            if batch.base_offset != expected:
+                raise BrokerBug(f"{batch!r} at offset {expected}")
+            if batch.leader_epoch < epoch:
+                raise BrokerBug(f"{batch!r} behind epoch {epoch}")
+            epoch = batch.leader_epoch
+            expected = batch.next_offset
+        _demand(segment.size == size, f"segment {segment.name} of {size} bytes")
+    _demand(expected == log_end_offset, f"batches end at {expected}, log at {log_end_offset}")
+
+
+def check_epochs(
+    epochs: EpochCache,
+    segments: Sequence[Segment],
+    log_start_offset: Offset,
+    log_end_offset: Offset,
+    gaps_below: Offset = 0,
+) -> None:
+    """Raise BrokerBug unless the epoch cache agrees with the batches.
+
+    The last epoch may start at the log end offset, if its leader has not written yet. Below
+    `gaps_below`, compaction may have removed the first batches of an epoch, or all of them.
+    """
+    expected: list[tuple[LeaderEpoch, Offset]] = []
+    began_below = [entry[0] for entry in epochs.entries if entry[1] < gaps_below]
+    epoch = max(began_below, default=NO_LEADER_EPOCH)
+    for segment in segments:
+        for batch in segment.all_batches():
+            if batch.last_offset < log_start_offset:
+                continue
+            start = max(batch.base_offset, log_start_offset)
+            if start < gaps_below:
+                known = epochs.epoch_of(start)
+                if known != batch.leader_epoch:
+                    raise BrokerBug(f"{batch!r} in epoch {known}")
+                continue
+            if batch.leader_epoch != epoch:
+                expected.append((batch.leader_epoch, start))
+            epoch = batch.leader_epoch
+    entries = [
+        entry
+        for entry in epochs.entries
+        if entry[1] != log_end_offset and entry[1] >= gaps_below
+    ]
+    _demand(entries == expected, f"epochs {epochs.entries}, batches say {expected}")
+
+
+def check_producers(
+    producers: ProducerStates,
+    batches: Iterable[Batch],
+    log_start_offset: Offset,
+    gaps_below: Offset = 0,
+) -> None:
+    """Raise BrokerBug unless the producer state agrees with the batches.
+
+    It may contain more, from batches that were deleted or compacted. No producer may have
+    expired.
+
+    Args:
+        batches: of the log, from the log start offset on.
+    """
+    start = max(log_start_offset, gaps_below)
+    anew = ProducerStates(batches)
+    said, known = anew.entries, producers.entries
+    for producer_id, entry in known.items():
+        gone = producer_id not in said and entry.last_offset >= start
+        _demand(not gone, f"producer {producer_id} is known, and not in the log")
+    for producer_id, entry in said.items():
+        if entry.last_offset >= start:
+            have = known.get(producer_id)
+            _demand(have is not None, f"producer {producer_id} is not known")
+            assert have is not None
+            wrong = f"producer {producer_id} is known as {have}, batches say {entry}"
+            _demand(_behind(have, entry, start) == _behind(entry, entry, start), wrong)
+    aborted, told = producers.transactions.aborted, anew.transactions.aborted
+    _demand(
+        [each[:3] for each in aborted if each.first_offset >= start]
+        == [each[:3] for each in told if each.first_offset >= start],
+        f"aborted are {aborted}, batches say {told}",
+    )
+
+
+def _behind(entry: ProducerEntry, said: ProducerEntry, start: Offset) -> tuple[object, ...]:
+    """Return the producer state to compare, from `start` on; earlier batches may be lost."""
+    batches = [kept for kept in entry.batches if kept[2] >= start]
+    opened = entry.transaction_start
+    return (
+        entry.producer_epoch,
+        entry.last_offset,
+        entry.coordinator_epoch if said.coordinator_epoch >= 0 else None,
+        None if opened is None else max(opened, start),
+        batches,
+    )
+
+
+def _demand(holds: bool, message: str) -> None:
+    if not holds:
+        raise BrokerBug(message)

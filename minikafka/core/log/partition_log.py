@@ -1,0 +1,667 @@
+"""One replica's log of one partition: appends and truncates whole batches.
+
+Owns the log start offset, log end offset and high watermark; `reading.py` has the reading side.
+Independent of leadership. End offsets are exclusive. Storage, segments and readers
+share the bytes of a batch; they are never copied. Counterparts: UnifiedLog, LocalLog. KIP-32,
+KIP-101, KIP-107.
+
+Rules of this file
+    log-invariants-hold: `check_invariants` passes after every change.
+    restart-commits-nothing: Restarting a broker never commits records.
+    damage-keeps-offsets: Damage changes neither the log end offset nor the leader epochs.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
+from itertools import chain, takewhile
+from typing import TypeVar
+
+from minikafka.core.base.config import LogConfig
+from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
+from minikafka.core.base.ids import (
+    NO_LEADER_EPOCH,
+    LeaderEpoch,
+    Offset,
+    TopicId,
+    TopicPartition,
+)
+from minikafka.core.log.damage.holes import (
+    Hole,
+    clip_holes,
+    close_holes,
+    is_placeholder,
+    placeholders,
+    read_holes,
+)
+from minikafka.core.log.damage.own_files import delete_log
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.log.files.aborted_transactions import AbortedTransaction
+from minikafka.core.log.log_memory import DamagedRecords, LogMemory
+from minikafka.core.log.log_observer import LogObserver
+from minikafka.core.log.opening import OpenedLog, batches_from, loaded_segments, open_log
+from minikafka.core.log.producer_state import AppendOrigin, KeptBatch, ProducerStates
+from minikafka.core.log.reading import ReadableLog
+from minikafka.core.log.recovery import write_log_start
+from minikafka.core.log.saved_log import SavedLog, saved_log
+from minikafka.core.log.segment import AppendInfo, Segment, Slice, segment_name
+from minikafka.core.log.segments import Segments
+from minikafka.core.log.storage import Storage
+from minikafka.core.records.batch import Batch, stamp
+
+__all__ = ["AppendInfo", "PartitionLog", "Slice"]
+
+logger = logging.getLogger(__name__)
+
+T = TypeVar("T")
+
+
+class PartitionLog(ReadableLog):
+    """The log of one partition on one broker.
+
+    If the storage has files of this log, it continues after their longest valid prefix. See
+    `opening` for what counts as committed until the leader sends its high watermark.
+
+    Args:
+        partition: for messages.
+        topic_id: of the topic that the files belong to.
+        config: of the topic; `configure` changes it.
+        storage: of this broker.
+        name: directory of the files, `<topic>-<partition>`.
+        observer: called after each change.
+        segments: those of the files, if they are loaded already.
+        memory: bounds the records in memory; None keeps all of them there.
+        wall_ms: returns the wall-clock time, which dates records without a timestamp.
+    """
+
+    __slots__ = (
+        "_active_since_ms",
+        "_flush_messages",
+        "_log_append_time",
+        "_observer",
+        "_point_due",
+        "_segment_bytes",
+        "_storage",
+        "_storage_append",
+        "_unsure_below",
+        "_wall_ms",
+        "awaits_copy",
+        "compacted_to",
+        "config",
+        "durable_end_offset",
+        "name",
+        "unverified_below",
+    )  # fmt: skip
+
+    durable_end_offset: Offset  # exclusive; a power loss leaves at least this
+    compacted_to: Offset  # exclusive end of the last compaction since the broker started
+    unverified_below: Offset  # the files below it were not read since the broker started
+    awaits_copy: bool  # the log has a hole, and another replica may have the records
+    # _unsure_below: the state of the producers lacks the batches of holes up to this offset.
+
+    def __init__(
+        self,
+        partition: TopicPartition,
+        topic_id: TopicId,
+        config: LogConfig,
+        storage: Storage,
+        *,
+        name: str,
+        observer: LogObserver | None = None,
+        segments: Segments | None = None,
+        memory: LogMemory | None = None,
+        wall_ms: Callable[[], int] = lambda: 0,
+    ) -> None:
+        self._wall_ms = wall_ms
+        self._active_since_ms = wall_ms()
+        self._observer = observer
+        self.partition = partition
+        self.topic_id = topic_id
+        self.name = name
+        self._storage = storage
+        self._storage_append = storage.append
+        self.epochs = EpochCache()
+        self.producers = ProducerStates()
+        self.compacted_to = self.unverified_below = self._unsure_below = 0
+        self.awaits_copy = False
+        self.config = config
+        saved = saved_log(storage, name, topic_id)
+        if saved is None:
+            self._segments = (
+                loaded_segments(storage, name, memory) if segments is None else segments
+            )
+            self._open()
+        else:
+            self._continue(saved)
+        self.awaits_copy = bool(self.holes)
+        self._schedule_point()
+        self.configure(config)
+        if observer is not None:
+            observer.opened(self)
+
+    def configure(self, config: LogConfig) -> None:
+        """Use `config` from now on; existing segments do not change."""
+        self.config = config
+        self._segment_bytes = config.segment_bytes
+        self._log_append_time = config.log_append_time
+        self._flush_messages = config.flush_messages
+        self._segments.active.limit_age(config.max_segment_ms)
+
+    # --- append: the hot path ---
+
+    def append_as_leader(
+        self,
+        batch: Batch,
+        leader_epoch: LeaderEpoch,
+        *,
+        now_timestamp_ms: int,
+        origin: AppendOrigin = AppendOrigin.CLIENT,
+    ) -> AppendInfo:
+        """Append a validated batch, after setting its offsets and leader epoch in place.
+
+        If it repeats one of its producer's last five batches, append nothing and return the
+        offsets of the original.
+
+        Args:
+            batch: writable and in no other log; the log owns it afterwards.
+            leader_epoch: of this leader, never less than `last_epoch`.
+            now_timestamp_ms: wall-clock time, for a topic with LogAppendTime.
+            origin: determines the checks of a batch with a producer id.
+
+        Raises:
+            KafkaError: RECORD_LIST_TOO_LARGE if the batch exceeds segment.bytes, and any error
+                of `ProducerStates.validate`; KAFKA_STORAGE_ERROR while the producer's last
+                batches may be in a hole. The log has not changed then.
+        """
+        idempotent = batch.producer_id >= 0
+        if idempotent and (known := self._validate(batch, origin)) is not None:
+            _, _, first, last, timestamp_ms = known
+            return AppendInfo(first, last, timestamp_ms, self.log_start_offset, duplicate=True)
+        base_offset = self.log_end_offset
+        size = batch.size
+        append_time_ms = now_timestamp_ms if self._log_append_time else None
+        stamp(batch, base_offset, leader_epoch, append_time_ms)
+        segment = self._segments.active
+        if (
+            segment.size + size > self._segment_bytes
+            or batch.max_timestamp_ms > segment.roll_after_timestamp_ms
+            or not segment.size
+        ):
+            if size > self._segment_bytes:
+                message = f"batch of {size} bytes exceeds segment.bytes, {self._segment_bytes}"
+                raise KafkaError(ErrorCode.RECORD_LIST_TOO_LARGE, message)
+            segment = self._segment_for(batch)
+        if leader_epoch != self.epochs.latest_epoch:
+            self._begin_epoch(leader_epoch, base_offset)
+        self._storage_append(segment.name, batch.view)
+        segment.append(batch)
+        self.log_end_offset = batch.last_offset + 1
+        if idempotent:
+            self.producers.take(batch)
+        if segment.size > self._point_due:
+            self.save_point()
+        if self.log_end_offset - self.durable_end_offset >= self._flush_messages:
+            self.flush()
+        if self._observer is not None:
+            self._observer.appended(self, (batch,))
+        log_append_time_ms = -1 if append_time_ms is None else append_time_ms
+        return AppendInfo(
+            base_offset, batch.last_offset, log_append_time_ms, self.log_start_offset
+        )
+
+    def append_as_follower(self, batches: Sequence[Batch], committed_below: Offset = 0) -> None:
+        """Append batches of the leader; the first one starts at the log end offset.
+
+        There are two exceptions. The first batch of an empty log may start below it, because
+        DeleteRecords can move the leader's log start into a batch. Committed batches may have
+        gaps between them, which compaction leaves.
+
+        Args:
+            committed_below: the leader's high watermark, exclusive.
+
+        Raises:
+            BrokerBug: offsets have a gap or overlap, or a leader epoch decreases.
+        """
+        for batch in batches:
+            base_offset = batch.base_offset
+            if base_offset != self.log_end_offset:
+                self._leave_gap(batch, min(committed_below, batches[-1].base_offset))
+            segment = self._segments.active
+            if (
+                segment.size + batch.size > self._segment_bytes
+                or batch.max_timestamp_ms > segment.roll_after_timestamp_ms
+                or not segment.size
+            ):
+                segment = self._segment_for(batch)
+            if batch.leader_epoch != self.epochs.latest_epoch:
+                self._begin_epoch(batch.leader_epoch, max(base_offset, self.log_start_offset))
+            self._storage_append(segment.name, batch.view)
+            segment.append(batch)
+            self.log_end_offset = batch.last_offset + 1
+            if batch.producer_id >= 0:
+                self.producers.take(batch)
+            if segment.size > self._point_due:
+                self.save_point()
+        if self.log_end_offset - self.durable_end_offset >= self._flush_messages:
+            self.flush()
+        if self._observer is not None and batches:
+            self._observer.appended(self, batches)
+
+    # --- offsets ---
+
+    def advance_high_watermark(self, offset: Offset) -> bool:
+        """Raise the high watermark to `offset`, exclusive; return False if it does not move.
+
+        Raises:
+            BrokerBug: `offset` is beyond the log end offset.
+        """
+        if offset <= self.high_watermark:
+            return False
+        if offset > self.log_end_offset:
+            raise BrokerBug(f"{self}: high watermark {offset} beyond the log end")
+        old, self.high_watermark = self.high_watermark, offset
+        if self.producers.transactions.unreplicated:
+            self.producers.transactions.on_high_watermark(offset)
+        if self._observer is not None:
+            self._observer.watermark_moved(self, old)
+        return True
+
+    def advance_log_start(self, offset: Offset) -> None:
+        """Set the log start offset, and delete the segments below it.
+
+        It may lie inside a batch: reads still return the whole batch, ListOffsets does not
+        (KIP-107). No effect if the log already starts at `offset` or later.
+
+        Raises:
+            KafkaError: OFFSET_OUT_OF_RANGE beyond the high watermark.
+        """
+        if offset > self.high_watermark:
+            message = f"offset {offset} of {self.partition} is beyond the high watermark"
+            raise KafkaError(ErrorCode.OFFSET_OUT_OF_RANGE, message)
+        if offset <= self.log_start_offset:
+            return
+        self.log_start_offset = offset
+        self.epochs.truncate_from_start(offset)
+        self.producers.transactions.on_log_start(offset)
+        self._drop_below_start()
+        self._clip_holes()
+
+    # --- truncation, rolling, compaction, durability ---
+
+    def truncate_to(self, offset: Offset) -> None:
+        """Remove all batches that reach `offset` or follow it.
+
+        A batch that contains `offset` is removed whole, so the log may end below it. The high
+        watermark, log start offset, epochs and producer state are adjusted.
+        """
+        if offset < self._segments.items[0].base_offset:
+            self.truncate_fully(offset)
+            return
+        old_end = self.log_end_offset
+        if offset >= old_end:
+            self.epochs.truncate_from_end(offset)  # an epoch without batches (KAFKA-10706)
+        else:
+            self._despite_damage(lambda: self._prepare_truncation(offset))
+            self.log_end_offset = end = self._segments.truncate_to(offset)
+            self.unverified_below = min(self.unverified_below, end)
+            self.high_watermark = min(self.high_watermark, end)
+            self.durable_end_offset = min(self.durable_end_offset, end)
+            self.epochs.truncate_from_end(end)
+            self.compacted_to = min(self.compacted_to, end)
+            self._segments.allow_gaps(min(self.gaps_below, end), self.epochs)
+            if self.log_start_offset > end:
+                self.log_start_offset = end
+                self._save_log_start()
+            self._despite_damage(lambda: self._truncate_producers(end))
+            if self.holes:
+                self._unsure_below = max(self._unsure_below, 1)  # it has read placeholders
+                self._clip_holes()
+                self._replay()
+            self._schedule_point()
+        if self._observer is not None:
+            self._observer.truncated(self, old_end)
+
+    def truncate_fully(self, new_start: Offset) -> None:
+        """Remove everything; the empty log continues at `new_start`."""
+        old_end = self.log_end_offset
+        self._restart(new_start)
+        if self._observer is not None:
+            self._observer.truncated(self, old_end)
+
+    def _restart(self, new_start: Offset) -> None:
+        self._segments.restart_at(new_start)
+        self._active_since_ms = self._wall_ms()
+        self._schedule_point()
+        self.epochs.clear()
+        self.producers.clear()
+        self.log_start_offset = self.high_watermark = self.log_end_offset = new_start
+        self.durable_end_offset = self.compacted_to = new_start
+        self._segments.allow_gaps(0, self.epochs)
+        self._save_log_start()
+        self.unverified_below = self._unsure_below = 0
+        self._clip_holes()
+
+    def roll(self) -> None:
+        """Flush the active segment and start a new one; no effect if the active one is empty."""
+        if self._segments.active.size:
+            self.flush()
+            self.save_point()
+            self._segments.add(self.log_end_offset)
+            self._active_since_ms = self._wall_ms()
+            self._schedule_point()
+            self._drop_below_start()
+
+    def replace(self, sources: Sequence[Segment], batches: Sequence[Batch]) -> bool:
+        """Replace consecutive closed, committed segments by their compacted `batches`.
+
+        Return False, and change nothing, if the log no longer has these segments.
+        """
+        items = self._segments.items
+        first = self._segments.index_of(sources[0].base_offset)
+        count = len(sources)
+        if items[first : first + count] != list(sources) or first + count == len(items):
+            return False
+        if sources[-1].next_offset > self.high_watermark or self.holes:
+            return False
+        if self._observer is not None:
+            sources = [segment.loaded() for segment in sources]
+        gaps_below = max(self.gaps_below, items[first + count].base_offset)
+        self._segments.allow_gaps(gaps_below, self.epochs)
+        self._segments.replace(first, count, batches)
+        self._segments.save_indexes(first, self.producers)
+        if self._observer is not None:
+            self._observer.compacted(self, sources, batches)
+        return True
+
+    def flush(self) -> None:
+        """Make everything written so far durable."""
+        self._segments.flush(self.durable_end_offset)
+        self.durable_end_offset = self.log_end_offset
+
+    def save_point(self) -> None:
+        """Write a recovery point, so that the next start reads the log from its present end on.
+
+        No effect if that saves little, or if the log is in memory.
+        """
+        # A recovery point does not have the transactions whose markers are not committed yet.
+        is_complete = not self.producers.transactions.unreplicated and not self._unsure_below
+        if is_complete and self._segments.is_point_due:
+            self.flush()
+            self._segments.save_point(self.epochs, self.producers)
+        self._schedule_point()
+
+    def delete(self) -> None:
+        """Delete all files, when the replica leaves this broker; do not use the log afterwards."""
+        self._segments.close()
+        delete_log(self._storage, self.name)
+
+    def save(self) -> SavedLog:
+        """Return the state in memory, for a log that continues with a copy of the files."""
+        offsets = self.log_start_offset, self.log_end_offset, self.high_watermark
+        opened = OpenedLog(*offsets, self.epochs, self.producers)
+        ends = self.durable_end_offset, self.compacted_to
+        return SavedLog(self.topic_id, self._segments, opened, *ends).copy(self._storage)
+
+    # --- damage ---
+
+    def mend(self, segment: Segment) -> None:
+        """Read a segment's whole file again: damage becomes a hole, and the indexes are rebuilt.
+
+        No effect if the segment has left the log.
+        """
+        if segment in self._segments.items:
+            self._mend(segment, segment.next_offset)
+
+    def fill(self, hole: Hole, batches: Iterable[Batch], first: Offset, after: Offset) -> None:
+        """Replace the start of a hole by the batches of another replica.
+
+        Args:
+            first: the base offset of the first batch. It lies before the hole only if the log
+                starts inside that batch.
+            after: up to this offset, the other replica has no more than these batches.
+
+        Raises:
+            DamagedRecords: the log has new damage next to the hole. It has not changed then.
+        """
+        before = placeholders(hole.start, first, self.epochs)
+        rest = placeholders(after, hole.end, self.epochs)
+        self._splice(hole, chain(before, batches, rest), first)
+        close_holes(self._storage, self.name, hole.start, after)
+        self.compacted_to = 0  # the copy may have records that this log had removed
+        self._note_holes()
+        self._replay()
+
+    def allow_gaps(self, offset: Offset) -> None:
+        """Accept gaps below an offset, because another replica has compacted its log so far."""
+        self._segments.allow_gaps(max(self.gaps_below, offset), self.epochs)
+
+    def skip_hole(self, offset: Offset) -> None:
+        """Start the log at an offset in its first hole, or at the end of that hole."""
+        self.high_watermark = max(self.high_watermark, offset)
+        self.advance_log_start(offset)
+
+    def correct_aborts(self, aborted: Iterable[AbortedTransaction]) -> None:
+        """Replace the aborted transactions, and store them."""
+        self.producers.transactions.restore(aborted)
+        for index in range(len(self._segments)):
+            self._segments.save_indexes(index, self.producers)
+
+    def _mend(self, segment: Segment, end: Offset) -> None:
+        from minikafka.core.log.damage.damage_scan import KnownFile
+        from minikafka.core.log.damage.mending import set_damage_aside
+
+        base = segment.base_offset
+        expected = KnownFile(
+            self.gaps_below, end, end, self.epochs, end if self.epochs.entries else 0
+        )
+        first = expected.start(base, self._segments.epoch_before(segment))
+        if set_damage_aside(self._storage, segment.name, first, expected):
+            self.awaits_copy = True
+        else:
+            self._storage.fsync(segment.name)  # before its indexes
+            stem = segment.name.removesuffix(".log")
+            logger.warning(
+                "%s.index or .timeindex does not match the log, and is rebuilt", stem
+            )
+        self._reload(segment, base)
+        self._note_holes()
+
+    def _splice(self, hole: Hole, batches: Iterable[Batch], first: Offset) -> None:
+        from minikafka.core.log.damage.mending import Splice, splice
+
+        segment = self._segments.items[self._segments.index_of(hole.start)]
+        for offset in (hole.start, hole.end):
+            segment.check_truncation(offset)
+        part = Splice(segment.position_of(hole.start), segment.position_of(hole.end), batches)
+        base, end = min(first, segment.base_offset), segment.next_offset
+        splice(self._storage, segment.name, [part], segment_name(self.name, base))
+        self._reload(segment, base, end)
+
+    def _reload(self, segment: Segment, base_offset: Offset, end: Offset | None = None) -> None:
+        """Read a segment from its file; if it ends before `end`, mend it."""
+        index = self._segments.index_of(segment.base_offset)
+        segment = self._segments.reload(index, base_offset)
+        if end is not None and segment.size < self._storage.size(segment.name):
+            self._mend(segment, end)
+        self._segments.active.limit_age(self.config.max_segment_ms)
+        self._schedule_point()
+
+    def _despite_damage(self, action: Callable[[], T]) -> T:
+        """Run an action that reads files; mend each damaged file, and run the action again."""
+        for _ in range(len(self._segments)):
+            try:
+                return action()
+            except DamagedRecords as damage:
+                [segment] = [each for each in self._segments if each.name == damage.name]
+                self.mend(segment)
+        return action()
+
+    def _prepare_truncation(self, offset: Offset) -> None:
+        """Make sure that a truncation removes no offset before `offset` because of damage."""
+        self._segments.items[self._segments.index_of(offset)].check_truncation(offset)
+        for hole in self.holes:
+            if hole.start < offset < hole.end:
+                parts = (hole.start, offset), (offset, hole.end)
+                batches = [each for part in parts for each in placeholders(*part, self.epochs)]
+                self._splice(hole, batches, hole.start)
+
+    def _has_records(self, hole: Hole) -> bool:
+        """Return True if a hole is filled: a crash has ended a repair, or a user has made one."""
+        batches = batches_from(self._segments, hole.start)
+        inside = takewhile(lambda batch: batch.base_offset < hole.end, batches)
+        return not any(map(is_placeholder, inside))
+
+    def _note_holes(self) -> None:
+        self._segments.holes = read_holes(self._storage, self.name)
+        self.awaits_copy = self.awaits_copy and bool(self.holes)
+
+    def _clip_holes(self) -> None:
+        if holes := self.holes:
+            clip_holes(self._storage, self.name, self.log_start_offset, self.log_end_offset)
+            self._note_holes()
+            if self.holes != holes:
+                self._replay()
+
+    def _replay(self) -> None:
+        """Read the epochs and the producers again, if they were read from a log with holes."""
+        if not self._unsure_below:
+            return
+        opened = self._read_state()
+        assert not isinstance(opened, int), "an open log has segments"
+        for epoch, start in self.epochs.entries:
+            if start == self.log_end_offset:
+                opened.epochs.assign(epoch, start)
+        self.epochs, self.producers = opened[3:]
+        self.producers.transactions.on_high_watermark(self.high_watermark)
+
+    def _read_state(self, *, has_point: bool = False) -> OpenedLog | Offset:
+        """Return the result of `open_log`, from the last recovery point."""
+        segments = self._segments
+
+        def read() -> OpenedLog | Offset:
+            nonlocal has_point
+            if not has_point:
+                segments.point = segments.point_before(segments.active.next_offset)
+            has_point = False  # each read changes the producers of its point
+            return open_log(self._storage, self.name, segments)
+
+        opened = self._despite_damage(read)
+        read_from = 0 if segments.point is None else segments.point.offset
+        ends = [hole.end for hole in self.holes if hole.end > read_from]
+        self._unsure_below = max(ends, default=0)
+        return opened
+
+    def _validate(self, batch: Batch, origin: AppendOrigin) -> KeptBatch | None:
+        """Run `ProducerStates.validate`, unless the producer's last batch may be in a hole."""
+        if self.awaits_copy:
+            entry = self.producers.entries.get(batch.producer_id)
+            if (0 if entry is None else entry.last_offset) < self._unsure_below:
+                message = f"{self.name} is damaged, and waits for a copy from another replica"
+                raise KafkaError(ErrorCode.KAFKA_STORAGE_ERROR, message)
+        return self.producers.validate(batch, origin)
+
+    # --- inside ---
+
+    def _continue(self, saved: SavedLog) -> None:
+        """Adopt the state of the log that the files were copied from."""
+        _, self._segments, opened, self.durable_end_offset, self.compacted_to = saved
+        self.log_start_offset, self.log_end_offset, self.high_watermark = opened[:3]
+        self.epochs, self.producers = opened[3:]
+
+    def _open(self) -> None:
+        """Load the storage's files, or start at offset 0."""
+        opened = self._read_state(has_point=True)
+        if isinstance(opened, int):
+            self._restart(opened)
+            return
+        self.log_start_offset, self.log_end_offset = start, _ = opened[:2]
+        self.high_watermark, self.epochs, self.producers = opened[2:]
+        point = self._segments.point
+        self.durable_end_offset = start if point is None else max(start, point.offset)
+        for segment in self._segments:
+            # DIVERGENCE(no-timestamp-age): Kafka takes the time at which the file was modified.
+            segment.written_ms = self._active_since_ms
+        self.unverified_below = 0 if point is None else point.offset
+        if point is None or point.offset < self.log_end_offset:
+            self.flush()
+        self._clip_holes()
+        for hole in self.holes:
+            if self._despite_damage(partial(self._has_records, hole)):
+                close_holes(self._storage, self.name, hole.start, hole.end)
+                self._note_holes()
+                self._replay()
+
+    def _schedule_point(self) -> None:
+        """Compute the size of the active segment at which the next recovery point is due."""
+        self._point_due = self._segments.active.size + self._segments.bytes_to_next_point
+
+    def _truncate_producers(self, end_offset: Offset) -> None:
+        """Remove the effects of the batches that were truncated."""
+        point = self._segments.point_before(end_offset)
+        if point is None:
+            batches = batches_from(self._segments, self.log_start_offset)
+            self.producers.truncate(end_offset, batches)
+        else:
+            batches = batches_from(self._segments, point.offset)
+            self.producers.truncate(end_offset, batches, point.producers)
+
+    def _segment_for(self, batch: Batch) -> Segment:
+        """Return the segment to append `batch` to; roll if the active one is full or old.
+
+        If its first batch has no timestamp, the clock gives its age (LogSegment.timeWaitedForRoll).
+        """
+        segment, now_ms, max_ms = (
+            self._segments.active,
+            self._wall_ms(),
+            self.config.max_segment_ms,
+        )
+        is_young = segment.first_timestamp_ms < 0 and now_ms - self._active_since_ms <= max_ms
+        if not is_young or segment.size + batch.size > self._segment_bytes:
+            self.roll()
+            segment = self._segments.active
+        if not segment.size:
+            segment.limit_age(max_ms, batch)
+        segment.written_ms = now_ms
+        return segment
+
+    def _begin_epoch(self, leader_epoch: LeaderEpoch, start_offset: Offset) -> None:
+        last = self._segments.last_header
+        if last is not None and leader_epoch < last.leader_epoch:
+            raise BrokerBug(f"{self}: append in epoch {leader_epoch} after {last!r}")
+        if leader_epoch != NO_LEADER_EPOCH:
+            self.epochs.assign(leader_epoch, start_offset)
+
+    def _leave_gap(self, batch: Batch, committed_below: Offset) -> None:
+        """Accept a batch beyond the log end if compaction may have left the gap before it."""
+        if not self.log_end_offset < batch.base_offset <= committed_below:
+            self._begin_inside(batch)
+        elif batch.base_offset > self.gaps_below:
+            self._segments.allow_gaps(committed_below, self.epochs)
+
+    def _begin_inside(self, batch: Batch) -> None:
+        """Let an empty log start inside `batch`, at its current end offset."""
+        end = self.log_end_offset
+        if self.log_start_offset != end or not batch.base_offset < end <= batch.last_offset:
+            raise BrokerBug(f"{self}: {batch!r} does not follow the log end")
+        self.truncate_fully(batch.base_offset)
+        self.log_start_offset = self.high_watermark = end
+        self._save_log_start()
+
+    def _drop_below_start(self) -> None:
+        """Delete the segments that lie entirely below the log start offset.
+
+        DIVERGENCE(segments-deleted-at-once): Kafka does this in its next check.
+        """
+        self._save_log_start()  # first, or after a crash the segments would count as lost
+        self._segments.drop_first(self._segments.index_of(self.log_start_offset))
+
+    def _save_log_start(self) -> None:
+        """Store the log start offset, unless it is the base offset of the only segment.
+
+        With several segments, a start needs it to notice that the first one is missing.
+        """
+        start, segments = self.log_start_offset, self._segments
+        is_implied = len(segments) == 1 and start == segments.active.base_offset
+        write_log_start(self._storage, self.name, None if is_implied else start)

@@ -1,0 +1,423 @@
+"""The producers that wrote to one log, and the checks of their batches.
+
+Keeps for each producer id the epoch, the last five batches, the coordinator epoch of the last
+marker and the start of its open transaction. Independent of storage and time. Counterparts:
+ProducerStateManager, ProducerAppendInfo, ProducerStateEntry, VerificationStateEntry. KIP-98,
+KIP-360, KIP-890, KAFKA-6003, KAFKA-6683.
+
+Rules of this file
+    producer-state-from-log: The batches of the log, applied in order, determine the state.
+    duplicates-recognized: A repetition of one of a producer's last five batches is recognized.
+    sequences-without-gap: Sequence numbers of a producer epoch have no gaps, and start with 0
+        if an older epoch is known.
+    old-producer-epoch-fenced: A producer with an old epoch cannot write.
+    follower-accepts-leader-batches: A follower appends the leader's batches without these
+        checks.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable
+from copy import copy
+from enum import Enum
+from typing import NamedTuple, TypeAlias
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import NO_TIMESTAMP, Offset, ProducerId
+from minikafka.core.log.txn_index import TransactionIndex
+from minikafka.core.records.batch import CONTROL_BIT, TRANSACTIONAL_BIT, Batch
+from minikafka.core.records.records_refused import RecordsRefused
+from minikafka.core.records.transaction_markers import decode_marker
+
+__all__ = [
+    "BATCHES_KEPT",
+    "AppendOrigin",
+    "KeptBatch",
+    "ProducerEntry",
+    "ProducerStates",
+    "Verification",
+    "last_sequence_of",
+]
+
+BATCHES_KEPT = 5
+"""As many as a client may have in flight (max.in.flight.requests)."""
+
+_NO_EPOCH = -1
+_NO_SEQUENCE = -1
+_SEQUENCE_MAX = 2**31 - 1
+
+
+class AppendOrigin(Enum):
+    """The origin of a batch that a leader appends; it determines the checks."""
+
+    CLIENT = "client"
+    COORDINATOR = "coordinator"  # markers and offsets of transactions: without sequences
+
+
+_Kept: TypeAlias = tuple[int, int, Offset, Offset, int]
+
+
+class KeptBatch(NamedTuple):
+    """The offsets and sequence numbers by which a duplicate batch is recognized."""
+
+    first_sequence: int
+    last_sequence: int  # inclusive
+    first_offset: Offset
+    last_offset: Offset  # inclusive
+    timestamp_ms: int
+
+
+class ProducerEntry:
+    """The state of one producer id in one log.
+
+    Attributes:
+        batches: of this epoch, oldest first, each a `KeptBatch` as a plain tuple, which is
+            cheaper: every append adds one, and they are seldom read.
+        last_sequence: of the last record, -1 if this epoch has none.
+        coordinator_epoch: of the last marker, -1 without any.
+        transaction_start: first offset of the open transaction, or None.
+        last_timestamp_ms: of the last batch or marker.
+        last_offset: of the last batch or marker, inclusive.
+        restored_offset: the last offset when the cluster was restored, or None. The producer may
+            have written more that the restore has undone, so its next batch may leave a gap in
+            the sequence numbers.
+    """
+
+    __slots__ = (
+        "batches",
+        "coordinator_epoch",
+        "last_offset",
+        "last_sequence",
+        "last_timestamp_ms",
+        "producer_epoch",
+        "restored_offset",
+        "transaction_start",
+    )
+
+    def __init__(self) -> None:
+        self.producer_epoch = _NO_EPOCH
+        self.coordinator_epoch = -1
+        self.batches: deque[_Kept] = deque(maxlen=BATCHES_KEPT)
+        self.last_sequence = _NO_SEQUENCE
+        self.transaction_start: Offset | None = None
+        self.last_timestamp_ms = NO_TIMESTAMP
+        self.last_offset: Offset = -1
+        self.restored_offset: Offset | None = None
+
+    def restored(self) -> ProducerEntry:
+        """Return a copy of the entry, for a producer that may have written more since."""
+        other = copy(self)
+        other.batches = self.batches.copy()
+        other.restored_offset = self.last_offset
+        return other
+
+    def duplicate_of(self, batch: Batch) -> KeptBatch | None:
+        """Return the batch that `batch` repeats, or None if it is new."""
+        if batch.producer_epoch == self.producer_epoch:
+            last_sequence = last_sequence_of(batch)
+            for kept in self.batches:
+                if kept[:2] == (batch.base_sequence, last_sequence):
+                    return KeptBatch(*kept)
+        return None
+
+    def is_next(self, batch: Batch) -> bool:
+        """Return True if a batch follows the last one and no other check can fail."""
+        return (
+            batch.base_sequence == self.last_sequence + 1
+            and batch.producer_epoch == self.producer_epoch
+            and self.transaction_start is None
+            and not batch.attributes & CONTROL_BIT
+        )
+
+    def begin_epoch(self, producer_epoch: int) -> None:
+        """Start a new producer epoch, and drop the sequence numbers of the old epoch."""
+        if producer_epoch != self.producer_epoch:
+            self.producer_epoch = producer_epoch
+            self.batches.clear()
+            self.last_sequence = _NO_SEQUENCE
+
+    def __repr__(self) -> str:
+        return (
+            f"ProducerEntry(e{self.producer_epoch} c{self.coordinator_epoch}"
+            f" open={self.transaction_start} {list(self.batches)})"
+        )
+
+
+class Verification:
+    """A producer whose transaction the coordinator has to verify before the next batch.
+
+    The entry stays until a batch of the transaction is appended. So if the first batch is
+    refused, the later batches are refused as well, and the producer sends all of them again in
+    order.
+
+    Attributes:
+        lowest_sequence: of the batches that have arrived in this epoch.
+        has_own_epochs: each transaction of the producer has an epoch of its own, and its sequence
+            numbers start with 0 (KIP-890).
+        timestamp_ms: of the first batch, by the clock of the leader.
+    """
+
+    __slots__ = ("has_own_epochs", "lowest_sequence", "producer_epoch", "timestamp_ms")
+
+    def __init__(
+        self, producer_epoch: int, sequence: int, timestamp_ms: int, *, has_own_epochs: bool
+    ) -> None:
+        self.producer_epoch = producer_epoch
+        self.lowest_sequence = sequence
+        self.has_own_epochs = has_own_epochs
+        self.timestamp_ms = timestamp_ms
+
+    def arrived(self, batch: Batch) -> None:
+        """Record another batch that arrived before any was appended."""
+        if batch.producer_epoch > self.producer_epoch:
+            self.producer_epoch = batch.producer_epoch
+            self.lowest_sequence = batch.base_sequence
+        elif batch.producer_epoch == self.producer_epoch:
+            self.lowest_sequence = min(self.lowest_sequence, batch.base_sequence)
+
+    def check_first(self, batch: Batch, entry: ProducerEntry | None) -> None:
+        """Raise if a batch must not be the first one of its transaction.
+
+        Raises:
+            RecordsRefused: OUT_OF_ORDER_SEQUENCE_NUMBER.
+        """
+        expected = self.lowest_sequence
+        if self.has_own_epochs and (entry is None or not entry.batches):
+            expected = 0
+        if batch.base_sequence > expected:
+            raise _out_of_order(batch, expected)
+
+
+class ProducerStates:
+    """The producers of one log.
+
+    Attributes:
+        entries: by producer id, in the order of their first batch. Do not change it.
+        transactions: the open and the aborted ones.
+        verifications: by producer id; not in the log, so another leader starts without them.
+    """
+
+    __slots__ = ("entries", "transactions", "verifications")
+
+    def __init__(self, batches: Iterable[Batch] = ()) -> None:
+        self.entries: dict[ProducerId, ProducerEntry] = {}
+        self.transactions = TransactionIndex()
+        self.verifications: dict[ProducerId, Verification] = {}
+        for batch in batches:
+            if batch.producer_id >= 0:
+                self.take(batch)
+
+    def restored(self) -> ProducerStates:
+        """Return an independent copy of the producers."""
+        other = ProducerStates()
+        other.entries = {producer: entry.restored() for producer, entry in self.entries.items()}
+        other.transactions = self.transactions.copy()
+        return other
+
+    def begin_verification(
+        self, batch: Batch, timestamp_ms: int, *, has_own_epochs: bool
+    ) -> None:
+        """Record the arrival of a batch whose transaction must be verified (KIP-890)."""
+        known = self.verifications.get(batch.producer_id)
+        if known is not None:
+            known.arrived(batch)
+            return
+        self.verifications[batch.producer_id] = Verification(
+            batch.producer_epoch,
+            batch.base_sequence,
+            timestamp_ms,
+            has_own_epochs=has_own_epochs,
+        )
+
+    def validate(self, batch: Batch, origin: AppendOrigin) -> KeptBatch | None:
+        """Check whether a leader may append a batch with a producer id; change nothing.
+
+        An unknown producer may start with any sequence number: it is new, or its records are
+        gone (KIP-360). In a transaction it must start with the first batch that it sent.
+
+        Returns:
+            The earlier batch that this one repeats, or None if it is new.
+
+        Raises:
+            RecordsRefused: INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER,
+                TRANSACTION_COORDINATOR_FENCED; INVALID_TXN_STATE for a batch outside the
+                producer's open transaction.
+        """
+        if self.verifications and origin is AppendOrigin.CLIENT:
+            self._check_first(batch)
+        entry = self.entries.get(batch.producer_id)
+        if entry is None:
+            return None
+        if origin is AppendOrigin.CLIENT:
+            if entry.is_next(batch):
+                return None  # nearly always
+            duplicate = entry.duplicate_of(batch)
+            if duplicate is not None:
+                return duplicate
+        if batch.producer_epoch < entry.producer_epoch:
+            message = f"{_who(batch)} is fenced by epoch {entry.producer_epoch}"
+            raise RecordsRefused(ErrorCode.INVALID_PRODUCER_EPOCH, message)
+        if batch.attributes & CONTROL_BIT:
+            _check_coordinator(batch, entry)
+            return None
+        if origin is AppendOrigin.CLIENT:
+            _check_sequence(batch, entry)
+        if entry.transaction_start is not None and not batch.attributes & TRANSACTIONAL_BIT:
+            message = f"{_who(batch)} has an open transaction: the batch must be part of it"
+            raise RecordsRefused(ErrorCode.INVALID_TXN_STATE, message)
+        return None
+
+    def _check_first(self, batch: Batch) -> None:
+        """Check the first batch of a transaction, unless it is a duplicate or fenced."""
+        verification = self.verifications.get(batch.producer_id)
+        if verification is None:
+            return
+        entry = self.entries.get(batch.producer_id)
+        if entry is not None and (
+            batch.producer_epoch < entry.producer_epoch or entry.duplicate_of(batch) is not None
+        ):
+            return
+        verification.check_first(batch, entry)
+
+    def take(self, batch: Batch) -> None:
+        """Update the state with an appended batch that has a producer id."""
+        if batch.attributes & CONTROL_BIT:
+            self._take_marker(batch)
+            return
+        entry = self.entries.get(batch.producer_id)
+        if entry is None:
+            entry = self.entries[batch.producer_id] = ProducerEntry()
+        if batch.producer_epoch != entry.producer_epoch:
+            entry.begin_epoch(batch.producer_epoch)
+        first, offset, last_offset = batch.base_sequence, batch.base_offset, batch.last_offset
+        last = _NO_SEQUENCE if first < 0 else (first + last_offset - offset) & _SEQUENCE_MAX
+        timestamp_ms = batch.max_timestamp_ms
+        entry.batches.append((first, last, offset, last_offset, timestamp_ms))
+        entry.last_sequence, entry.last_offset = last, last_offset
+        entry.last_timestamp_ms = timestamp_ms
+        if batch.attributes & TRANSACTIONAL_BIT and entry.transaction_start is None:
+            entry.transaction_start = offset
+            self.transactions.begin(offset)
+            self.verifications.pop(batch.producer_id, None)
+
+    def _take_marker(self, batch: Batch) -> None:
+        marker = decode_marker(batch)
+        if marker is None:
+            return
+        entry = self.entries.setdefault(batch.producer_id, ProducerEntry())
+        entry.begin_epoch(batch.producer_epoch)
+        verification = self.verifications.get(batch.producer_id)
+        # The marker may have the epoch of the next transaction, whose first batch has arrived.
+        if verification is not None and not (
+            verification.has_own_epochs and verification.producer_epoch == batch.producer_epoch
+        ):
+            del self.verifications[batch.producer_id]
+        entry.coordinator_epoch = marker.coordinator_epoch
+        if entry.transaction_start is not None:
+            self.transactions.end(
+                batch.producer_id,
+                entry.transaction_start,
+                batch.last_offset,
+                committed=marker.committed,
+            )
+            entry.transaction_start = None
+        entry.last_timestamp_ms = batch.max_timestamp_ms
+        entry.last_offset = batch.last_offset
+
+    def truncate(
+        self,
+        end_offset: Offset,
+        batches: Iterable[Batch],
+        earlier: ProducerStates | None = None,
+    ) -> None:
+        """Remove the effects of truncated batches; the log now ends at `end_offset`.
+
+        Producers without truncated batches keep their state, even if their batches lie before
+        the log start or were compacted.
+
+        Args:
+            batches: those that are left in the log.
+            earlier: the state before `batches`, if these are not all.
+        """
+        old = self.entries
+        cut = {key for key, entry in old.items() if entry.last_offset >= end_offset}
+        if not cut:
+            return
+        anew = ProducerStates() if earlier is None else earlier
+        for batch in batches:  # may raise, so nothing changes before
+            if batch.producer_id in cut:
+                anew.take(batch)
+        self.entries = {key: entry for key, entry in old.items() if key not in cut}
+        self.entries.update({key: anew.entries[key] for key in anew.entries if key in cut})
+        starts = [entry.transaction_start for entry in self.entries.values()]
+        self.transactions.truncate(end_offset, [each for each in starts if each is not None])
+
+    def clear(self) -> None:
+        """Remove everything: the log restarts empty."""
+        self.entries = {}
+        self.verifications = {}
+        self.transactions = TransactionIndex()
+
+    def remove_expired(self, now_timestamp_ms: int, expiration_ms: int) -> None:
+        """Remove producers that have not written for `expiration_ms` and have no open transaction.
+
+        Args:
+            now_timestamp_ms: wall clock, to compare with the timestamps of batches.
+        """
+        last_ms = now_timestamp_ms - expiration_ms
+        for producer_id, entry in tuple(self.entries.items()):
+            if entry.transaction_start is None and entry.last_timestamp_ms <= last_ms:
+                del self.entries[producer_id]
+        for producer_id, verification in tuple(self.verifications.items()):
+            if verification.timestamp_ms <= last_ms:
+                del self.verifications[producer_id]
+
+    def __repr__(self) -> str:
+        return f"ProducerStates({self.entries})"
+
+
+def last_sequence_of(batch: Batch) -> int:
+    """Return the sequence number of the last record of a batch; after 2^31-1 follows 0."""
+    first = batch.base_sequence
+    if first < 0:
+        return _NO_SEQUENCE
+    return (first + batch.last_offset - batch.base_offset) & _SEQUENCE_MAX
+
+
+def _check_coordinator(batch: Batch, entry: ProducerEntry) -> None:
+    """Raise if a marker comes from an outdated coordinator."""
+    marker = decode_marker(batch)
+    if marker is not None and marker.coordinator_epoch < entry.coordinator_epoch:
+        message = (
+            f"coordinator epoch {marker.coordinator_epoch} for {_who(batch)}"
+            f" is older than {entry.coordinator_epoch}"
+        )
+        raise RecordsRefused(ErrorCode.TRANSACTION_COORDINATOR_FENCED, message)
+
+
+def _check_sequence(batch: Batch, entry: ProducerEntry) -> None:
+    """Raise unless a batch follows the last one of its epoch, or starts a new epoch with 0."""
+    sequence = batch.base_sequence
+    if entry.producer_epoch == _NO_EPOCH:
+        return
+    if batch.producer_epoch != entry.producer_epoch:
+        expected = 0
+    else:
+        last = entry.last_sequence
+        expected = 0 if last == _SEQUENCE_MAX else last + 1
+        if sequence > expected and entry.last_offset == entry.restored_offset:
+            return
+    if sequence != expected:
+        raise _out_of_order(batch, expected)
+
+
+def _out_of_order(batch: Batch, expected: int) -> RecordsRefused:
+    message = (
+        f"sequence {batch.base_sequence} of {_who(batch)} is out of order: expected {expected}"
+    )
+    return RecordsRefused(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message)
+
+
+def _who(batch: Batch) -> str:
+    return f"producer {batch.producer_id} in epoch {batch.producer_epoch}"

@@ -1,0 +1,148 @@
+"""The offset of a log from which a start has to read it, with the state up to there.
+
+A recovery point is a producer snapshot, which has the offset in its name. Before it is written,
+everything below that offset is flushed, and so are the indexes, the aborted transactions and the
+leader epochs. Apache Kafka reads and writes the same files, but has the offset itself in
+`recovery-point-offset-checkpoint`.
+
+Logs in memory have no recovery points.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+from typing import NamedTuple
+
+from minikafka.core.base.ids import LeaderEpoch, Offset
+from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
+from minikafka.core.log.files.aborted_transactions import (
+    AbortedTransaction,
+    decode_aborted_transactions,
+    encode_aborted_transactions,
+)
+from minikafka.core.log.files.offset_checkpoints import (
+    decode_epoch_checkpoint,
+    encode_epoch_checkpoint,
+)
+from minikafka.core.log.files.producer_snapshot import (
+    decode_producer_snapshot,
+    encode_producer_snapshot,
+)
+from minikafka.core.log.files.unreadable_file import UnreadableFile
+from minikafka.core.log.producer_snapshots import restored_producers, snapshot_entries
+from minikafka.core.log.producer_state import ProducerStates
+from minikafka.core.log.storage import Storage
+
+__all__ = [
+    "RecoveryPoint",
+    "delete_orphans",
+    "delete_points",
+    "latest_point",
+    "offsets_of",
+    "write_aborted",
+    "write_point",
+]
+
+_SNAPSHOT = ".snapshot"
+_ABORTED = ".txnindex"
+_EPOCHS = "leader-epoch-checkpoint"
+
+
+class RecoveryPoint(NamedTuple):
+    """The state of a log up to an offset."""
+
+    offset: Offset
+    epochs: list[tuple[LeaderEpoch, Offset]]
+    producers: ProducerStates
+
+
+def latest_point(
+    storage: Storage, log_name: str, end_offset: Offset | None = None
+) -> RecoveryPoint | None:
+    """Return the last readable recovery point up to `end_offset`, or None."""
+    names = storage.list(f"{log_name}/")
+    for offset in reversed([*offsets_of(names, _SNAPSHOT)]):
+        if end_offset is not None and offset > end_offset:
+            continue
+        try:
+            return _read(storage, log_name, offset, names)
+        except UnreadableFile:
+            storage.delete(_name(log_name, offset, _SNAPSHOT))
+    return None
+
+
+def write_point(
+    storage: Storage,
+    log_name: str,
+    offset: Offset,
+    epochs: Iterable[tuple[LeaderEpoch, Offset]],
+    producers: ProducerStates,
+) -> None:
+    """Write a recovery point durably. The log and its indexes must be durable up to `offset`."""
+    name = f"{log_name}/{_EPOCHS}"
+    text = encode_epoch_checkpoint(epochs)
+    if text != read_checkpoint(storage, name):
+        write_checkpoint(storage, name, text)
+    data = encode_producer_snapshot(list(snapshot_entries(producers)))
+    write_checkpoint(storage, _name(log_name, offset, _SNAPSHOT), data)
+
+
+def delete_points(
+    storage: Storage, log_name: str, from_offset: Offset, to_offset: Offset | None = None
+) -> None:
+    """Delete the recovery points from one offset on, up to another one, inclusive."""
+    for offset in offsets_of(storage.list(f"{log_name}/"), _SNAPSHOT):
+        if from_offset <= offset and (to_offset is None or offset <= to_offset):
+            storage.delete(_name(log_name, offset, _SNAPSHOT))
+
+
+def delete_orphans(storage: Storage, log_name: str, base_offsets: Collection[Offset]) -> None:
+    """Delete the indexes of segments that are gone; `base_offsets` are those of the others."""
+    names = storage.list(f"{log_name}/")
+    for suffix in (".index", ".timeindex", _ABORTED):
+        for offset in offsets_of(names, suffix):
+            if offset not in base_offsets:
+                storage.delete(_name(log_name, offset, suffix))
+
+
+def write_aborted(
+    storage: Storage, log_name: str, base_offset: Offset, aborted: list[AbortedTransaction]
+) -> None:
+    """Store the aborted transactions whose markers are in a segment, durably."""
+    name = _name(log_name, base_offset, _ABORTED)
+    data = encode_aborted_transactions(aborted)
+    if data != b"".join(storage.read(name, 0, storage.size(name))):
+        write_checkpoint(storage, name, data)
+
+
+def _read(storage: Storage, log_name: str, offset: Offset, names: list[str]) -> RecoveryPoint:
+    name = _name(log_name, offset, _SNAPSHOT)
+    entries = decode_producer_snapshot(_data(storage, name), name)
+    aborted: list[AbortedTransaction] = []
+    for base_offset in offsets_of(names, _ABORTED):
+        if base_offset < offset:
+            name = _name(log_name, base_offset, _ABORTED)
+            aborted += decode_aborted_transactions(_data(storage, name), name)
+    name = f"{log_name}/{_EPOCHS}"
+    epochs = decode_epoch_checkpoint(read_checkpoint(storage, name) or "", name)
+    return RecoveryPoint(
+        offset,
+        [(epoch, start) for epoch, start in epochs if start < offset],
+        restored_producers(entries, [each for each in aborted if each.last_offset < offset]),
+    )
+
+
+def _data(storage: Storage, name: str) -> bytes:
+    return b"".join(storage.read(name, 0, storage.size(name)))
+
+
+def _name(log_name: str, offset: Offset, suffix: str) -> str:
+    return f"{log_name}/{offset:020d}{suffix}"
+
+
+def offsets_of(names: Iterable[str], suffix: str) -> Iterator[Offset]:
+    """Yield the offsets in the names of the files with a suffix."""
+    for name in names:
+        offset = name[name.rfind("/") + 1 :].removesuffix(suffix)
+        if name.endswith(suffix) and len(offset) == 20 and offset.isdecimal():
+            yield int(offset)

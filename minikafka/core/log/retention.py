@@ -1,0 +1,86 @@
+"""Chooses the segments that retention deletes. Counterpart: UnifiedLog.deleteOldSegments.
+
+Rules of this file
+    delete-committed-only: Retention deletes only committed records.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from minikafka.core.base.config import LogConfig
+from minikafka.core.base.ids import Offset
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.segment import Segment
+
+__all__ = ["apply_retention", "retained_from"]
+
+
+def apply_retention(
+    log: PartitionLog,
+    now_timestamp_ms: int,
+    lead_ms: Callable[[Offset], int] = lambda offset: 0,
+) -> Offset:
+    """Delete the segments beyond retention.ms and retention.bytes; return the log start offset.
+
+    Args:
+        lead_ms: how far this clock was ahead of the producers' clocks when they wrote the record
+            at an offset. Only `cluster.clock.advance` causes a lead.
+    """
+    segments = log.segments
+    count = retained_from(segments, log.config, log.high_watermark, now_timestamp_ms, lead_ms)
+    if count == len(segments):
+        log.advance_log_start(log.log_end_offset)
+        log.roll()
+    elif count:
+        log.advance_log_start(segments[count].base_offset)
+    return log.log_start_offset
+
+
+def retained_from(
+    segments: Sequence[Segment],
+    config: LogConfig,
+    high_watermark: Offset,
+    now_timestamp_ms: int,
+    lead_ms: Callable[[Offset], int],
+) -> int:
+    """Return how many of the oldest segments to delete; it may be all of them.
+
+    A segment is deleted as a whole, and only below the high watermark, so that no record is
+    lost before consumers could read it (KAFKA-5634). A segment without timestamps is as old as
+    its last append.
+    """
+    if not config.deleted:
+        return 0
+    count = 0
+    while count < len(segments) and (
+        _expired(segments[count], config, now_timestamp_ms, lead_ms)
+        # Compaction may leave a segment empty; the active one may still be empty.
+        or (not segments[count].size and count < len(segments) - 1)
+    ):
+        count += 1
+    size_bytes = sum(segment.size for segment in segments)
+    by_size = 0
+    if config.retention_bytes >= 0:
+        surplus = size_bytes - config.retention_bytes
+        while (
+            by_size < len(segments)
+            and surplus >= segments[by_size].size
+            and (segments[by_size].size or by_size < len(segments) - 1)
+        ):
+            surplus -= segments[by_size].size
+            by_size += 1
+    count = max(count, by_size)
+    while count and segments[count - 1].next_offset > high_watermark:
+        count -= 1
+    return count
+
+
+def _expired(
+    segment: Segment, config: LogConfig, now_timestamp_ms: int, lead_ms: Callable[[Offset], int]
+) -> bool:
+    if config.retention_ms < 0 or not segment.size:
+        return False
+    if segment.max_timestamp_ms >= 0:  # from the clock of a producer
+        now_timestamp_ms -= lead_ms(segment.next_offset - 1)
+    return now_timestamp_ms - segment.latest_ms > config.retention_ms

@@ -1,0 +1,193 @@
+"""The offset index and the time index of one segment.
+
+Both are sparse, as in Kafka: one entry for each `index.interval.bytes`. They are kept as the bytes
+of their files, which `files/segment_indexes.py` describes. Counterparts: OffsetIndex, TimeIndex,
+LogSegment.append.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from typing import NamedTuple
+
+from minikafka.core.base.ids import NO_TIMESTAMP, Offset
+from minikafka.core.log.files.segment_indexes import (
+    OFFSET_ENTRY,
+    OFFSET_ENTRY_BYTES,
+    TIME_ENTRY,
+    TIME_ENTRY_BYTES,
+)
+from minikafka.core.records.batch import Batch
+
+__all__ = ["IndexCheck", "IndexEntry", "SegmentIndex"]
+
+_RELATIVE_MAX = 2**31 - 1
+
+
+class IndexEntry(NamedTuple):
+    """The last offset of a batch, and the position of the batch in the file."""
+
+    offset: Offset
+    position: int
+
+
+class SegmentIndex:
+    """The positions of some batches of a segment, by offset and by timestamp.
+
+    Args:
+        base_offset: of the segment.
+        interval_bytes: the least distance between two entries.
+        offsets, times: the content of the files, if there are any. Call `cut` then, and `take` for
+            each batch from the last entry on.
+
+    Attributes:
+        offsets: the entries of the offset index, as in its file.
+        times: the entries of the time index, as in its file.
+        latest_ms: the largest timestamp of all batches, or -1.
+    """
+
+    __slots__ = (
+        "_base_offset",
+        "_interval_bytes",
+        "_latest_offset",
+        "_since_entry",
+        "latest_ms",
+        "offsets",
+        "times",
+    )
+
+    # Invariant: the offsets and positions of the entries rise, and so do timestamps.
+    # Invariant: no batch before the offset of an entry of `times` is later than its timestamp.
+    # _latest_offset: the last offset of the batch with the largest timestamp.
+
+    def __init__(
+        self, base_offset: Offset, interval_bytes: int, offsets: bytes = b"", times: bytes = b""
+    ) -> None:
+        self._base_offset = base_offset
+        self._interval_bytes = interval_bytes
+        self.offsets = _without_zeros(offsets, OFFSET_ENTRY_BYTES)
+        self.times = _without_zeros(times, TIME_ENTRY_BYTES)
+        self._since_entry = 0
+        self.latest_ms = NO_TIMESTAMP
+        self._latest_offset: Offset = -1
+
+    def take(self, last_offset: Offset, position: int, size: int, timestamp_ms: int) -> None:
+        """Record a batch that is appended at `position`; add index entries if they are due.
+
+        Args:
+            timestamp_ms: the largest timestamp of its records.
+        """
+        if timestamp_ms > self.latest_ms:
+            self.latest_ms, self._latest_offset = timestamp_ms, last_offset
+        if self._since_entry > self._interval_bytes:
+            relative = last_offset - self._base_offset
+            if max(relative, position) <= _RELATIVE_MAX:
+                self.offsets += OFFSET_ENTRY.pack(relative, position)
+                self.note_latest()
+            self._since_entry = 0
+        self._since_entry += size
+
+    def note_latest(self) -> None:
+        """Add the largest timestamp to the time index, unless the index has it.
+
+        Kafka does so when a segment closes.
+        """
+        if self.latest_ms > (self._time(-1)[0] if self.times else NO_TIMESTAMP):
+            relative = min(self._latest_offset - self._base_offset, _RELATIVE_MAX)
+            self.times += TIME_ENTRY.pack(self.latest_ms, relative)
+
+    def before(self, offset: Offset) -> IndexEntry | None:
+        """Return the last entry up to `offset`; None for the start of the file."""
+        places, relative = (
+            range(len(self.offsets) // OFFSET_ENTRY_BYTES),
+            offset - self._base_offset,
+        )
+        index = bisect_right(places, relative, key=lambda place: self._place(place)[0]) - 1
+        return self._entry(index) if index >= 0 else None
+
+    def offset_before(self, timestamp_ms: int) -> Offset | None:
+        """Return the offset at whose batch a search for `timestamp_ms` can start.
+
+        No earlier batch has a record at or after `timestamp_ms`. None means the start of the
+        file.
+        """
+        places = range(len(self.times) // TIME_ENTRY_BYTES)
+        index = bisect_right(places, timestamp_ms, key=lambda place: self._time(place)[0]) - 1
+        return self._base_offset + self._time(index)[1] if index >= 0 else None
+
+    def cut(self, position: int) -> IndexEntry | None:
+        """Remove the entries of batches from `position` on; return the last one that is left."""
+        places = range(len(self.offsets) // OFFSET_ENTRY_BYTES)
+        count = bisect_left(places, position, key=lambda place: self._place(place)[1])
+        del self.offsets[count * OFFSET_ENTRY_BYTES :]
+        last = self._place(-1)[0] if count else -1
+        places = range(len(self.times) // TIME_ENTRY_BYTES)
+        times = bisect_right(places, last, key=lambda place: self._time(place)[1])
+        del self.times[times * TIME_ENTRY_BYTES :]
+        self.latest_ms, self._latest_offset = NO_TIMESTAMP, -1
+        if times:
+            self.latest_ms, relative = self._time(-1)
+            self._latest_offset = self._base_offset + relative
+        self._since_entry = 0
+        return self._entry(-1) if count else None
+
+    def _place(self, index: int) -> tuple[int, int]:
+        """Return relative offset and position of an entry."""
+        at = index * OFFSET_ENTRY_BYTES % len(self.offsets)
+        found: tuple[int, int] = OFFSET_ENTRY.unpack_from(self.offsets, at)
+        return found
+
+    def _time(self, index: int) -> tuple[int, int]:
+        """Return timestamp and relative offset of an entry."""
+        at = index * TIME_ENTRY_BYTES % len(self.times)
+        found: tuple[int, int] = TIME_ENTRY.unpack_from(self.times, at)
+        return found
+
+    def _entry(self, index: int) -> IndexEntry:
+        relative, position = self._place(index)
+        return IndexEntry(self._base_offset + relative, position)
+
+
+class IndexCheck:
+    """Compares the entries that an index has now with the batches of its segment, in order.
+
+    Attributes:
+        latest_ms: the largest timestamp of the batches so far, or -1.
+    """
+
+    def __init__(self, base_offset: Offset, index: SegmentIndex) -> None:
+        self._base_offset = base_offset
+        self._places = OFFSET_ENTRY.iter_unpack(bytes(index.offsets))
+        self._times = TIME_ENTRY.iter_unpack(bytes(index.times))
+        self._place, self._time = next(self._places, None), next(self._times, None)
+        self._position = 0
+        self.latest_ms = NO_TIMESTAMP
+
+    @property
+    def is_finished(self) -> bool:
+        """True if each entry has had its batch."""
+        return self._place is None and self._time is None
+
+    def accepts(self, batch: Batch) -> bool:
+        """Take the next batch; return False if an entry contradicts it."""
+        relative = batch.last_offset - self._base_offset
+        if self._place is not None and self._place[0] <= relative:
+            if self._place != (relative, self._position):
+                return False
+            self._place = next(self._places, None)
+        self._position += batch.size
+        is_latest = batch.record_count > 0 and batch.max_timestamp_ms > self.latest_ms
+        if is_latest:
+            self.latest_ms = batch.max_timestamp_ms
+        if self._time is not None and self._time[1] <= relative:
+            if not is_latest or self._time != (self.latest_ms, relative):
+                return False
+            self._time = next(self._times, None)
+        return True
+
+
+def _without_zeros(data: bytes, entry_bytes: int) -> bytearray:
+    """Return whole entries without the zeros at their end, which an active segment of Kafka has."""
+    used = len(data.rstrip(b"\0"))
+    count = min(-(-used // entry_bytes), len(data) // entry_bytes)
+    return bytearray(data[: count * entry_bytes])

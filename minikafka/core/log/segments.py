@@ -1,0 +1,292 @@
+"""The segments of one log, and their files.
+
+Finds the segment of an offset, adds segments and removes them at either end. Independent of
+epochs and watermarks. `stored_segments` has those of a log that is larger than the memory.
+Counterpart: org.apache.kafka.storage.internals.log.LogSegments, LocalLog.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterable, Iterator
+from copy import copy
+from typing import TYPE_CHECKING
+
+from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset
+from minikafka.core.log.damage.holes import read_holes
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.log.producer_state import ProducerStates
+from minikafka.core.log.recovery import (
+    load_batches,
+    load_segments,
+    read_compacted,
+    remove_lost,
+    write_compacted,
+)
+from minikafka.core.log.segment import REPLACEMENT_SUFFIX, Segment, Slice
+from minikafka.core.log.storage import Storage
+from minikafka.core.records.batch import Batch
+
+if TYPE_CHECKING:
+    from minikafka.core.log.recovery_point import RecoveryPoint
+
+__all__ = ["Segments"]
+
+_NEVER = 2**63
+
+
+class Segments:
+    """Segments in the order of their offsets; appends go to the last one, `active`.
+
+    Args:
+        storage: of the broker; existing files of this log are loaded.
+        log_name: directory of the files.
+        repair: remove the `lost` parts at once; otherwise the method `repair` does that.
+
+    Attributes:
+        gaps_below: compaction may have left gaps below this offset.
+        stored_epochs: the epochs that started below it when it was stored.
+        committed_below: the high watermark at the last clean shutdown, or 0.
+        holes: the offsets whose records a disk has damaged.
+        lost: the parts of the files that do not belong to the log, as recovery found them.
+        point: the state up to the offset from which a start has read the files; None if it has
+            read them whole, as for a log in memory.
+    """
+
+    __slots__ = (
+        "_base_offsets",
+        "_log_name",
+        "_storage",
+        "active",
+        "committed_below",
+        "gaps_below",
+        "holes",
+        "items",
+        "lost",
+        "point",
+        "stored_epochs",
+    )
+
+    # Invariant: _base_offsets are those of items; active is the last of items.
+    active: Segment
+
+    def __init__(self, storage: Storage, log_name: str, *, repair: bool = True) -> None:
+        self._storage = storage
+        self._log_name = log_name
+        self.committed_below: Offset = 0
+        self.gaps_below, self.stored_epochs = read_compacted(storage, log_name)
+        self.point: RecoveryPoint | None = None
+        self.holes = read_holes(storage, log_name)
+        self._load()
+        if repair:
+            self.repair()
+
+    def _load(self) -> None:
+        self.items, self.lost = load_segments(
+            self._storage, self._log_name, self.gaps_below, self._reopened_segment
+        )
+        self._base_offsets = [segment.base_offset for segment in self.items]
+        if self.items:
+            self.active = self.items[-1]
+
+    def repair(self) -> None:
+        """Remove the parts of the files that `lost` names."""
+        remove_lost(self._storage, self._log_name, self.items, self.lost)
+
+    def copy(self, storage: Storage) -> Segments:
+        """Return segments with the same batches, for a copy of the files in `storage`."""
+        other = copy(self)
+        other._storage = storage
+        other.items = [segment.copy() for segment in self.items]
+        other._base_offsets = self._base_offsets.copy()
+        other.active = other.items[-1]
+        return other
+
+    def __iter__(self) -> Iterator[Segment]:
+        return iter(self.items)
+
+    def __len__(self) -> int:
+        return len(self.items)
+
+    @property
+    def size_bytes(self) -> int:
+        """Bytes of all batches."""
+        return sum(segment.size for segment in self.items)
+
+    @property
+    def last_header(self) -> Batch | None:
+        """The newest batch, perhaps without its records; None if there are no batches."""
+        for segment in reversed(self.items):
+            if segment.size:
+                return segment.last_header
+        return None
+
+    def _reopened_segment(self, base_offset: Offset) -> Segment:
+        """Return a segment with the batches below the recovery point."""
+        return self._new_segment(base_offset)
+
+    def _new_segment(self, base_offset: Offset) -> Segment:
+        return Segment(self._log_name, base_offset)
+
+    def index_of(self, offset: Offset) -> int:
+        """Return the index of the segment that contains `offset`; 0 if it is before all."""
+        return max(0, bisect_right(self._base_offsets, offset) - 1)
+
+    def epoch_before(self, segment: Segment) -> LeaderEpoch:
+        """Return the leader epoch of the last batch before a segment, or -1."""
+        for earlier in reversed(self.items[: self.index_of(segment.base_offset)]):
+            if earlier.last_header is not None:
+                return earlier.last_header.leader_epoch
+        return NO_LEADER_EPOCH
+
+    def reload(self, index: int, base_offset: Offset) -> Segment:
+        """Replace a segment by one that is read from the whole file with this base offset."""
+        segment = self._new_segment(base_offset)
+        segment.written_ms = self.items[index].latest_ms
+        self.items[index].close()
+        self.items[index] = segment
+        self._base_offsets[index] = base_offset
+        self.active = self.items[-1]
+        load_batches(self._storage, segment, NO_LEADER_EPOCH, self.gaps_below)
+        segment.save_indexes(is_closed=segment is not self.active)
+        return segment
+
+    def add(self, base_offset: Offset) -> None:
+        """Start a new segment and make it the active one."""
+        self.active = segment = self._new_segment(base_offset)
+        self.items.append(segment)
+        self._base_offsets.append(base_offset)
+        self._storage.append(segment.name, b"")
+        self._storage.fsync(segment.name)
+
+    def read(
+        self, offset: Offset, max_bytes: int, end_offset: Offset, at_least_one: bool
+    ) -> Slice:
+        """Return whole batches, across segments; see `ReadableLog.read`."""
+        batches: list[Batch] = []
+        size = 0
+        for segment in self.items[self.index_of(offset) :]:
+            more = segment.read(offset, max_bytes - size, end_offset, at_least_one and not size)
+            batches += more.batches
+            size += more.size
+            if not segment.size or segment.next_offset <= offset:
+                continue  # compaction removed its last offsets: go on with the next segment
+            if not more.batches or more.batches[-1].next_offset != segment.next_offset:
+                break
+        return Slice(batches, size)
+
+    def end_of_segment(self, offset: Offset) -> Offset:
+        """Return the end offset of the segment with the first batch that ends after `offset`."""
+        for segment in self.items[self.index_of(offset) :]:
+            if segment.next_offset > offset:
+                return segment.next_offset
+        return self.active.next_offset
+
+    def distance(self, offset: Offset, end_offset: Offset) -> int | None:
+        """Return the bytes between two offsets; None if they are in different segments."""
+        index = self.index_of(offset)
+        if self.index_of(end_offset) != index:
+            return None
+        segment = self.items[index]
+        return segment.position_of(end_offset) - segment.position_of(offset)
+
+    def point_before(self, offset: Offset) -> RecoveryPoint | None:
+        """Return the last recovery point up to `offset`, or None."""
+        return None
+
+    def truncate_to(self, offset: Offset) -> Offset:
+        """Remove the batches that reach `offset` or follow it; return the new end offset.
+
+        The first segment stays, even if it becomes empty.
+        """
+        index = self.index_of(offset)
+        self._forget_points(
+            offset
+        )  # first: a point beyond the end of a log is a sign of damage
+        while len(self.items) > index + 1:
+            self._delete(self.items.pop())
+            self._base_offsets.pop()
+        self.active = active = self.items[-1]
+        active.truncate_to(offset)
+        self._forget_points(active.next_offset)
+        self._storage.truncate(active.name, active.size)
+        return active.next_offset
+
+    def _forget_points(self, end_offset: Offset) -> None:
+        """Delete the recovery points that are beyond the end of the log."""
+
+    def drop_first(self, count: int) -> None:
+        """Delete the `count` oldest segments."""
+        for segment in self.items[:count]:
+            self._delete(segment)
+        del self.items[:count], self._base_offsets[:count]
+
+    def allow_gaps(self, gaps_below: Offset, epochs: EpochCache) -> None:
+        """Store durably the offset below which gaps are legitimate, and the epochs up to there."""
+        entries = [entry for entry in epochs.entries if entry[1] < gaps_below]
+        # A follower stores the offset first, and copies the epochs below it afterwards.
+        if gaps_below == self.gaps_below and entries == list(self.stored_epochs):
+            return
+        self.gaps_below, self.stored_epochs = gaps_below, entries
+        write_compacted(self._storage, self._log_name, gaps_below, self.stored_epochs)
+
+    def replace(self, first: int, count: int, batches: Iterable[Batch]) -> None:
+        """Replace `count` closed segments, from index `first` on, by one that has `batches`.
+
+        The rename of its file is the decisive step: `load_segments` then ignores the old files.
+        """
+        old = self.items[first : first + count]
+        segment = self._new_segment(old[0].base_offset)
+        segment.written_ms = max(each.latest_ms for each in old)
+        replacement = segment.name + REPLACEMENT_SUFFIX
+        self._storage.delete(replacement)  # left by an interrupted run
+        self._storage.append(replacement, b"")
+        for batch in batches:
+            self._storage.append(replacement, batch.view)
+            segment.append(batch)
+        self._storage.fsync(replacement)
+        for name in segment.files[:-1]:
+            self._storage.delete(name)  # they belong to the old segment
+        self._storage.rename(replacement, segment.name)
+        self.items[first : first + count] = [segment]
+        self._base_offsets[first : first + count] = [segment.base_offset]
+        old[0].close()
+        for each in old[1:]:
+            self._delete(each)
+
+    def restart_at(self, base_offset: Offset) -> None:
+        """Delete all segments and start one at `base_offset`."""
+        self.drop_first(len(self.items))
+        self.add(base_offset)
+
+    def close(self) -> None:
+        """Release the memory of all segments."""
+        for segment in self.items:
+            segment.close()
+
+    def flush(self, from_offset: Offset) -> None:
+        """Make durable the segment that contains `from_offset`, and all later ones."""
+        for segment in self.items[self.index_of(from_offset) :]:
+            self._storage.fsync(segment.name)
+
+    @property
+    def is_point_due(self) -> bool:
+        """True if a new recovery point would save enough reading; False for a log in memory."""
+        return False
+
+    @property
+    def bytes_to_next_point(self) -> int:
+        """The number of bytes to append until the log needs another recovery point."""
+        return _NEVER
+
+    def save_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
+        """Write a recovery point at the log end offset; the caller has flushed the log."""
+
+    def save_indexes(self, index: int, producers: ProducerStates) -> None:
+        """Write the indexes of one segment durably; no effect for a log in memory."""
+
+    def _delete(self, segment: Segment) -> None:
+        """Delete the files of a segment that leaves the log."""
+        segment.close()
+        for name in segment.files:
+            self._storage.delete(name)

@@ -1,0 +1,218 @@
+"""The storage interface for logs, and its implementation in memory.
+
+A storage is a flat set of named files that only grow at their end. Written data survives a
+crash of the process, durable data also a power loss; tests can drop the difference. Names look
+like paths: `<topic>-<partition>/<file>`. Counterpart:
+org.apache.kafka.common.record.FileRecords.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Callable
+from typing import Protocol, TypeAlias
+
+from minikafka.core.base.errors import BrokerBug
+
+__all__ = ["Buffer", "MemoryStorage", "Storage"]
+
+Buffer: TypeAlias = bytes | bytearray | memoryview
+
+
+class Storage(Protocol):
+    """Named byte files. Positions and sizes are in bytes; a missing file has size 0."""
+
+    def append(self, name: str, data: Buffer) -> int:
+        """Append `data` to the file, created if missing; return the position where it starts."""
+        ...
+
+    def read(self, name: str, position: int, size: int) -> list[memoryview]:
+        """Return up to `size` bytes from `position` on, in pieces; fewer at the file's end."""
+        ...
+
+    def size(self, name: str) -> int:
+        """Return the size of the file, whether durable or not."""
+        ...
+
+    def fsync(self, name: str) -> None:
+        """Make the file and everything written to it durable."""
+        ...
+
+    def truncate(self, name: str, size: int) -> None:
+        """Keep the first `size` bytes of the file; durable at once."""
+        ...
+
+    def rename(self, old: str, new: str) -> None:
+        """Rename the file, replacing any file with the new name; durable at once."""
+        ...
+
+    def delete(self, name: str) -> None:
+        """Delete the file if it exists; durable at once."""
+        ...
+
+    def list(self, prefix: str) -> list[str]:
+        """Return the names of the files that start with `prefix`, sorted."""
+        ...
+
+
+class _File:
+    """Appended pieces in order. Invariant: `starts[i]` is the position of `pieces[i]`."""
+
+    __slots__ = ("durable_size", "pieces", "size", "starts")
+
+    def __init__(self) -> None:
+        self.pieces: list[memoryview] = []
+        self.starts: list[int] = []
+        self.size = 0
+        self.durable_size = -1  # -1: a power loss would remove the file itself
+
+    def copy(self) -> _File:
+        """Return a file with the same content, which shares the appended buffers."""
+        other = _File()
+        other.pieces, other.starts = self.pieces.copy(), self.starts.copy()
+        other.size, other.durable_size = self.size, self.durable_size
+        return other
+
+    def cut(self, size: int) -> None:
+        """Keep the first `size` bytes."""
+        count = bisect_right(self.starts, size)
+        del self.pieces[count:]
+        del self.starts[count:]
+        if count:
+            kept = size - self.starts[-1]
+            if kept:
+                self.pieces[-1] = self.pieces[-1][:kept]
+            else:
+                del self.pieces[-1], self.starts[-1]
+        self.size = size
+        self.durable_size = min(self.durable_size, size)
+
+
+class MemoryStorage:
+    """A storage in memory. It does not copy appended buffers: do not change them afterwards.
+
+    Attributes:
+        size_bytes: of all files.
+    """
+
+    __slots__ = ("_directories", "_files", "size_bytes")
+
+    def __init__(self) -> None:
+        self._files: dict[str, _File] = {}
+        # File names by directory: a broker with thousands of partitions lists one at a time.
+        self._directories: dict[str, dict[str, None]] = {}
+        self.size_bytes = 0
+
+    def copy_files(self, source: MemoryStorage) -> None:
+        """Add all files of `source`. Later changes of one storage do not affect the other.
+
+        The storages share the appended buffers, so the cost depends on their number, not their size.
+        """
+        for name, file in source._files.items():
+            self._add(name, file.copy())
+
+    def append(self, name: str, data: Buffer) -> int:
+        """Keep a reference to `data`; see `Storage`."""
+        file = self._files.get(name)
+        if file is None:
+            file = self._add(name, _File())
+        position = file.size
+        size = len(data)
+        if size:
+            file.pieces.append(data if type(data) is memoryview else memoryview(data))
+            file.starts.append(position)
+            file.size = position + size
+            self.size_bytes += size
+        return position
+
+    def read(self, name: str, position: int, size: int) -> list[memoryview]:
+        """Return views of the appended buffers; see `Storage`."""
+        file = self._files.get(name)
+        if file is None or position >= file.size or size <= 0:
+            return []
+        end = min(position + size, file.size)
+        pieces: list[memoryview] = []
+        for index in range(bisect_right(file.starts, position) - 1, len(file.pieces)):
+            start = file.starts[index]
+            if start >= end:
+                break
+            piece = file.pieces[index]
+            pieces.append(piece[max(0, position - start) : end - start])
+        return pieces
+
+    def size(self, name: str) -> int:
+        """Return the written size; see `Storage`."""
+        file = self._files.get(name)
+        return 0 if file is None else file.size
+
+    def durable_size(self, name: str) -> int:
+        """Return how many bytes of the file would survive a power loss."""
+        file = self._files.get(name)
+        return 0 if file is None else max(file.durable_size, 0)
+
+    def fsync(self, name: str) -> None:
+        """Mark everything written to the file as durable; see `Storage`."""
+        file = self._files.get(name)
+        if file is None:
+            raise BrokerBug(f"cannot fsync {name}: it does not exist")
+        file.durable_size = file.size
+
+    def truncate(self, name: str, size: int) -> None:
+        """Drop everything after the first `size` bytes; see `Storage`."""
+        file = self._files.get(name)
+        if file is None or not 0 <= size <= file.size:
+            raise BrokerBug(f"cannot truncate {name} to {size} bytes: it has {self.size(name)}")
+        self.size_bytes -= file.size - size
+        file.cut(size)
+
+    def rename(self, old: str, new: str) -> None:
+        """Rename the file; see `Storage`."""
+        file = self._files.get(old)
+        if file is None:
+            raise BrokerBug(f"cannot rename {old}: it does not exist")
+        self.delete(old)
+        self.delete(new)
+        self._add(new, file)
+
+    def delete(self, name: str) -> None:
+        """Delete the file; see `Storage`."""
+        file = self._files.pop(name, None)
+        if file is not None:
+            self.size_bytes -= file.size
+            directory = _directory(name)
+            names = self._directories[directory]
+            del names[name]
+            if not names:
+                del self._directories[directory]
+
+    def list(self, prefix: str) -> list[str]:
+        """Return sorted names; fast for a whole directory, a prefix that ends with `/`."""
+        names = self._directories.get(prefix, {}) if prefix.endswith("/") else self._files
+        return sorted(name for name in names if name.startswith(prefix))
+
+    def lose_unflushed(self, kept: Callable[[int], int] = lambda lost: 0) -> None:
+        """Simulate a power loss: drop all data and files that were never fsynced.
+
+        Args:
+            kept: takes the number of bytes of a file that are not durable, and returns how many
+                of them survive anyway; called for each file, ordered by name.
+        """
+        for name, file in sorted(self._files.items()):
+            durable = max(file.durable_size, 0)
+            survives = durable + min(kept(file.size - durable), file.size - durable)
+            if file.durable_size < 0 and not survives:
+                self.delete(name)
+            else:
+                self.size_bytes -= file.size - survives
+                file.cut(survives)
+                file.durable_size = survives
+
+    def _add(self, name: str, file: _File) -> _File:
+        self._files[name] = file
+        self.size_bytes += file.size
+        self._directories.setdefault(_directory(name), {})[name] = None
+        return file
+
+
+def _directory(name: str) -> str:
+    return name[: name.rfind("/") + 1]

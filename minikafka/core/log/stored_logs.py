@@ -1,0 +1,153 @@
+"""The logs on a broker's disk, read before the broker registers with the controller.
+
+A broker that shut down cleanly keeps its place in ISRs, because it has lost no records. So the
+broker looks for damage before it registers, and a replica with all records leads if there is one.
+DIVERGENCE(damaged-log): Kafka cuts a damaged log, and does not notice a missing file.
+
+A broker with partitions and without its metadata log does not start: it would be an empty
+cluster. Counterpart: LogManager.loadLogs.
+
+Rules of this file
+    durable-loss-is-unclean: If durable data of any partition is gone, the shutdown counts as
+        unclean, and the broker leaves every ISR and ELR (KIP-966).
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Collection, Mapping
+
+from minikafka.core.base.ids import METADATA_PARTITION, TopicId
+from minikafka.core.log.checkpoint import DAMAGED_METADATA, METADATA_FIX, DamagedFile
+from minikafka.core.log.clean_shutdown import (
+    UNKNOWN_EPOCH,
+    LogExtent,
+    forget_clean_shutdown,
+    read_clean_shutdown,
+)
+from minikafka.core.log.damage.own_files import log_names
+from minikafka.core.log.directory import claimed_by, is_same_topic
+from minikafka.core.log.log_memory import LogMemory
+from minikafka.core.log.missing_records import mark_missing_records
+from minikafka.core.log.recovery import read_log_start
+from minikafka.core.log.saved_log import SavedStorage
+from minikafka.core.log.segments import Segments
+from minikafka.core.log.storage import Storage
+
+__all__ = ["StoredLogs"]
+
+logger = logging.getLogger(__name__)
+
+_METADATA_LOG = str(METADATA_PARTITION)
+_SNAPSHOT_SUFFIX = ".checkpoint"
+
+
+class StoredLogs:
+    """All logs on the disk, each until its partition opens it.
+
+    Args:
+        memory: bounds the records in memory; None keeps all of them there.
+
+    Attributes:
+        previous_broker_epoch: the broker epoch of the last shutdown; -1 if it was unclean, or if
+            durable data is gone since then.
+
+    Raises:
+        DamagedFile: the broker must not start.
+    """
+
+    def __init__(self, storage: Storage, memory: LogMemory | None = None) -> None:
+        self._segments: dict[str, Segments] = {}
+        self._topic_ids: dict[str, TopicId | None] = {}
+        shutdown = read_clean_shutdown(storage)
+        known: Mapping[str, LogExtent] = {} if shutdown is None else shutdown.logs
+        names = set(log_names(storage))
+        if isinstance(storage, SavedStorage):
+            names -= storage.logs.keys()
+            known = {name: extent for name, extent in known.items() if name in names}
+        is_whole = _METADATA_LOG in names or not storage.list(f"{DAMAGED_METADATA}/")
+        if is_whole:
+            self._check_metadata(storage, known.get(_METADATA_LOG), names)
+        for name in sorted((names | known.keys()) - {_METADATA_LOG}):
+            if not self._load(storage, name, memory, known.get(name)):
+                is_whole = False
+        forget_clean_shutdown(storage)
+        self.previous_broker_epoch = (
+            shutdown.broker_epoch if shutdown is not None and is_whole else UNKNOWN_EPOCH
+        )
+
+    def _load(
+        self, storage: Storage, name: str, memory: LogMemory | None, known: LogExtent | None
+    ) -> bool:
+        """Load one log; return False if it has lost data."""
+        from minikafka.core.log.checking.mended_start import (
+            MendedStart,  # a new broker has no logs
+        )
+
+        claimed_by(storage, name)  # refuses the start before any file changes
+        start = MendedStart(storage, name, memory, known)
+        segments = self._segments[name] = start.segments
+        self._topic_ids[name] = claimed_by(storage, name)
+        if known is not None:
+            segments.committed_below = known.high_watermark
+        changed = "" if start.is_mended else _change(known, segments)
+        if changed and known is not None and not _lacks_only_its_end(known, segments):
+            mark_missing_records(storage, name, changed)
+        if changed and not segments.lost:
+            logger.warning(
+                "%s %s. This broker copies the records from other replicas if these have them.",
+                name,
+                changed,
+            )
+        return not (start.is_mended or segments.lost or changed)
+
+    def take(self, name: str, topic_id: TopicId) -> Segments | None:
+        """Return the segments of a log once; None if it was not on the disk or of another topic."""
+        found = self._segments.pop(name, None)
+        return found if is_same_topic(self._topic_ids.get(name), topic_id) else None
+
+    def _check_metadata(
+        self, storage: Storage, known: LogExtent | None, names: Collection[str]
+    ) -> None:
+        """Refuse to start without the metadata that this broker had."""
+        read_log_start(storage, _METADATA_LOG)
+        segments = Segments(storage, _METADATA_LOG, repair=False)
+        lost = segments.lost[0] if segments.lost else None
+        if lost is not None and (known is not None or not lost.is_torn):
+            raise DamagedFile(lost.file, f"is damaged at byte {lost.position}", METADATA_FIX)
+        changed = _change(known, segments)
+        if changed:
+            raise DamagedFile(_METADATA_LOG, changed, METADATA_FIX)
+        has_snapshot = any(
+            name.endswith(_SNAPSHOT_SUFFIX) for name in storage.list(f"{_METADATA_LOG}/")
+        )
+        others = [name for name in names if name != _METADATA_LOG]
+        is_copying = bool(storage.list(f"{DAMAGED_METADATA}/"))
+        if others and not segments.size_bytes and not has_snapshot and not is_copying:
+            reason = f"has no records, but the directory has {len(others)} partitions"
+            raise DamagedFile(_METADATA_LOG, reason, METADATA_FIX)
+        segments.repair()
+        self._segments[_METADATA_LOG] = segments
+
+
+def _change(known: LogExtent | None, segments: Segments) -> str:
+    """Describe how a log has changed since the last clean shutdown; "" if it has not."""
+    if known is None:
+        return ""
+    end = segments.active.next_offset if segments else 0
+    if known.log_end_offset != end:
+        return f"ended at offset {known.log_end_offset}, and now at {end}"
+    last = segments.last_header
+    if (known.size, known.checksum) != (segments.size_bytes, 0 if last is None else last.crc):
+        return f"had {known.size} bytes, and has {segments.size_bytes} others now"
+    return ""
+
+
+def _lacks_only_its_end(known: LogExtent, segments: Segments) -> bool:
+    """Return True if a fetch from the end of a changed log restores it.
+
+    A missing file of a compacted log looks like a gap that compaction has left.
+    """
+    if not segments:
+        return True
+    return segments.active.next_offset < known.log_end_offset and not segments.gaps_below

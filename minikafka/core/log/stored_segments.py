@@ -1,0 +1,134 @@
+"""The segments of a log whose older records are only in its files.
+
+They have indexes, and recovery points from which a start reads the log. Counterparts: LocalLog,
+LogSegments, ProducerStateManager.takeSnapshot.
+"""
+
+from __future__ import annotations
+
+from minikafka.core.base.ids import Offset
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.log.log_memory import LogMemory
+from minikafka.core.log.producer_state import ProducerStates
+from minikafka.core.log.recovery_point import (
+    RecoveryPoint,
+    delete_orphans,
+    delete_points,
+    latest_point,
+    write_aborted,
+    write_point,
+)
+from minikafka.core.log.segment import Segment
+from minikafka.core.log.segments import Segments
+from minikafka.core.log.storage import Storage
+from minikafka.core.log.stored_segment import StoredSegment
+
+__all__ = ["StoredSegments"]
+
+_LITTLE_PART = 32
+
+
+class StoredSegments(Segments):
+    """Segments that keep only their newest batches in memory.
+
+    Args:
+        memory: bounds the batches in memory.
+    """
+
+    __slots__ = ("_memory", "_point_epochs", "_unread")
+
+    # _unread: offset of the newest recovery point, and the size of its segment there.
+
+    def __init__(
+        self, storage: Storage, log_name: str, memory: LogMemory, *, repair: bool = True
+    ) -> None:
+        self._memory = memory
+        self._unread = (0, 0)
+        super().__init__(storage, log_name, repair=repair)
+
+    def _load(self) -> None:
+        self.point = latest_point(self._storage, self._log_name)
+        self._point_epochs = EpochCache(() if self.point is None else self.point.epochs)
+        super()._load()
+        end = self.items[-1].next_offset if self.items else 0
+        if self.point is not None and self.point.offset > end:
+            self.point = latest_point(self._storage, self._log_name, end)
+        if self.point is not None:
+            offset = self.point.offset
+            self._unread = offset, self.items[self.index_of(offset)].position_of(offset)
+
+    def repair(self) -> None:
+        """Remove the parts of the files that `lost` names, and indexes and points without records."""
+        super().repair()
+        end = self.items[-1].next_offset if self.items else 0
+        delete_points(self._storage, self._log_name, end + 1)
+        delete_orphans(self._storage, self._log_name, self._base_offsets)
+
+    def _reopened_segment(self, base_offset: Offset) -> Segment:
+        segment = self._new_segment(base_offset)
+        if self.point is not None:
+            segment.has_gaps = base_offset < self.gaps_below
+            if base_offset < self.point.offset:
+                segment.reopen(self.point.offset, self._point_epochs)
+        return segment
+
+    def _new_segment(self, base_offset: Offset) -> StoredSegment:
+        return StoredSegment(self._log_name, base_offset, self._storage, self._memory)
+
+    def point_before(self, offset: Offset) -> RecoveryPoint | None:
+        """Return the last recovery point up to `offset`, or None."""
+        return latest_point(self._storage, self._log_name, offset)
+
+    def _forget_points(self, end_offset: Offset) -> None:
+        delete_points(self._storage, self._log_name, end_offset + 1)
+        self._unread = min(self._unread, (end_offset, 0))
+
+    def drop_first(self, count: int) -> None:
+        """Delete the `count` oldest segments, and the recovery points in them."""
+        super().drop_first(count)
+        if count and self.items:
+            delete_points(self._storage, self._log_name, 0, self.items[0].base_offset - 1)
+
+    def restart_at(self, base_offset: Offset) -> None:
+        """Delete all segments and start one at `base_offset`."""
+        delete_points(self._storage, self._log_name, 0)
+        self._unread = (base_offset, 0)
+        super().restart_at(base_offset)
+
+    @property
+    def is_point_due(self) -> bool:
+        """True if a new recovery point would save the next start enough reading."""
+        return self._unread_bytes > self._memory.unread_bytes_max // _LITTLE_PART
+
+    @property
+    def bytes_to_next_point(self) -> int:
+        """The number of bytes to append until the log needs another recovery point."""
+        return max(0, self._memory.unread_bytes_max - self._unread_bytes)
+
+    @property
+    def _unread_bytes(self) -> int:
+        """How many bytes of the log a start would have to read."""
+        offset, size = self._unread
+        index = self.index_of(offset)
+        if self._base_offsets[index] == offset:
+            size = 0  # the segment is new
+        return sum(segment.size for segment in self.items[index:]) - size
+
+    def save_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
+        """Write a recovery point at the log end offset; the caller has flushed the log."""
+        offset, last = self.active.next_offset, self._unread[0]
+        for index in range(self.index_of(last), len(self.items)):
+            self.save_indexes(index, producers)
+        write_point(self._storage, self._log_name, offset, epochs.entries, producers)
+        if last not in self._base_offsets and last < offset:
+            delete_points(self._storage, self._log_name, last, last)
+        self._unread = offset, self.active.size
+
+    def save_indexes(self, index: int, producers: ProducerStates) -> None:
+        """Write the indexes of one segment durably."""
+        segment = self.items[index]
+        segment.save_indexes(is_closed=segment is not self.active)
+        start, end = segment.base_offset, segment.next_offset
+        aborted = producers.transactions.aborted
+        mine = [each for each in aborted if start <= each.last_offset < end]
+        write_aborted(self._storage, self._log_name, start, mine)

@@ -1,0 +1,132 @@
+"""The replicas of a partition during a reassignment.
+
+During a reassignment `replicas` has the target replicas first, then those to remove. `adding`
+and `removing` list the replicas that are added and removed, in ascending order. Counterpart:
+PartitionReassignmentReplicas, PartitionReassignmentRevert; KIP-455.
+
+Rules of this file
+    reassignment-ends-in-isr: A reassignment ends when all target replicas are in the ISR.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import PartitionImage
+
+__all__ = [
+    "Assignment",
+    "bad_assignment",
+    "check_replicas",
+    "reassigned",
+    "reverted",
+    "settled",
+]
+
+
+class Assignment(Struct, frozen=True):
+    """The replicas of a partition, with those that a reassignment adds and removes.
+
+    Invariant: `adding` and `removing` are parts of `replicas`, and empty without a
+    reassignment.
+    """
+
+    replicas: tuple[BrokerId, ...]
+    adding: tuple[BrokerId, ...] = ()
+    removing: tuple[BrokerId, ...] = ()
+
+    @classmethod
+    def of(cls, partition: PartitionImage) -> Assignment:
+        """Return the current assignment of a partition."""
+        return cls(partition.replicas, partition.adding, partition.removing)
+
+    @property
+    def in_progress(self) -> bool:
+        """True during a reassignment."""
+        return bool(self.adding or self.removing)
+
+
+def reassigned(partition: PartitionImage, target: tuple[BrokerId, ...]) -> Assignment:
+    """Return the assignment with which a reassignment of `partition` to `target` begins.
+
+    If another reassignment is ongoing, all its replicas count as current ones. As in Kafka, if
+    the new target adds or removes no replicas, the previous `adding` or `removing` stays.
+    """
+    removing = tuple(sorted(each for each in partition.replicas if each not in target))
+    adding = tuple(sorted(each for each in target if each not in partition.replicas))
+    return Assignment(
+        (*target, *removing), adding or partition.adding, removing or partition.removing
+    )
+
+
+def settled(
+    partition: PartitionImage, assignment: Assignment | None, isr: tuple[BrokerId, ...]
+) -> tuple[PartitionImage, tuple[BrokerId, ...]]:
+    """Return `partition` with its next replicas, and the ISR that belongs to them.
+
+    Every partition change calls this, so that the record that adds the last target replica to
+    the ISR also ends the reassignment. Until all target replicas are in sync, the old replicas
+    stay, even if they are not alive (KAFKA-15665).
+
+    Args:
+        partition: its current state; only the replicas differ in the result.
+        assignment: a new assignment; None keeps the current one.
+        isr: the requested ISR.
+    """
+    wanted = Assignment.of(partition) if assignment is None else assignment
+    if wanted.in_progress:
+        targets = tuple(each for each in wanted.replicas if each not in wanted.removing)
+        left = tuple(each for each in isr if each not in wanted.removing)
+        if targets and left and all(each in left for each in targets):
+            wanted, isr = Assignment(targets), left
+    target = replace(
+        partition, replicas=wanted.replicas, adding=wanted.adding, removing=wanted.removing
+    )
+    return target, isr
+
+
+def reverted(partition: PartitionImage) -> tuple[Assignment, tuple[BrokerId, ...], bool]:
+    """Return the assignment and the ISR after a cancelled reassignment; True if that is unclean.
+
+    Added replicas are removed, and replicas that were to be removed stay. It is unclean if only
+    added replicas are in sync: the first remaining replica then becomes the ISR.
+    """
+    replicas = tuple(each for each in partition.replicas if each not in partition.adding)
+    isr = tuple(each for each in partition.isr if each not in partition.adding)
+    if isr:
+        return Assignment(replicas), isr, False
+    if not replicas:
+        raise bad_assignment(
+            "Invalid replica assignment: addingReplicas contains all replicas."
+        )
+    return Assignment(replicas), replicas[:1], True
+
+
+def check_replicas(image: MetadataImage, replicas: Sequence[BrokerId]) -> None:
+    """Raise KafkaError INVALID_REPLICA_ASSIGNMENT unless these are distinct registered brokers."""
+    if not replicas:
+        raise bad_assignment("The manual partition assignment includes an empty replica list.")
+    previous: BrokerId | None = None
+    for broker_id in sorted(replicas):
+        if broker_id not in image.brokers:
+            raise bad_assignment(
+                f"The manual partition assignment includes broker {broker_id}, but no such "
+                "broker is registered."
+            )
+        if broker_id == previous:
+            raise bad_assignment(
+                f"The manual partition assignment includes the broker {broker_id} more than "
+                "once."
+            )
+        previous = broker_id
+
+
+def bad_assignment(message: str) -> KafkaError:
+    """Return an INVALID_REPLICA_ASSIGNMENT error."""
+    return KafkaError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message)

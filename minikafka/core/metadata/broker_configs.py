@@ -1,0 +1,166 @@
+"""Checks changes of the dynamic configs of one broker, or of the defaults of all brokers.
+
+The broker that receives a request checks the change against its own present config; the controller
+has no part in that. Messages are Kafka's own. Counterparts: kafka.server.ConfigAdminManager,
+org.apache.kafka.server.config.DynamicBrokerConfig; KIP-226.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+
+from minikafka.core.base.config import (
+    BROKER_KEYS,
+    BrokerConfig,
+    ConfigError,
+    ConfigType,
+    UpdateMode,
+)
+from minikafka.core.base.config_brokers import DYNAMIC_KEYS
+from minikafka.core.base.config_dynamic import check_reconfiguration
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.metadata.controller_commands import ConfigOp, ConfigResource, OpType
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import BROKER_RESOURCE
+
+__all__ = ["change_list", "check_broker_change"]
+
+_OF_LISTENER = re.compile(r"listener\.name\.[^.]*\.(.*)")
+_CLUSTER_WIDE = ("max.connections", "max.connection.creation.rate", "num.network.threads")
+_STORES = ("ssl.key.", "ssl.keystore.", "ssl.truststore.")
+
+
+def check_broker_change(
+    image: MetadataImage, resource: ConfigResource, receiver: BrokerId | None, *, replaces: bool
+) -> None:
+    """Check that the broker `resource.name`, or all brokers if it is "", can change this way.
+
+    Args:
+        image: of the node that checks.
+        resource: the changes; their names are different.
+        receiver: the broker that received the client's request; None on the controller.
+        replaces: the configs that are set now and not in `resource` are removed.
+
+    Raises:
+        KafkaError: INVALID_REQUEST, or INVALID_CONFIG for an operation on a config that is no list.
+    """
+    if resource.name:
+        _check_name(resource.name, receiver)
+    for op in resource.ops:
+        _check_operation(op)
+    present = {} if replaces else image.configs.get((BROKER_RESOURCE, resource.name), {})
+    wanted = _after(present, resource.ops)
+    _check_names(wanted)
+    try:
+        for name, text in wanted.items():
+            plain = _OF_LISTENER.sub(r"\1", name)
+            key = BROKER_KEYS.get(plain) or DYNAMIC_KEYS.get(plain)
+            if key is not None:
+                key.parse(text, exact=name != "config.providers")
+        if not resource.name:
+            _refuse(
+                "Cannot update these configs at default cluster level, broker id must be "
+                "specified",
+                [name for name in wanted if _is_per_broker(name)],
+            )
+        after = _config_with(image, resource.name, wanted)
+        if receiver is not None:
+            check_reconfiguration(image.broker_config(), after)
+    except ConfigError as error:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, str(error)) from error
+
+
+def _check_name(name: str, receiver: BrokerId | None) -> None:
+    try:
+        broker_id = int(name)
+    except ValueError:
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST, f"Node id must be an integer, but it is: {name}"
+        ) from None
+    if receiver is not None and broker_id != receiver:
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST,
+            f"Unexpected broker id, expected {receiver}, but received {name}",
+        )
+
+
+def _check_operation(op: ConfigOp) -> None:
+    if op.op not in OpType.__members__.values():
+        raise KafkaError(ErrorCode.INVALID_REQUEST, f"Unknown operations type {op.op}")
+    if op.op in (OpType.SET, OpType.DELETE):
+        return
+    key = BROKER_KEYS.get(op.name)
+    if key is None:
+        raise KafkaError(ErrorCode.INVALID_CONFIG, f"Unknown config name: {op.name}")
+    if key.type is not ConfigType.LIST:
+        word = OpType(op.op).name.lower()
+        raise KafkaError(
+            ErrorCode.INVALID_CONFIG,
+            f"Config value {word} is not allowed for config key: {op.name}",
+        )
+
+
+def _after(present: Mapping[str, str], ops: Iterable[ConfigOp]) -> dict[str, str]:
+    """Return the configs of the resource after `ops`."""
+    wanted = dict(present)
+    for op in ops:
+        if op.op == OpType.DELETE:
+            wanted.pop(op.name, None)
+        elif op.value is not None:
+            text = op.value
+            if op.op != OpType.SET:
+                before = wanted.get(op.name, BROKER_KEYS[op.name].default or "")
+                text = change_list(before, op)
+            wanted[op.name] = text
+    return wanted
+
+
+def change_list(before: str, op: ConfigOp) -> str:
+    """Return the text of a list after its items were appended or subtracted."""
+    parts = [part for part in before.split(",") if part]
+    for item in (op.value or "").split(","):
+        if op.op == OpType.APPEND and item not in parts:
+            parts.append(item)
+        elif op.op == OpType.SUBTRACT and item in parts:
+            parts.remove(item)
+    return ",".join(parts)
+
+
+def _check_names(wanted: Mapping[str, str]) -> None:
+    """Check that these configs can change while brokers run."""
+    fixed = [
+        name
+        for name in wanted
+        if name in BROKER_KEYS and BROKER_KEYS[name].mode is UpdateMode.READ_ONLY
+    ]
+    _refuse("Cannot update these configs dynamically", fixed)
+    _refuse(
+        "These security configs can be dynamically updated only per-listener using the listener "
+        "prefix",
+        [name for name in wanted if name.startswith(_STORES)],
+    )
+
+
+def _is_per_broker(name: str) -> bool:
+    of_listener = _OF_LISTENER.fullmatch(name)
+    if of_listener is not None:
+        return of_listener[1] not in _CLUSTER_WIDE
+    return name in BROKER_KEYS and BROKER_KEYS[name].mode is UpdateMode.PER_BROKER
+
+
+def _refuse(reason: str, names: list[str]) -> None:
+    if names:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, f"{reason}: [{', '.join(names)}]")
+
+
+def _config_with(image: MetadataImage, name: str, wanted: Mapping[str, str]) -> BrokerConfig:
+    """Return this broker's config as it would be if the resource had the configs `wanted`."""
+    config = image.static_config
+    own = image.configs.get((BROKER_RESOURCE, str(config.node_id)), {})
+    default = image.configs.get((BROKER_RESOURCE, ""), {})
+    layers = {**default, **wanted} if name else {**wanted, **own}
+    return config.with_overrides(
+        {each: text for each, text in layers.items() if each in BROKER_KEYS}
+    )

@@ -1,0 +1,337 @@
+"""Validates changes of dynamic configs, and returns their records.
+
+`broker_configs` has the checks for brokers. Counterpart: kafka.server.ConfigAdminManager,
+ControllerConfigurationValidator, org.apache.kafka.controller.ConfigurationControlManager;
+KIP-339.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from minikafka.core.base.config import (
+    BROKER_KEYS,
+    TOPIC_KEYS,
+    BrokerConfig,
+    ConfigError,
+    ConfigType,
+    LogConfig,
+)
+from minikafka.core.base.config_groups import check_group_config
+from minikafka.core.base.config_releases import topic_keys
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.metadata.controller_commands import (
+    AlterConfigs,
+    ConfigOp,
+    ConfigResource,
+    OpType,
+    ResourceResult,
+)
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import (
+    BROKER_LOGGER_RESOURCE,
+    BROKER_RESOURCE,
+    CLIENT_METRICS_RESOURCE,
+    GROUP_RESOURCE,
+    TOPIC_RESOURCE,
+)
+from minikafka.core.metadata.metadata_records import ConfigChanged, MetadataRecord
+from minikafka.core.metadata.names import check_topic_name
+
+__all__ = [
+    "ConfigRefusal",
+    "alter_configs",
+    "bootstrap_configs",
+    "check_topic_configs",
+    "elr_configs",
+    "preprocess",
+]
+
+_MIN_ISR = "min.insync.replicas"
+_KINDS = (TOPIC_RESOURCE, BROKER_RESOURCE, CLIENT_METRICS_RESOURCE, GROUP_RESOURCE)
+# As in Kafka, the items of a list can be appended and subtracted in these resources only.
+_LISTS = {TOPIC_RESOURCE: TOPIC_KEYS, BROKER_RESOURCE: BROKER_KEYS}
+
+
+class ConfigRefusal(NamedTuple):
+    """The error of one resource."""
+
+    error: ErrorCode
+    message: str | None
+
+
+def check_topic_configs(broker: BrokerConfig, overrides: Mapping[str, str]) -> LogConfig:
+    """Return the config of a topic with these overrides.
+
+    Raises:
+        KafkaError: INVALID_CONFIG for an unknown name, an invalid value, or contradictory
+            values.
+    """
+    keys = topic_keys(broker.release)
+    for name in overrides:
+        if name not in keys:
+            raise KafkaError(ErrorCode.INVALID_CONFIG, f"Unknown topic config name: {name}")
+    try:
+        config = LogConfig.resolve(broker, overrides)
+    except ConfigError as error:
+        raise KafkaError(ErrorCode.INVALID_CONFIG, str(error)) from error
+    if config.min_compaction_lag_ms > config.max_compaction_lag_ms:
+        raise KafkaError(
+            ErrorCode.INVALID_CONFIG,
+            f"conflict topic config setting min.compaction.lag.ms "
+            f"({config.min_compaction_lag_ms}) > max.compaction.lag.ms "
+            f"({config.max_compaction_lag_ms})",
+        )
+    if config.remote_storage_enable:
+        raise KafkaError(
+            ErrorCode.INVALID_CONFIG,
+            "Tiered Storage functionality is disabled in the broker. "
+            "Topic cannot be configured with remote log storage.",
+        )
+    return config
+
+
+def bootstrap_configs(image: MetadataImage) -> tuple[ConfigChanged, ...]:
+    """Return the dynamic configs that every cluster needs and `image` lacks."""
+    return elr_configs(image) if image.has_elr else ()
+
+
+def elr_configs(image: MetadataImage) -> tuple[ConfigChanged, ...]:
+    """Return the changes with which all brokers use the same min.insync.replicas (KIP-966).
+
+    The value of the controller becomes the default of all brokers, and theirs are removed.
+    """
+    records = []
+    if _MIN_ISR not in image.configs.get((BROKER_RESOURCE, ""), {}):
+        value = image.static_config.text(_MIN_ISR)
+        records.append(ConfigChanged(BROKER_RESOURCE, "", _MIN_ISR, value))
+    records += [
+        ConfigChanged(BROKER_RESOURCE, name, _MIN_ISR, None)
+        for (kind, name), given in sorted(image.configs.items())
+        if kind == BROKER_RESOURCE and name and _MIN_ISR in given
+    ]
+    return tuple(records)
+
+
+def preprocess(
+    image: MetadataImage,
+    resources: Iterable[ConfigResource],
+    receiver: BrokerId | None = None,
+    *,
+    replaces: bool = False,
+    may_change_brokers: bool = True,
+) -> list[ConfigRefusal | None]:
+    """Return the error in the form of each resource's changes, or None.
+
+    The broker that receives the request checks this first, then the controller checks it again.
+
+    Args:
+        image: of the node that checks.
+        resources: in the order of the request.
+        receiver: the broker that received the client's request: a BROKER resource must have its
+            id, or the name "". None on the controller, which does not have the receiver's id.
+        replaces: as in `AlterConfigs`.
+        may_change_brokers: False if the client has no permission to do so.
+    """
+    resources = list(resources)
+    counts: dict[tuple[int, str], int] = {}
+    for resource in resources:
+        key = (resource.resource_type, resource.name)
+        counts[key] = counts.get(key, 0) + 1
+    refusals: list[ConfigRefusal | None] = []
+    for resource in resources:
+        if counts[resource.resource_type, resource.name] > 1:
+            refusals.append(_bad_request("Each resource must appear at most once."))
+            continue
+        try:
+            _check_names(resource)
+            if not may_change_brokers and (
+                resource.resource_type == BROKER_RESOURCE
+                or (resource.resource_type == BROKER_LOGGER_RESOURCE and not replaces)
+            ):
+                raise KafkaError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+            _check_form(image, resource, receiver, replaces)
+        except KafkaError as error:
+            refusals.append(ConfigRefusal(error.code, error.message))
+        else:
+            refusals.append(None)
+    return refusals
+
+
+def alter_configs(
+    image: MetadataImage, command: AlterConfigs
+) -> Decision[tuple[ResourceResult, ...]]:
+    """Decide on config changes; the results have the order of the request.
+
+    Errors in the results: INVALID_REQUEST, INVALID_CONFIG, UNKNOWN_TOPIC_OR_PARTITION,
+    INVALID_TOPIC_EXCEPTION and, as in Kafka, UNKNOWN_SERVER_ERROR for an unknown operation.
+    """
+    records: list[MetadataRecord] = []
+    results = []
+    refusals = preprocess(image, command.resources, replaces=command.replaces)
+    for resource, refusal in zip(command.resources, refusals, strict=True):
+        if refusal is None:
+            try:
+                records += _alter_resource(image, resource, command.replaces)
+            except KafkaError as error:
+                refusal = ConfigRefusal(error.code, error.message)
+        error_code, message = refusal or (ErrorCode.NONE, None)
+        results.append(
+            ResourceResult(resource.resource_type, resource.name, error_code, message)
+        )
+    return Decision(() if command.validate_only else tuple(records), tuple(results))
+
+
+def _alter_resource(
+    image: MetadataImage, resource: ConfigResource, replaces: bool
+) -> list[ConfigChanged]:
+    """Return the records of one resource; raises KafkaError if any change is invalid."""
+    current = image.configs.get((resource.resource_type, resource.name), {})
+    wanted = dict(current)
+    records = []
+    ops = resource.ops
+    if replaces:
+        named = {op.name for op in ops}
+        ops += tuple(
+            ConfigOp(name, OpType.DELETE, None) for name in current if name not in named
+        )
+    for op in ops:
+        value = _new_value(image, resource, op, current.get(op.name))
+        if resource.resource_type == BROKER_RESOURCE and op.name == _MIN_ISR and image.has_elr:
+            _check_min_isr(resource.name, value)
+        # Like Kafka, write unchanged broker configs again: brokers then reload files they name.
+        if value != current.get(op.name) or resource.resource_type == BROKER_RESOURCE:
+            records.append(ConfigChanged(resource.resource_type, resource.name, op.name, value))
+        if value is None:
+            wanted.pop(op.name, None)
+        else:
+            wanted[op.name] = value
+    _check_values(image, resource, wanted)
+    return records
+
+
+def _check_values(
+    image: MetadataImage, resource: ConfigResource, wanted: Mapping[str, str]
+) -> None:
+    """Raise KafkaError unless these configs are valid for the resource."""
+    if resource.resource_type == TOPIC_RESOURCE:
+        if not resource.name:
+            raise KafkaError(
+                ErrorCode.INVALID_REQUEST, "Default topic resources are not allowed."
+            )
+        check_topic_name(resource.name)
+        check_topic_configs(image.broker_config(), wanted)
+        if resource.name not in image.topics:
+            raise KafkaError(
+                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                f"The topic '{resource.name}' does not exist.",
+            )
+    if resource.resource_type == GROUP_RESOURCE:
+        _check_group_configs(image, resource.name, wanted)
+    if resource.resource_type == CLIENT_METRICS_RESOURCE:
+        _check_client_metrics(resource.name, wanted)
+
+
+def _check_group_configs(image: MetadataImage, name: str, wanted: Mapping[str, str]) -> None:
+    """Raise KafkaError unless these configs are valid for a group; the group need not exist."""
+    if not name:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, "Default group resources are not allowed.")
+    try:
+        check_group_config(image.broker_config(), wanted)
+    except ConfigError as error:
+        raise KafkaError(ErrorCode.INVALID_CONFIG, str(error)) from error
+
+
+def _check_client_metrics(name: str, wanted: Mapping[str, str]) -> None:
+    """Raise KafkaError unless these configs are valid for a client metrics subscription."""
+    # Few clusters need the modules that these functions import.
+    from minikafka.core.base.config_client_metrics import (
+        ClientMetricsError,
+        check_client_metrics,
+    )
+
+    try:
+        check_client_metrics(name, wanted)
+    except ClientMetricsError as error:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, str(error)) from error
+    except ConfigError as error:
+        raise KafkaError(ErrorCode.INVALID_CONFIG, str(error)) from error
+
+
+def _check_min_isr(broker: str, value: str | None) -> None:
+    """Keep the invariant of `elr_configs`: all brokers have one value, and it is always set."""
+    if broker:
+        raise KafkaError(
+            ErrorCode.INVALID_CONFIG,
+            f"Broker-level {_MIN_ISR} cannot be altered while ELR is enabled.",
+        )
+    if value is None:
+        raise KafkaError(
+            ErrorCode.INVALID_CONFIG,
+            f"Cluster-level {_MIN_ISR} cannot be removed while ELR is enabled.",
+        )
+
+
+def _new_value(
+    image: MetadataImage, resource: ConfigResource, op: ConfigOp, current: str | None
+) -> str | None:
+    """Return the text after `op`, or None if the config is removed."""
+    if op.op == OpType.DELETE:
+        return None
+    if op.op == OpType.SET:
+        return op.value
+    topic = resource.resource_type == TOPIC_RESOURCE
+    key = _LISTS.get(resource.resource_type, {}).get(op.name)
+    if key is None or key.type is not ConfigType.LIST:
+        raise KafkaError(
+            ErrorCode.INVALID_CONFIG,
+            f"Can't {OpType(op.op).name} to key {op.name} because its type is not LIST.",
+        )
+    if current is None:
+        config = image.static_config
+        current = config.topic_default(op.name) if topic else config.text(op.name)
+    from minikafka.core.metadata.broker_configs import change_list
+
+    return change_list(current or "", op)
+
+
+def _check_names(resource: ConfigResource) -> None:
+    """Raise KafkaError if a config is named twice, or has no new value."""
+    names = [op.name for op in resource.ops]
+    if len(dict.fromkeys(names)) != len(names):
+        raise KafkaError(ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys")
+    nulls = [op.name for op in resource.ops if op.op != OpType.DELETE and op.value is None]
+    if nulls:
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST, f"Null value not supported for : {', '.join(nulls)}"
+        )
+
+
+def _check_form(
+    image: MetadataImage, resource: ConfigResource, receiver: BrokerId | None, replaces: bool
+) -> None:
+    """Raise KafkaError if the request is invalid whatever the state of the resource."""
+    if resource.resource_type == BROKER_RESOURCE:
+        from minikafka.core.metadata.broker_configs import check_broker_change
+
+        check_broker_change(image, resource, receiver, replaces=replaces)
+    elif (
+        resource.resource_type == BROKER_LOGGER_RESOURCE
+        and receiver is not None
+        and not replaces
+    ):
+        return  # The levels of its loggers are no metadata: `broker/loggers.py` changes them.
+    elif resource.resource_type not in _KINDS:
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST, f"Unknown resource type {resource.resource_type}"
+        )
+    for op in resource.ops:
+        if op.op not in OpType.__members__.values():
+            raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
+
+
+def _bad_request(message: str) -> ConfigRefusal:
+    return ConfigRefusal(ErrorCode.INVALID_REQUEST, message)

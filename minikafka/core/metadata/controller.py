@@ -1,0 +1,405 @@
+"""The controller, which writes all metadata records.
+
+Pure: takes commands and the time, and returns decisions. A decision changes nothing by itself:
+the caller appends its records to the metadata log and passes them to `replay`, before it asks
+for the next decision. `image` therefore contains all appended records, committed or not. The
+caller makes sure that this node leads the quorum. Counterpart:
+org.apache.kafka.controller.QuorumController, ClusterControlManager, ProducerIdControlManager;
+KIP-500, KIP-631, KIP-730.
+
+Rules of this file
+    register-after-fencing: A new process of a broker is registered only after the previous one
+        is fenced.
+    unclean-shutdown-leaves-isr: A broker that did not shut down cleanly is removed from every
+        ISR and ELR before it is registered.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC_ID, ZERO_ID, BrokerId, Offset
+from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.metadata import (
+    alter_partition,
+    configs,
+    elections,
+)
+from minikafka.core.metadata.alter_partition import check_broker_epoch
+from minikafka.core.metadata.config_effects import config_effects
+from minikafka.core.metadata.controller_commands import (
+    AllocateProducerIds,
+    AlterConfigs,
+    AlterPartition,
+    BrokerHeartbeat,
+    BrokerRegistration,
+    CreatePartitions,
+    CreateTopics,
+    DeletedTopic,
+    DeleteTopics,
+    ElectionResult,
+    ElectLeaders,
+    HeartbeatResult,
+    IsrChangeResult,
+    NewPartitionsResult,
+    NewTopicResult,
+    ProducerIdBlock,
+    RegisterBroker,
+    ResourceResult,
+)
+from minikafka.core.metadata.elections import ElectionCounts, ElectionTimer
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import BrokerImage, MetadataDelta
+from minikafka.core.metadata.leadership import (
+    fence_changes,
+    unclean_shutdown_changes,
+    unfence_changes,
+)
+from minikafka.core.metadata.liveness import Liveness, is_clean_shutdown
+from minikafka.core.metadata.metadata_records import (
+    BrokerFenced,
+    BrokerRegistered,
+    BrokerShuttingDown,
+    BrokerUnfenced,
+    BrokerUnregistered,
+    MetadataRecord,
+    PartitionChanged,
+    ProducerIdsAllocated,
+    listener_records,
+)
+from minikafka.core.metadata.partition_charge import Charge, no_charge
+
+if TYPE_CHECKING:
+    from minikafka.core.metadata.reassignment import AlterReassignments, MovedPartition
+
+
+__all__ = ["PRODUCER_ID_BLOCK_COUNT", "Controller"]
+
+PRODUCER_ID_BLOCK_COUNT = 1000
+
+
+class Controller:
+    """Decides on brokers, topics, partitions, configs and producer ids.
+
+    Args:
+        config: static config of this node, with the defaults of new topics and the session
+            timeout of brokers.
+        seeds: for topic ids and placements.
+        image: the state before the first replayed record; None for an empty cluster.
+
+    Attributes:
+        election_counts: since this node became the active controller.
+    """
+
+    def __init__(
+        self, config: BrokerConfig, seeds: Seeds, image: MetadataImage | None = None
+    ) -> None:
+        self._config = config
+        self._seeds = seeds
+        self._image = MetadataImage.empty(config) if image is None else image
+        self._liveness = Liveness(config.broker_session_timeout_ms)
+        self._timers = self._election_timers()
+        self._active = False
+        self.election_counts = ElectionCounts()
+        self._draw_anew()
+
+    @property
+    def image(self) -> MetadataImage:
+        """The state after all replayed records."""
+        return self._image
+
+    def replay(
+        self, records: Sequence[MetadataRecord], end_offset: Offset, epoch: int | None = None
+    ) -> MetadataDelta:
+        """Apply appended records of any controller, up to `end_offset` (exclusive)."""
+        if self._active:
+            self.election_counts.note(self._image, records)
+        self._image, delta = self._image.apply(records, end_offset, epoch)
+        return delta
+
+    def activate(self, now_ms: int) -> Decision[None]:
+        """Start as the active controller, after all earlier records are replayed.
+
+        Every unfenced broker gets a new session, because its heartbeats went to the previous
+        controller. The returned records initialize a new cluster.
+        """
+        self._draw_anew()
+        self._liveness = Liveness(self._config.broker_session_timeout_ms)
+        self._timers = self._election_timers()
+        for timer in self._timers:
+            # Sets the first deadline; without one, `tick` might never be called.
+            timer.begin(now_ms)
+        self._active = True
+        self.election_counts = ElectionCounts()
+        self._open_sessions(now_ms)
+        return Decision(configs.bootstrap_configs(self._image), None)
+
+    def _election_timers(self) -> tuple[ElectionTimer, ...]:
+        config = self._config
+        preferred = ElectionTimer(
+            config.leader_imbalance_check_interval_seconds * 1000, elections.preferred_elections
+        )
+        unclean = ElectionTimer(
+            config.unclean_leader_election_interval_ms, elections.unclean_elections
+        )
+        return (preferred, unclean) if config.auto_leader_rebalance_enable else (unclean,)
+
+    def _draw_anew(self) -> None:
+        # The offset makes the seeds unique: a controller that is active again must not generate
+        # the same topic ids.
+        offset = self._image.offset
+        self._placement = self._seeds.generator(f"placement:{offset}")
+        self._topic_ids = self._seeds.generator(f"topic-ids:{offset}")
+
+    def _open_sessions(self, now_ms: int) -> None:
+        for broker_id, broker in sorted(self._image.brokers.items()):
+            if not broker.fenced and broker_id not in self._liveness:
+                self._liveness.heartbeat(broker_id, now_ms)
+
+    # --- brokers -------------------------------------------------------------------------
+
+    def register_broker(
+        self, command: RegisterBroker, now_ms: int
+    ) -> Decision[BrokerRegistration]:
+        """Register a broker; it starts fenced, with a broker epoch above all earlier ones.
+
+        The same incarnation keeps its broker epoch and state, for example if its port changes.
+        A new incarnation is removed from every ISR and ELR first, unless it sends the broker
+        epoch in which it shut down cleanly (KIP-966).
+
+        DIVERGENCE(own-session): a new incarnation with the locked directory of the old one need not
+        wait until the session of the old one expires, because only one process can lock it.
+
+        Raises:
+            KafkaError: DUPLICATE_BROKER_REGISTRATION while another incarnation is alive.
+        """
+        old = self._image.brokers.get(command.broker_id)
+        same = old is not None and old.incarnation_id == command.incarnation_id
+        is_successor = old is not None and ZERO_ID != command.log_directory == old.log_directory
+        if not same and old is not None and not is_successor and self._is_live(old, now_ms):
+            raise KafkaError(
+                ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+                "Another broker is registered with that broker id.",
+            )
+        records: list[MetadataRecord] = []
+        if not same:
+            clean = is_clean_shutdown(old, command.previous_broker_epoch)
+            leave = fence_changes if clean else unclean_shutdown_changes
+            records += leave(self._image, command.broker_id)
+            if old is not None and not old.fenced:
+                # C7: the old incarnation is fenced before the new one is registered.
+                records.append(BrokerFenced(old.broker_id, old.broker_epoch))
+            self._liveness.close(command.broker_id)
+        keep = old if same else None
+        broker_epoch = self._image.offset + len(records) if keep is None else keep.broker_epoch
+        records.append(
+            BrokerRegistered(
+                command.broker_id,
+                broker_epoch,
+                command.incarnation_id,
+                command.host,
+                command.port,
+                command.rack,
+                keep is None or keep.fenced,
+                command.broker_host,
+                command.broker_port,
+                command.log_directory,
+            )
+        )
+        records += listener_records(command.broker_id, broker_epoch, command.listeners)
+        if keep is not None and keep.in_controlled_shutdown:
+            records.append(BrokerShuttingDown(command.broker_id, broker_epoch))
+        return Decision(tuple(records), BrokerRegistration(broker_epoch))
+
+    def unregister_broker(self, broker_id: BrokerId) -> Decision[None]:
+        """Delete a broker's registration; raises KafkaError BROKER_ID_NOT_REGISTERED."""
+        broker = self._image.brokers.get(broker_id)
+        if broker is None:
+            raise KafkaError(
+                ErrorCode.BROKER_ID_NOT_REGISTERED,
+                f"Broker ID {broker_id} is not currently registered",
+            )
+        self._liveness.close(broker_id)
+        gone = BrokerUnregistered(broker_id, broker.broker_epoch)
+        return Decision((*fence_changes(self._image, broker_id), gone), None)
+
+    def heartbeat(self, command: BrokerHeartbeat, now_ms: int) -> Decision[HeartbeatResult]:
+        """Extend the broker's session, and fence, unfence or shut it down if due.
+
+        A fenced broker is unfenced after it has applied its own registration. A broker that
+        shuts down first loses its leaderships; it may stop when all live brokers have applied
+        that.
+
+        Raises:
+            KafkaError: STALE_BROKER_EPOCH if this is not the broker's current registration.
+        """
+        broker_id = command.broker_id
+        check_broker_epoch(self._image, broker_id, command.broker_epoch)
+        broker = self._image.brokers[broker_id]
+        caught_up = command.current_metadata_offset >= broker.broker_epoch
+        if broker.fenced:
+            return self._fenced_heartbeat(broker, command, now_ms, caught_up=caught_up)
+        self._liveness.heartbeat(broker_id, now_ms, command.current_metadata_offset)
+        if command.want_fence or (command.want_shut_down and self._may_go(broker)):
+            self._liveness.close(broker_id)
+            result = HeartbeatResult(caught_up, True, command.want_shut_down)
+            return Decision(self._fencing(broker), result)
+        result = HeartbeatResult(caught_up, False, False)
+        if not command.want_shut_down or broker.in_controlled_shutdown:
+            return Decision((), result)
+        records: tuple[MetadataRecord, ...] = (
+            BrokerShuttingDown(broker_id, broker.broker_epoch),
+            *fence_changes(self._image, broker_id),
+        )
+        self._liveness.begin_shutdown(broker_id, self._image.offset + len(records) - 1)
+        return Decision(records, result)
+
+    def _fenced_heartbeat(
+        self, broker: BrokerImage, command: BrokerHeartbeat, now_ms: int, *, caught_up: bool
+    ) -> Decision[HeartbeatResult]:
+        if command.want_shut_down:
+            return Decision((), HeartbeatResult(caught_up, True, True))
+        if command.want_fence or not caught_up:
+            return Decision((), HeartbeatResult(caught_up, True, False))
+        self._liveness.heartbeat(broker.broker_id, now_ms, command.current_metadata_offset)
+        records: tuple[MetadataRecord, ...] = (
+            BrokerUnfenced(broker.broker_id, broker.broker_epoch),
+            *unfence_changes(self._image, broker.broker_id),
+        )
+        return Decision(records, HeartbeatResult(caught_up, False, False))
+
+    def _may_go(self, broker: BrokerImage) -> bool:
+        """Return True if the broker may stop."""
+        leads = any(
+            partition.leader == broker.broker_id
+            for topic in self._image.topics.values()
+            for partition in topic.partitions
+        )
+        if leads:
+            return False
+        return not broker.in_controlled_shutdown or self._liveness.may_shut_down(
+            broker.broker_id
+        )
+
+    def _is_live(self, broker: BrokerImage, now_ms: int) -> bool:
+        return not broker.fenced and self._liveness.is_valid(broker.broker_id, now_ms)
+
+    def _fencing(self, broker: BrokerImage) -> tuple[MetadataRecord, ...]:
+        """Return the records that fence the broker, after those that elect new leaders."""
+        if broker.fenced:
+            return ()
+        return (
+            *fence_changes(self._image, broker.broker_id),
+            BrokerFenced(broker.broker_id, broker.broker_epoch),
+        )
+
+    # --- time ----------------------------------------------------------------------------
+
+    def tick(self, now_ms: int) -> Decision[BrokerId | None]:
+        """Fence one broker whose session has expired, or run the elections that are due.
+
+        Fences only one broker, so that each decision sees the effects of the previous one: call
+        again while `next_deadline_ms()` is not later than now. The result is the fenced broker.
+        """
+        self._open_sessions(now_ms)
+        for broker_id in self._liveness.expired(now_ms):
+            self._liveness.close(broker_id)
+            broker = self._image.brokers.get(broker_id)
+            if broker is not None and not broker.fenced:
+                return Decision(self._fencing(broker), broker_id)
+        records: list[PartitionChanged] = []
+        for timer in self._timers:
+            if not records:  # the next kind of election must see these results
+                records = timer.elections(self._image, now_ms)
+        return Decision(tuple(records), None)
+
+    def next_deadline_ms(self) -> int | None:
+        """Return the time by which `tick` must be called, or None."""
+        deadlines = [
+            deadline
+            for deadline in (
+                self._liveness.next_deadline_ms(),
+                *(timer.due_ms for timer in self._timers),
+            )
+            if deadline is not None
+        ]
+        return min(deadlines, default=None)
+
+    # --- topics, partitions, configs -------------------------------------------------------
+
+    def create_topics(
+        self, command: CreateTopics, charge: Charge = no_charge
+    ) -> Decision[tuple[NewTopicResult, ...]]:
+        """See `topic_creation.create_topics`."""
+        from minikafka.core.metadata import topic_creation  # brokers start without it
+
+        return topic_creation.create_topics(
+            self._image, command, self._placement, self._new_topic_id, charge
+        )
+
+    def delete_topics(
+        self, command: DeleteTopics, charge: Charge = no_charge
+    ) -> Decision[tuple[DeletedTopic, ...]]:
+        """See `deletion.delete_topics`."""
+        from minikafka.core.metadata import deletion
+
+        return deletion.delete_topics(self._image, command, charge)
+
+    def create_partitions(
+        self, command: CreatePartitions, charge: Charge = no_charge
+    ) -> Decision[tuple[NewPartitionsResult, ...]]:
+        """See `topic_creation.create_partitions`."""
+        from minikafka.core.metadata import topic_creation
+
+        return topic_creation.create_partitions(self._image, command, self._placement, charge)
+
+    def alter_configs(self, command: AlterConfigs) -> Decision[tuple[ResourceResult, ...]]:
+        """See `configs.alter_configs`; the records include the effects on partitions."""
+        decision = configs.alter_configs(self._image, command)
+        effects = config_effects(self._image, decision.records)
+        return Decision((*decision.records, *effects), decision.result)
+
+    def alter_partition(self, command: AlterPartition) -> Decision[tuple[IsrChangeResult, ...]]:
+        """See `alter_partition.alter_partition`."""
+        return alter_partition.alter_partition(self._image, command)
+
+    def alter_reassignments(
+        self, command: AlterReassignments
+    ) -> Decision[tuple[MovedPartition, ...]]:
+        """See `reassignment.alter_reassignments`."""
+        from minikafka.core.metadata import reassignment  # rarely used
+
+        return reassignment.alter_reassignments(self._image, command)
+
+    def elect_leaders(self, command: ElectLeaders) -> Decision[tuple[ElectionResult, ...]]:
+        """See `elections.elect_leaders`."""
+        return elections.elect_leaders(self._image, command)
+
+    def _new_topic_id(self) -> uuid.UUID:
+        while True:
+            topic_id = random_id(self._topic_ids)
+            reserved = topic_id in (ZERO_ID, CLUSTER_METADATA_TOPIC_ID)
+            if not reserved and topic_id not in self._image.topic_names:
+                return topic_id
+
+    # --- producer ids ----------------------------------------------------------------------
+
+    def allocate_producer_ids(self, command: AllocateProducerIds) -> Decision[ProducerIdBlock]:
+        """Assign the next block of producer ids to a broker.
+
+        Raises:
+            KafkaError: STALE_BROKER_EPOCH; UNKNOWN_SERVER_ERROR if all 2^63 ids are used.
+        """
+        check_broker_epoch(self._image, command.broker_id, command.broker_epoch)
+        first = self._image.next_producer_id
+        if first > 2**63 - 1 - PRODUCER_ID_BLOCK_COUNT:
+            raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, "All producer ids are used.")
+        record = ProducerIdsAllocated(
+            command.broker_id, command.broker_epoch, first + PRODUCER_ID_BLOCK_COUNT
+        )
+        return Decision((record,), ProducerIdBlock(first, PRODUCER_ID_BLOCK_COUNT))

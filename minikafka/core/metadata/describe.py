@@ -1,0 +1,251 @@
+"""Describes configs as DescribeConfigs does: their values, and where the values come from.
+
+The entries have the order of Kafka's definitions. Counterpart: kafka.server.ConfigHelper,
+KafkaConfigSchema; KIP-133, KIP-226, KIP-569.
+
+DIVERGENCE(config-documentation): entries have no documentation text.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+
+from minikafka.core.base.config import (
+    BROKER_KEYS,
+    TOPIC_SYNONYMS,
+    ConfigKey,
+    ConfigType,
+    ConfigValue,
+    UpdateMode,
+    config_text,
+)
+from minikafka.core.base.config_brokers import DYNAMIC_KEYS
+from minikafka.core.base.config_client_metrics import CLIENT_METRICS_KEYS
+from minikafka.core.base.config_groups import GROUP_KEYS, GROUP_SYNONYMS, group_default
+from minikafka.core.base.config_releases import topic_keys
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.metadata.controller_commands import ConfigEntry, ConfigSynonym
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import (
+    BROKER_RESOURCE,
+    CLIENT_METRICS_RESOURCE,
+    GROUP_RESOURCE,
+)
+
+__all__ = [
+    "DEFAULT_SOURCE",
+    "LOGGER_SOURCE",
+    "STATIC_SOURCE",
+    "TOPIC_SOURCE",
+    "describe_all_brokers",
+    "describe_broker",
+    "describe_client_metrics",
+    "describe_group",
+    "describe_topic",
+    "effective_topic_configs",
+]
+
+TOPIC_SOURCE = 1
+DYNAMIC_BROKER_SOURCE = 2
+DYNAMIC_DEFAULT_SOURCE = 3
+STATIC_SOURCE = 4
+DEFAULT_SOURCE = 5
+LOGGER_SOURCE = 6
+CLIENT_METRICS_SOURCE = 7
+GROUP_SOURCE = 8
+
+_OF_LISTENER = re.compile(r"listener\.name\.[^.]*\.(.*)")
+
+# Broker configs with the same meaning in different units; the first one that is set applies.
+_FAMILIES = (
+    ("log.roll.ms", "log.roll.hours"),
+    ("log.roll.jitter.ms", "log.roll.jitter.hours"),
+    ("log.retention.ms", "log.retention.minutes", "log.retention.hours"),
+)
+_FAMILY = {name: family for family in _FAMILIES for name in family} | {
+    "log.flush.interval.ms": ("log.flush.interval.ms", "log.flush.scheduler.interval.ms")
+}
+
+
+class _Sources:
+    """The config layers of one broker, highest precedence first."""
+
+    def __init__(self, image: MetadataImage, broker_id: BrokerId) -> None:
+        static = image.static_config
+        own = image.configs.get((BROKER_RESOURCE, str(broker_id)), {})
+        default = image.configs.get((BROKER_RESOURCE, ""), {})
+        self.dynamic = {**default, **own}
+        self._layers: tuple[tuple[int, Mapping[str, str]], ...] = (
+            (DYNAMIC_BROKER_SOURCE, own),
+            (DYNAMIC_DEFAULT_SOURCE, default),
+            (STATIC_SOURCE, static.explicit),
+        )
+
+    def synonyms(self, name: str, *, sensitive: bool = False) -> list[ConfigSynonym]:
+        """Return the configs that determine broker config `name`, in order of precedence."""
+        family = dict.fromkeys(_FAMILY.get(name, (name, _OF_LISTENER.sub(r"\1", name))))
+        found = [
+            ConfigSynonym(member, None if sensitive else layer[member], source)
+            for source, layer in self._layers
+            for member in family
+            if member in layer
+        ]
+        for member in family:
+            key = BROKER_KEYS.get(member)
+            if key is not None and key.default is not None:
+                value = None if sensitive else key.default
+                found.append(ConfigSynonym(member, value, DEFAULT_SOURCE))
+        # Kafka omits synonyms before the first one with the config's own name.
+        for index, synonym in enumerate(found):
+            if synonym.name == name:
+                return found[index:]
+        return []
+
+
+def describe_topic(image: MetadataImage, name: str) -> list[ConfigEntry]:
+    """Return the configs of an existing topic, for the broker of `image`."""
+    return effective_topic_configs(image, image.topic_overrides(name))
+
+
+def effective_topic_configs(
+    image: MetadataImage, overrides: Mapping[str, str], *, as_written: bool = False
+) -> list[ConfigEntry]:
+    """Return the configs of a topic with these valid overrides.
+
+    Args:
+        as_written: show overrides exactly as they were set, as CreateTopics does;
+            DescribeConfigs shows the parsed values.
+    """
+    broker = image.broker_config()
+    sources = _Sources(image, image.static_config.node_id)
+    entries = []
+    for name, key in topic_keys(broker.release).items():
+        given = overrides.get(name)
+        if key.internal and given is None:
+            continue
+        broker_names = TOPIC_SYNONYMS.get(name)
+        synonyms = sources.synonyms(broker_names[0].name) if broker_names else []
+        value = _shown(key, broker.topic_default(name) if given is None else given)
+        if given is not None and as_written:
+            value = given
+        if given is not None:
+            synonyms.insert(0, ConfigSynonym(name, value, TOPIC_SOURCE))
+        entries.append(_entry(name, key, value, synonyms, read_only=False))
+    return entries
+
+
+def describe_group(image: MetadataImage, name: str) -> list[ConfigEntry]:
+    """Return the configs of a group, even if it does not exist."""
+    overrides = image.configs.get((GROUP_RESOURCE, name), {})
+    broker = image.broker_config()
+    sources = _Sources(image, broker.node_id)
+    entries = []
+    for config, key in GROUP_KEYS.items():
+        given, synonym = overrides.get(config), GROUP_SYNONYMS.get(config)
+        if key.internal and given is None and synonym not in broker.explicit:
+            continue
+        value = _shown(key, group_default(broker, config) if given is None else given)
+        if synonym is None:
+            synonyms = [ConfigSynonym(config, key.default, DEFAULT_SOURCE)]
+        else:
+            synonyms = sources.synonyms(synonym)
+        if given is not None:
+            synonyms.insert(0, ConfigSynonym(config, value, GROUP_SOURCE))
+        entries.append(_entry(config, key, value, synonyms, read_only=False))
+    return entries
+
+
+def describe_client_metrics(image: MetadataImage, name: str) -> list[ConfigEntry]:
+    """Return the configs of a client metrics subscription, even if it does not exist."""
+    overrides = image.configs.get((CLIENT_METRICS_RESOURCE, name), {})
+    entries = []
+    for config, key in CLIENT_METRICS_KEYS.items():
+        value = _shown(key, overrides.get(config, key.default))
+        synonyms = [ConfigSynonym(config, value, CLIENT_METRICS_SOURCE)]
+        entries.append(
+            _entry(config, key, value, synonyms if config in overrides else [], read_only=False)
+        )
+    return entries
+
+
+def describe_broker(image: MetadataImage) -> list[ConfigEntry]:
+    """Return all configs of the broker of `image`, dynamic ones included."""
+    config = image.broker_config()
+    sources = _Sources(image, config.node_id)
+    entries = []
+    for name, key in BROKER_KEYS.items():
+        if key.internal and name not in config.explicit:
+            continue
+        value = None if key.sensitive else _shown(key, config.text(name))
+        synonyms = sources.synonyms(name, sensitive=key.sensitive)
+        read_only = key.mode is UpdateMode.READ_ONLY
+        entries.append(_entry(name, key, value, synonyms, read_only=read_only))
+    given = dict.fromkeys((*config.explicit, *sources.dynamic))
+    entries += [_other_entry(name, sources) for name in given if name not in BROKER_KEYS]
+    return entries
+
+
+def describe_all_brokers(image: MetadataImage) -> list[ConfigEntry]:
+    """Return the dynamic defaults of all brokers; only those that are set."""
+    sources = _Sources(image, image.static_config.node_id)
+    entries = []
+    for name, text in image.configs.get((BROKER_RESOURCE, ""), {}).items():
+        key = BROKER_KEYS.get(name)
+        if key is None:
+            entries.append(_other_entry(name, sources))
+            continue
+        synonyms = [
+            synonym
+            for synonym in sources.synonyms(name, sensitive=key.sensitive)
+            if synonym.source == DYNAMIC_DEFAULT_SOURCE
+        ]
+        value = None if key.sensitive else text
+        read_only = key.mode is UpdateMode.READ_ONLY
+        entries.append(_entry(name, key, value, synonyms, read_only=read_only))
+    return entries
+
+
+def _entry(
+    name: str,
+    key: ConfigKey,
+    value: str | None,
+    synonyms: list[ConfigSynonym],
+    *,
+    read_only: bool,
+) -> ConfigEntry:
+    return ConfigEntry(
+        name=name,
+        value=value,
+        read_only=read_only,
+        config_source=synonyms[0].source if synonyms else DEFAULT_SOURCE,
+        is_sensitive=key.sensitive,
+        synonyms=tuple(synonyms),
+        config_type=key.type,
+    )
+
+
+def _other_entry(name: str, sources: _Sources) -> ConfigEntry:
+    """Return the entry of a config that is not in `BROKER_KEYS`.
+
+    Like Kafka, hide the value of an unknown config, which may be a secret.
+    """
+    key = DYNAMIC_KEYS.get(name) or BROKER_KEYS.get(_OF_LISTENER.sub(r"\1", name))
+    synonyms = sources.synonyms(name, sensitive=key is None or key.sensitive)
+    if key is None:
+        source = synonyms[0].source if synonyms else DEFAULT_SOURCE
+        return ConfigEntry(name, None, True, source, True, tuple(synonyms), ConfigType.UNKNOWN)
+    value = synonyms[0].value if synonyms else None
+    return _entry(name, key, value, synonyms, read_only=name not in DYNAMIC_KEYS)
+
+
+def _shown(key: ConfigKey, text: str | None) -> str | None:
+    """Return `text` as Kafka prints the parsed value."""
+    if text is None or text == key.default:
+        return text
+    value: ConfigValue = key.parse(text)
+    if isinstance(value, bool):
+        return str(value).lower()
+    if isinstance(value, tuple):
+        return ",".join(value)
+    return config_text(value) if isinstance(value, float) else str(value)

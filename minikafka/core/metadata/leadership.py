@@ -1,0 +1,349 @@
+"""Determines the ISR, the eligible leader replicas (ELR) and the leader of a partition.
+
+Pure. The leader comes from the ISR or, if the ISR is empty, from the ELR. The ELR has replicas
+that left the ISR while it was below min.insync.replicas. The high watermark did not move then,
+so they have all committed records. Any other replica becomes leader only in an unclean
+election. Counterpart: org.apache.kafka.controller.PartitionChangeBuilder; KIP-497, KIP-704,
+KIP-966.
+
+Rules of this file
+    partition-epoch-rises: partition_epoch increases by one with every change.
+    leader-epoch-rises: leader_epoch increases by one if the leader changes, to or from
+        NO_LEADER included, and if a replica is removed.
+    leader-in-isr: leader is NO_LEADER or in the ISR.
+    isr-and-elr-disjoint: ISR and ELR have no member in common, and both are part of the
+        replicas.
+    elr-only-below-min-isr: The ELR is empty while the ISR has min.insync.replicas members.
+    leader-from-isr-or-elr: As long as a replica in the ISR is alive or, if the ISR is empty,
+        one in the ELR, no other replica becomes leader.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
+
+from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicId
+from minikafka.core.metadata.assignments import Assignment, settled
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.core.metadata.metadata_records import PartitionChanged, PartitionCreated
+
+__all__ = [
+    "change_partition",
+    "created_partition",
+    "elect",
+    "eligible_leader_replicas",
+    "fence_changes",
+    "is_unclean",
+    "last_known_leader",
+    "min_isr",
+    "unclean_shutdown_changes",
+    "unfence_changes",
+]
+
+IsAlive = Callable[[BrokerId], bool]
+
+
+def min_isr(image: MetadataImage, topic: str) -> int | None:
+    """Return the effective min.insync.replicas of an existing topic; None in a cluster without ELR.
+
+    At most the number of replicas; like Kafka, use that of partition 0.
+    """
+    if not image.has_elr:
+        return None
+    replica_count = len(image.topics[topic].partitions[0].replicas)
+    return min(image.topic_config(topic).min_insync_replicas, replica_count)
+
+
+def eligible_leader_replicas(
+    partition: PartitionImage,
+    isr: tuple[BrokerId, ...],
+    min_isr: int | None,
+    unclean_shutdown: tuple[BrokerId, ...] = (),
+) -> tuple[BrokerId, ...]:
+    """Return the ELR that belongs to a new ISR, in ascending order.
+
+    A replica that leaves an ISR which is or falls below min.insync.replicas becomes eligible.
+    The ELR is cleared when the ISR is large enough again. A replica that shut down uncleanly is
+    not eligible (KIP-966).
+
+    Without ELR (`min_isr` is None), return the replicas that were eligible before.
+    """
+    if min_isr is None:
+        return partition.elr
+    if len(isr) >= min_isr:
+        return ()
+    candidates = dict.fromkeys((*partition.elr, *partition.isr))
+    return tuple(
+        replica
+        for replica in sorted(candidates)
+        if replica in partition.replicas
+        and replica not in isr
+        and replica not in unclean_shutdown
+    )
+
+
+def elect(
+    partition: PartitionImage,
+    isr: tuple[BrokerId, ...],
+    is_alive: IsAlive,
+    *,
+    elr: tuple[BrokerId, ...] = (),
+    unclean: bool = False,
+    preferred: bool = False,
+) -> tuple[BrokerId, bool]:
+    """Return the leader that `partition` should have, and whether the election is unclean.
+
+    If ISR and ELR are empty, the last known leader becomes leader again if it is alive
+    (KAFKA-19522). It has as many records as any replica, but may have lost some.
+
+    Args:
+        partition: its current state; the current leader stays if possible.
+        isr: the ISR; may be empty.
+        is_alive: returns False for brokers that are fenced or shutting down.
+        elr: the replicas that can lead if `isr` is empty.
+        unclean: if no other replica can lead, elect any live one.
+        preferred: elect the first replica if it can lead.
+
+    Returns:
+        The broker id or NO_LEADER, and True if the leader may lack committed records.
+    """
+    electable = isr or elr
+
+    def may_lead(broker_id: BrokerId) -> bool:
+        return broker_id in electable and is_alive(broker_id)
+
+    first = (partition.preferred_leader,) if preferred else ()
+    for replica in (*first, partition.leader, *partition.replicas):
+        if may_lead(replica):
+            return replica, False
+    if not electable and len(partition.last_known_elr) == 1:
+        [last] = partition.last_known_elr
+        if is_alive(last):
+            return last, True
+    if unclean:
+        for replica in partition.replicas:
+            if is_alive(replica):
+                return replica, True
+    return NO_LEADER, False
+
+
+def last_known_leader(
+    partition: PartitionImage, isr: tuple[BrokerId, ...], leader: BrokerId
+) -> tuple[BrokerId, ...]:
+    """Return the last leader of a partition without ISR and leader; empty if there is a leader.
+
+    KIP-966: the last leader is stored when the partition loses its ISR and leader, and cleared
+    when it has a leader again.
+    """
+    if leader != NO_LEADER:
+        return ()
+    if not isr and partition.has_leader:
+        return (partition.leader,)
+    return partition.last_known_elr
+
+
+def change_partition(
+    topic_id: TopicId,
+    number: int,
+    partition: PartitionImage,
+    isr: tuple[BrokerId, ...],
+    is_alive: IsAlive,
+    *,
+    min_isr: int | None,
+    unclean: bool = False,
+    preferred: bool = False,
+    recovering: bool | None = None,
+    assignment: Assignment | None = None,
+    unclean_shutdown: tuple[BrokerId, ...] = (),
+) -> PartitionChanged | None:
+    """Return the record that sets this ISR, with the ELR and leader that follow from it.
+
+    If all target replicas of a reassignment are in the ISR, the record also ends it, and the
+    ISR loses the removed replicas.
+
+    Without ELR, the last replica stays in the ISR although it is down, and only it can lead again.
+
+    Args:
+        topic_id: of the partition.
+        number: of the partition.
+        partition: its current state.
+        isr: the requested ISR; if it is empty, a replica of the ELR leads, or none.
+        is_alive: as for `elect`.
+        min_isr: see `min_isr`.
+        unclean: as for `elect`.
+        preferred: as for `elect`.
+        recovering: the new recovery state; None keeps it, unless the election is unclean.
+        assignment: new replicas; None keeps the current ones.
+        unclean_shutdown: brokers that may have lost records, and are therefore not eligible.
+
+    Returns:
+        None if nothing changes.
+    """
+    target, isr = settled(partition, assignment, isr)
+    elr = eligible_leader_replicas(target, isr, min_isr, unclean_shutdown)
+    leader, was_unclean = elect(
+        target, isr, is_alive, elr=elr, unclean=unclean, preferred=preferred
+    )
+    recovering = partition.recovering if recovering is None else recovering
+    if was_unclean:
+        isr, elr, recovering = (leader,), (), True
+    elif leader in elr:
+        isr = (leader,)
+        # DIVERGENCE(elr-after-election): if one in-sync replica is enough, clear the ELR.
+        elr = (
+            ()
+            if (min_isr or 0) <= 1
+            else tuple(replica for replica in elr if replica != leader)
+        )
+    last_known = last_known_leader(target, isr, leader)
+    if min_isr is None:
+        isr, elr, last_known = isr or target.isr, (), ()
+    state = _State(leader, isr, elr, recovering, last_known)
+    return _changed(topic_id, number, partition, target, state)
+
+
+def _changed(
+    topic_id: TopicId, number: int, old: PartitionImage, target: PartitionImage, new: _State
+) -> PartitionChanged | None:
+    """Return the record that changes `old` to `new`, or None if they are equal.
+
+    Args:
+        target: has the new replicas.
+    """
+    state = (old.leader, old.isr, old.elr, old.recovering, old.last_known_elr)
+    if target == old and new == state:
+        return None
+    # A new leader epoch makes the leader reject fetches of the removed replica.
+    shrinks = any(replica not in target.replicas for replica in old.replicas)
+    return PartitionChanged(
+        topic_id,
+        number,
+        new.isr,
+        new.leader,
+        old.leader_epoch + (shrinks or new.leader != old.leader),
+        old.partition_epoch + 1,
+        new.recovering,
+        replicas=() if target.replicas == old.replicas else target.replicas,
+        elr=new.elr,
+        last_known_elr=new.last_known_elr,
+        adding=target.adding,
+        removing=target.removing,
+    )
+
+
+def is_unclean(old: PartitionImage | PartitionChanged, new_leader: BrokerId) -> bool:
+    """Return True if the new leader is from outside ISR and ELR, so that records may be lost."""
+    if new_leader in (NO_LEADER, old.leader):
+        return False
+    return new_leader not in old.isr and new_leader not in old.elr
+
+
+def created_partition(
+    topic_id: TopicId, number: int, replicas: tuple[BrokerId, ...], is_alive: IsAlive
+) -> PartitionCreated | None:
+    """Return the record of a new partition, led by its first live replica; None if none is alive."""
+    isr = tuple(replica for replica in replicas if is_alive(replica))
+    if not isr:
+        return None
+    return PartitionCreated(topic_id, number, replicas, isr, isr[0], 0, 0)
+
+
+def fence_changes(image: MetadataImage, gone: BrokerId) -> list[PartitionChanged]:
+    """Return the records that remove `gone` from every ISR, and elect other leaders.
+
+    They are sorted by topic and partition. It does not matter whether `gone` is alive in
+    `image`.
+    """
+
+    def is_alive(broker_id: BrokerId) -> bool:
+        return broker_id != gone and image.is_active(broker_id)
+
+    return [
+        record
+        for each in _partitions(image)
+        if gone in each.state.isr and (record := each.change(_without(each, gone), is_alive))
+    ]
+
+
+def unclean_shutdown_changes(image: MetadataImage, broker: BrokerId) -> list[PartitionChanged]:
+    """Return the records that remove `broker` from every ISR and ELR, and elect other leaders.
+
+    Needed before a broker is registered after an unclean shutdown, because it may have lost the
+    end of its logs (KIP-966).
+    """
+
+    def is_alive(broker_id: BrokerId) -> bool:
+        return broker_id != broker and image.is_active(broker_id)
+
+    return [
+        record
+        for each in _partitions(image)
+        if broker in (*each.state.isr, *each.state.elr)
+        and (record := each.change(_without(each, broker), is_alive, (broker,)))
+    ]
+
+
+def unfence_changes(image: MetadataImage, back: BrokerId) -> list[PartitionChanged]:
+    """Return the records that elect leaders for partitions without one, now that `back` is alive."""
+
+    def is_alive(broker_id: BrokerId) -> bool:
+        return broker_id == back or image.is_active(broker_id)
+
+    return [
+        record
+        for each in _partitions(image)
+        if not each.state.has_leader
+        and back in each.state.replicas
+        and (record := each.change(each.state.isr, is_alive))
+    ]
+
+
+class _State(NamedTuple):
+    """The part of a partition's state that an ISR change or an election determines."""
+
+    leader: BrokerId
+    isr: tuple[BrokerId, ...]
+    elr: tuple[BrokerId, ...]
+    recovering: bool
+    last_known_elr: tuple[BrokerId, ...]
+
+
+class _Partition(NamedTuple):
+    """One partition of an image, with its topic."""
+
+    image: MetadataImage
+    topic: str
+    topic_id: TopicId
+    number: int
+    state: PartitionImage
+
+    def change(
+        self,
+        isr: tuple[BrokerId, ...],
+        is_alive: IsAlive,
+        unclean_shutdown: tuple[BrokerId, ...] = (),
+    ) -> PartitionChanged | None:
+        """Return the record of a new ISR with the topic's configs, or None without a change."""
+        return change_partition(
+            self.topic_id,
+            self.number,
+            self.state,
+            isr,
+            is_alive,
+            min_isr=min_isr(self.image, self.topic),
+            unclean=self.image.topic_config(self.topic).unclean_leader_election_enable,
+            unclean_shutdown=unclean_shutdown,
+        )
+
+
+def _without(partition: _Partition, gone: BrokerId) -> tuple[BrokerId, ...]:
+    return tuple(replica for replica in partition.state.isr if replica != gone)
+
+
+def _partitions(image: MetadataImage) -> Iterator[_Partition]:
+    """Yield all partitions in order."""
+    for name, topic in sorted(image.topics.items()):
+        for number, partition in enumerate(topic.partitions):
+            yield _Partition(image, name, topic.topic_id, number, partition)

@@ -1,0 +1,353 @@
+"""Creates topics, and adds partitions to them.
+
+Pure functions; placements and topic ids come from the generators that are passed in. Each topic
+of a request succeeds or fails on its own. Error messages are Kafka's own. Counterpart:
+org.apache.kafka.controller.ReplicationControlManager, kafka.server.ControllerApis; KIP-4,
+KIP-195, KIP-516, KIP-525.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections.abc import Callable, Iterable, Mapping, Sequence
+
+from msgspec import Struct
+
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, TopicId
+from minikafka.core.metadata.assignments import bad_assignment, check_replicas
+from minikafka.core.metadata.configs import check_topic_configs
+from minikafka.core.metadata.controller_commands import (
+    CreatePartitions,
+    CreateTopics,
+    NewPartitions,
+    NewPartitionsResult,
+    NewTopic,
+    NewTopicResult,
+)
+from minikafka.core.metadata.describe import effective_topic_configs
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import TOPIC_RESOURCE
+from minikafka.core.metadata.leadership import created_partition
+from minikafka.core.metadata.metadata_records import (
+    ConfigChanged,
+    MetadataRecord,
+    PartitionCreated,
+    TopicCreated,
+)
+from minikafka.core.metadata.names import check_topic_name, collision_key
+from minikafka.core.metadata.partition_charge import Charge, no_charge
+from minikafka.core.metadata.placement import Generator, place
+
+__all__ = ["PARTITIONS_PER_REQUEST_MAX", "create_partitions", "create_topics"]
+
+PARTITIONS_PER_REQUEST_MAX = 10_000
+
+
+class _Draws(Struct, frozen=True):
+    """The sources of random values."""
+
+    placement: Generator
+    new_id: Callable[[], uuid.UUID]
+
+
+def create_topics(
+    image: MetadataImage,
+    command: CreateTopics,
+    placement: Generator,
+    new_id: Callable[[], uuid.UUID],
+    charge: Charge = no_charge,
+) -> Decision[tuple[NewTopicResult, ...]]:
+    """Decide on new topics; the results have the order of the request.
+
+    A name that appears twice has a single result at the end: INVALID_REQUEST.
+
+    Args:
+        charge: called with the number of partitions of each valid topic.
+
+    Raises:
+        KafkaError: POLICY_VIOLATION, the request is for too many partitions.
+    """
+    counts = _counts(topic.name for topic in command.topics)
+    default = image.static_config.num_partitions
+    _check_total(
+        (
+            len(topic.assignments)
+            or (default if topic.num_partitions == -1 else topic.num_partitions)
+            for topic in command.topics
+            if counts[topic.name] == 1
+        ),
+        "Excessively large number of partitions per request.",
+    )
+    taken = _collision_names(image, counts)
+    draws = _Draws(placement, new_id)
+    records: list[MetadataRecord] = []
+    results = []
+    for topic in command.topics:
+        if counts[topic.name] > 1:
+            continue
+        try:
+            created, result = _create_topic(image, topic, taken, draws)
+            charge(result.num_partitions)
+        except KafkaError as error:
+            results.append(NewTopicResult(topic.name, error.code, error.message))
+        else:
+            records += created
+            results.append(result)
+    results += [
+        NewTopicResult(name, ErrorCode.INVALID_REQUEST, "Duplicate topic name.")
+        for name, count in counts.items()
+        if count > 1
+    ]
+    return Decision(() if command.validate_only else tuple(records), tuple(results))
+
+
+def _create_topic(
+    image: MetadataImage, topic: NewTopic, taken: Mapping[str, str], draws: _Draws
+) -> tuple[list[MetadataRecord], NewTopicResult]:
+    """Return the records of one topic and its result; raises KafkaError if the topic is invalid."""
+    _check_new_name(image, topic.name, taken)
+    overrides = _creation_configs(topic)
+    check_topic_configs(image.broker_config(), overrides)
+    topic_id = draws.new_id()
+    if topic.assignments:
+        partitions = _assigned(image, topic, topic_id)
+    else:
+        partitions = _placed(image, topic, topic_id, draws.placement)
+    records: list[MetadataRecord] = [TopicCreated(topic.name, topic_id)]
+    records += [
+        ConfigChanged(TOPIC_RESOURCE, topic.name, name, value)
+        for name, value in overrides.items()
+    ]
+    records += partitions
+    configs = effective_topic_configs(image, overrides, as_written=True)
+    result = NewTopicResult(
+        name=topic.name,
+        topic_id=topic_id,
+        num_partitions=len(partitions),
+        replication_factor=len(partitions[0].replicas),
+        configs=tuple(sorted(configs, key=lambda entry: entry.name)),
+    )
+    return records, result
+
+
+def _check_new_name(image: MetadataImage, name: str, taken: Mapping[str, str]) -> None:
+    if name == CLUSTER_METADATA_TOPIC:
+        raise KafkaError(
+            ErrorCode.INVALID_REQUEST, f"Creation of internal topic {name} is prohibited."
+        )
+    if name in image.topics:
+        raise KafkaError(ErrorCode.TOPIC_ALREADY_EXISTS, f"Topic '{name}' already exists.")
+    check_topic_name(name)
+    other = taken.get(collision_key(name) or "")
+    if other is not None:
+        raise KafkaError(
+            ErrorCode.INVALID_TOPIC_EXCEPTION,
+            f"Topic '{name}' collides with existing topic: {other}",
+        )
+
+
+def _collision_names(image: MetadataImage, wanted: Iterable[str]) -> dict[str, str]:
+    """Return the existing topics with which a new name could collide, by collision key."""
+    if not any(collision_key(name) for name in wanted):
+        return {}  # usually there is no need to look at all topics
+    return {key: name for name in sorted(image.topics) if (key := collision_key(name))}
+
+
+def _creation_configs(topic: NewTopic) -> dict[str, str]:
+    nulls = [name for name, value in topic.configs if value is None]
+    if nulls:
+        raise KafkaError(
+            ErrorCode.INVALID_CONFIG,
+            f"Null value not supported for topic configs: {','.join(nulls)}",
+        )
+    return {name: value for name, value in topic.configs if value is not None}
+
+
+def _placed(
+    image: MetadataImage, topic: NewTopic, topic_id: TopicId, generator: Generator
+) -> list[PartitionCreated]:
+    """Return partitions with replicas that the controller chose."""
+    if topic.replication_factor < -1 or topic.replication_factor == 0:
+        raise KafkaError(
+            ErrorCode.INVALID_REPLICATION_FACTOR,
+            "Replication factor must be larger than 0, or -1 to use the default value.",
+        )
+    if topic.num_partitions < -1 or topic.num_partitions == 0:
+        raise KafkaError(
+            ErrorCode.INVALID_PARTITIONS,
+            "Number of partitions was set to an invalid non-positive value.",
+        )
+    config = image.static_config
+    count = config.num_partitions if topic.num_partitions == -1 else topic.num_partitions
+    factor = (
+        config.default_replication_factor
+        if topic.replication_factor == -1
+        else topic.replication_factor
+    )
+    try:
+        placed = place(image.brokers.values(), count, factor, generator)
+    except KafkaError as error:
+        raise KafkaError(
+            error.code, f"Unable to replicate the partition {factor} time(s): {error.message}"
+        ) from error
+    return _partitions(image, topic_id, 0, placed)
+
+
+def _assigned(
+    image: MetadataImage, topic: NewTopic, topic_id: TopicId
+) -> list[PartitionCreated]:
+    """Return partitions with the replicas that the client chose."""
+    for given, what in (
+        (topic.replication_factor, "replication factor"),
+        (topic.num_partitions, "numPartitions"),
+    ):
+        if given != -1:
+            raise KafkaError(
+                ErrorCode.INVALID_REQUEST,
+                f"A manual partition assignment was specified, but {what} was not set to -1.",
+            )
+    wanted: dict[int, tuple[BrokerId, ...]] = {}
+    factor: int | None = None
+    for number, replicas in topic.assignments:
+        if number in wanted:
+            raise bad_assignment(
+                f"Found multiple manual partition assignments for partition {number}"
+            )
+        _check_assignment(image, number, replicas, factor)
+        factor = len(replicas)
+        wanted[number] = replicas
+    if any(number not in wanted for number in range(len(wanted))):
+        raise bad_assignment("partitions should be a consecutive 0-based integer sequence")
+    return _partitions(image, topic_id, 0, [wanted[number] for number in range(len(wanted))])
+
+
+def _check_assignment(
+    image: MetadataImage, number: int, replicas: Sequence[BrokerId], factor: int | None
+) -> None:
+    """Raise KafkaError INVALID_REPLICA_ASSIGNMENT if the replicas are invalid for the partition."""
+    check_replicas(image, replicas)
+    if factor is not None and len(replicas) != factor:
+        raise bad_assignment(
+            f"The manual partition assignment includes a partition with {len(replicas)} "
+            "replica(s), but this is not consistent with previous partitions, which have "
+            f"{factor} replica(s)."
+        )
+    if not any(image.is_active(broker_id) for broker_id in replicas):
+        raise bad_assignment(
+            f"All brokers specified in the manual partition assignment for partition {number} "
+            "are fenced or in controlled shutdown."
+        )
+
+
+def _partitions(
+    image: MetadataImage,
+    topic_id: TopicId,
+    first: int,
+    placed: Sequence[tuple[BrokerId, ...]],
+) -> list[PartitionCreated]:
+    records = []
+    for number, replicas in enumerate(placed, first):
+        record = created_partition(topic_id, number, replicas, image.is_active)
+        if record is None:
+            raise KafkaError(
+                ErrorCode.INVALID_REPLICATION_FACTOR,
+                f"Unable to replicate the partition {len(replicas)} time(s): All brokers are "
+                "currently fenced or in controlled shutdown.",
+            )
+        records.append(record)
+    return records
+
+
+def create_partitions(
+    image: MetadataImage,
+    command: CreatePartitions,
+    placement: Generator,
+    charge: Charge = no_charge,
+) -> Decision[tuple[NewPartitionsResult, ...]]:
+    """Decide on new partitions of existing topics.
+
+    A name that appears twice has a single result at the beginning: INVALID_REQUEST.
+
+    Args:
+        charge: called with the number of new partitions of each topic, if they are valid.
+
+    Raises:
+        KafkaError: POLICY_VIOLATION, the request is for too many partitions.
+    """
+    counts = _counts(topic.name for topic in command.topics)
+    _check_total(
+        (
+            topic.count - len(image.topics[topic.name].partitions)
+            for topic in command.topics
+            if counts[topic.name] == 1 and topic.name in image.topics
+        ),
+        "Excessively large number of additional partitions per request.",
+    )
+    results = [
+        NewPartitionsResult(name, ErrorCode.INVALID_REQUEST, "Duplicate topic name.")
+        for name, count in counts.items()
+        if count > 1
+    ]
+    records: list[MetadataRecord] = []
+    for topic in command.topics:
+        if counts[topic.name] > 1:
+            continue
+        try:
+            created = _grow(image, topic, placement)
+            charge(len(created))
+        except KafkaError as error:
+            results.append(NewPartitionsResult(topic.name, error.code, error.message))
+        else:
+            records += created
+            results.append(NewPartitionsResult(topic.name))
+    return Decision(() if command.validate_only else tuple(records), tuple(results))
+
+
+def _grow(
+    image: MetadataImage, wanted: NewPartitions, placement: Generator
+) -> list[PartitionCreated]:
+    """Return the records of a topic's new partitions; raises KafkaError if the request is invalid."""
+    topic = image.topics.get(wanted.name)
+    if topic is None:
+        raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    present = len(topic.partitions)
+    if wanted.count == present:
+        raise KafkaError(
+            ErrorCode.INVALID_PARTITIONS, f"Topic already has {present} partition(s)."
+        )
+    if wanted.count < present:
+        raise KafkaError(
+            ErrorCode.INVALID_PARTITIONS,
+            f"The topic {wanted.name} currently has {present} partition(s); {wanted.count} "
+            "would not be an increase.",
+        )
+    additional = wanted.count - present
+    factor = len(topic.partitions[0].replicas)
+    if wanted.assignments is None:
+        placed: Sequence[tuple[BrokerId, ...]] = place(
+            image.brokers.values(), additional, factor, placement
+        )
+        return _partitions(image, topic.topic_id, present, placed)
+    if len(wanted.assignments) != additional:
+        raise bad_assignment(
+            f"Attempted to add {additional} additional partition(s), but only "
+            f"{len(wanted.assignments)} assignment(s) were specified."
+        )
+    for number, replicas in enumerate(wanted.assignments, present):
+        _check_assignment(image, number, replicas, factor)
+    return _partitions(image, topic.topic_id, present, wanted.assignments)
+
+
+def _check_total(partitions: Iterable[int], message: str) -> None:
+    """Reject a request as a whole; a typing error could otherwise take all memory."""
+    if sum(max(0, count) for count in partitions) > PARTITIONS_PER_REQUEST_MAX:
+        raise KafkaError(ErrorCode.POLICY_VIOLATION, message)
+
+
+def _counts(names: Iterable[str]) -> dict[str, int]:
+    counts: dict[str, int] = {}
+    for name in names:
+        counts[name] = counts.get(name, 0) + 1
+    return counts

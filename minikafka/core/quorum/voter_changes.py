@@ -1,0 +1,108 @@
+"""Checks whether the voters of the metadata quorum may change, and computes the new ones.
+
+Pure. Counterparts: org.apache.kafka.raft.internals.AddVoterHandler, RemoveVoterHandler,
+UpdateVoterHandler. KIP-853; Ongaro's thesis, 4.1, and its later correction
+(own-epoch-before-voter-change).
+
+Rules of this file
+    one-voter-at-a-time: One change adds or removes one voter, so that each old majority and
+        each new one share a voter.
+    one-voter-change-pending: The voters cannot change while another change is not committed.
+    own-epoch-before-voter-change: The voters cannot change before the leader has committed a
+        record of its own epoch.
+"""
+
+from __future__ import annotations
+
+import uuid
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import BrokerId, Offset
+from minikafka.core.quorum.voters import Voter, VoterHistory, VoterSet
+
+__all__ = ["added", "check_change", "check_ready", "removed", "updated"]
+
+
+def check_change(
+    history: VoterHistory, voters: VoterSet, high_watermark: Offset, epoch_start_offset: Offset
+) -> None:
+    """Raise KafkaError if a leader must not change the voters to `voters` now.
+
+    Args:
+        high_watermark: of the leader, exclusive.
+        epoch_start_offset: of its first record.
+
+    Raises:
+        KafkaError: UNSUPPORTED_VERSION if the voters are fixed; REQUEST_TIMED_OUT if it is too
+            early, so that the client retries; INVALID_REQUEST if `voters` is empty or differs
+            by more than one voter.
+    """
+    check_ready(history, high_watermark, epoch_start_offset)
+    if not len(voters):
+        raise KafkaError(ErrorCode.INVALID_REQUEST, "the quorum needs at least one voter")
+    if history.latest.differs_by(voters) > 1:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, "only one voter can change at a time")
+
+
+def check_ready(
+    history: VoterHistory,
+    high_watermark: Offset,
+    epoch_start_offset: Offset,
+    change: str = "changing",
+) -> None:
+    """Raise the KafkaError of `check_change` if no change of voters is possible now.
+
+    Args:
+        change: "adding" or "removing", for Kafka's message.
+    """
+    if high_watermark <= epoch_start_offset:
+        raise KafkaError(
+            ErrorCode.REQUEST_TIMED_OUT,
+            "The leader has not committed anything of its epoch.",
+        )
+    if history.latest.is_static:
+        raise KafkaError(
+            ErrorCode.UNSUPPORTED_VERSION,
+            f"Cluster doesn't support {change} voter because the kraft.version feature is 0",
+        )
+    if high_watermark <= history.latest_offset:
+        raise KafkaError(
+            ErrorCode.REQUEST_TIMED_OUT, "The last change of voters is not committed yet."
+        )
+
+
+def added(voters: VoterSet, voter: Voter) -> VoterSet:
+    """Return the voters with a new one; raise KafkaError DUPLICATE_VOTER if its id is taken."""
+    if voters.get(voter.voter_id) is not None:
+        raise KafkaError(
+            ErrorCode.DUPLICATE_VOTER,
+            f"The voter id {voter.voter_id} is in the voters already.",
+        )
+    return voters.plus(voter)
+
+
+def removed(voters: VoterSet, voter_id: BrokerId, directory_id: uuid.UUID) -> VoterSet:
+    """Return the voters without one of them.
+
+    Raises:
+        KafkaError: VOTER_NOT_FOUND, also if only the directory id differs; INVALID_REQUEST for
+            the last voter.
+    """
+    if not voters.holds(voter_id, directory_id):
+        raise KafkaError(
+            ErrorCode.VOTER_NOT_FOUND,
+            f"There is no voter {voter_id} with directory {directory_id}.",
+        )
+    if len(voters) == 1:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, "The last voter cannot be removed.")
+    return voters.minus(voter_id)
+
+
+def updated(voters: VoterSet, voter: Voter) -> VoterSet:
+    """Return the voters with new endpoints of one; raise KafkaError VOTER_NOT_FOUND."""
+    if not voters.holds(voter.voter_id, voter.directory_id):
+        raise KafkaError(
+            ErrorCode.VOTER_NOT_FOUND,
+            f"There is no voter {voter.voter_id} with directory {voter.directory_id}.",
+        )
+    return voters.plus(voter)

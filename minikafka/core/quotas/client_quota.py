@@ -1,0 +1,116 @@
+"""Measures one kind of use, such as produced bytes, for each client that has a limit.
+
+Pure: time is an argument. Counterparts: ClientQuotaManager and ControllerMutationQuotaManager in
+org.apache.kafka.server.quota.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Generic, TypeVar
+
+from minikafka.core.metadata.image_parts import QuotaEntity
+from minikafka.core.quotas.meters import Meter, Meters
+from minikafka.core.quotas.quota_limits import QuotaLimits, Sharing
+from minikafka.core.quotas.quota_rate import QuotaRate, QuotaWindow, TokenBucket
+
+__all__ = ["BucketQuota", "ClientQuota", "RateQuota"]
+
+M = TypeVar("M", bound=Meter)
+
+
+class ClientQuota(Generic[M]):
+    """The limits of one quota, and the usage of the clients.
+
+    Args:
+        make: returns a new meter for clients that share a limit.
+    """
+
+    def __init__(self, make: Callable[[], M]) -> None:
+        self._limits = QuotaLimits({})
+        self._meters: Meters[Sharing, M] = Meters(make)
+
+    def set_limits(self, limits: Mapping[QuotaEntity, float]) -> None:
+        """Replace all limits; the recorded usage still counts."""
+        self._limits = QuotaLimits(limits)
+
+    def limit(self, user: str, client_id: str) -> float | None:
+        """Return the limit of a client, or None."""
+        found = self._limits.find(user, client_id) if self._limits else None
+        return None if found is None else found[1]
+
+    def _meter(self, user: str, client_id: str, now_ms: int) -> tuple[M, float] | None:
+        """Return the meter and the limit of a client; None without a limit."""
+        found = self._limits.find(user, client_id) if self._limits else None
+        return None if found is None else (self._meters.get(found[0], now_ms), found[1])
+
+
+class RateQuota(ClientQuota[QuotaRate]):
+    """A limit per second: bytes, or percent of a thread's time.
+
+    Args:
+        throttle_ms_max: limits how long a client has to wait.
+    """
+
+    def __init__(self, window: QuotaWindow, throttle_ms_max: int | None = None) -> None:
+        super().__init__(lambda: QuotaRate(window))
+        self._window = window
+        self._throttle_ms_max = throttle_ms_max
+
+    def record(self, user: str, client_id: str, value: float, now_ms: int) -> int:
+        """Record a client's usage; return its throttle time in milliseconds."""
+        found = self._meter(user, client_id, now_ms)
+        if found is None:
+            return 0
+        meter, limit = found
+        meter.record(value, now_ms)
+        excess_ms = meter.excess_ms(limit, now_ms)
+        if self._throttle_ms_max is not None:
+            return min(excess_ms, self._throttle_ms_max)
+        return excess_ms
+
+    def take_back(self, user: str, client_id: str, value: float, now_ms: int) -> None:
+        """Subtract a value that was recorded at `now_ms`."""
+        found = self._meter(user, client_id, now_ms)
+        if found is not None:
+            found[0].record(-value, now_ms)
+
+    def rates(self, now_ms: int) -> dict[Sharing, float]:
+        """Return the usage per second, by user and client id."""
+        return {client: meter.rate(now_ms) for client, meter in self._meters.items()}
+
+    def burst(self, user: str, client_id: str) -> float | None:
+        """Return the largest burst of a client after a pause; None without a limit."""
+        limit = self.limit(user, client_id)
+        return None if limit is None else limit * self._window.burst_s
+
+
+class BucketQuota(ClientQuota[TokenBucket]):
+    """A limit per second on changes, which can come in bursts (KIP-599)."""
+
+    def __init__(self, window: QuotaWindow) -> None:
+        super().__init__(lambda: TokenBucket(window))
+
+    def take(
+        self, user: str, client_id: str, count: int, now_ms: int, *, strict: bool
+    ) -> tuple[bool, int]:
+        """Count `count` changes against the limit of a client.
+
+        Args:
+            strict: refuse the changes if earlier ones have exceeded the limit.
+
+        Returns:
+            Whether the changes may be made, and for how many milliseconds the client must wait.
+        """
+        found = self._meter(user, client_id, now_ms)
+        if found is None:
+            return True, 0
+        bucket, limit = found
+        if strict:
+            missing_ms = bucket.missing_ms(limit, now_ms)
+            if bucket.tokens(limit, now_ms) < 0:
+                return False, missing_ms
+            bucket.take(count, limit, now_ms)
+            return True, 0
+        bucket.take(count, limit, now_ms)
+        return True, bucket.missing_ms(limit, now_ms)

@@ -1,0 +1,187 @@
+"""Decides when a broker admits a new connection, and when it refuses one.
+
+Rules of this file
+    Each listener admits one connection at a time, in order. A connection waits while the broker or
+    the listener has as many as allowed, or admits them too quickly.
+    An address that connects too often loses its connection after the throttle time (KIP-612), and
+    an address with too many connections loses the new one at once.
+
+Pure: time is an argument. Counterpart: kafka.network.ConnectionQuotas.
+
+DIVERGENCE(client-quotas): if the limit becomes lower than the number of connections, no connection
+is closed.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Mapping
+
+from msgspec import Struct
+
+from minikafka.core.quotas.meters import Meters
+from minikafka.core.quotas.quota_rate import QuotaRate, QuotaWindow
+
+__all__ = ["ConnectionLimits", "ConnectionQuotas", "ConnectionVerdict"]
+
+_LOOK_AGAIN_MS = 1_000
+"""The interval in which a waiting connection is checked again, since a limit may be raised."""
+
+
+class ConnectionLimits(Struct, frozen=True):
+    """The limits that apply to the connections of one listener.
+
+    Attributes:
+        count_max: max.connections, for the whole broker.
+        rate_max: max.connection.creation.rate, for the whole broker.
+        listener_count_max: max.connections of the listener.
+        listener_rate_max: max.connection.creation.rate of the listener.
+        address_count_max: max.connections.per.ip.
+        address_counts: max.connections.per.ip.overrides.
+        address_rates: connection_creation_rate by address; "" for all other addresses.
+    """
+
+    count_max: int
+    rate_max: int
+    listener_count_max: int
+    listener_rate_max: int
+    address_count_max: int
+    address_counts: Mapping[str, int]
+    address_rates: Mapping[str, float]
+
+
+class ConnectionVerdict(Struct, frozen=True):
+    """The decision to admit or to close a new connection.
+
+    Attributes:
+        number: the connection.
+        admitted: False if the broker closes it.
+        delay_ms: how long the broker waits before it closes the connection.
+    """
+
+    number: int
+    admitted: bool
+    delay_ms: int = 0
+
+
+class _Client(Struct):
+    number: int
+    listener: str
+    address: str
+
+
+class _Acceptor:
+    """The connections that wait at one listener; the rates delay the first until `ready_ms`."""
+
+    def __init__(self, window: QuotaWindow) -> None:
+        self.queue: deque[_Client] = deque()
+        self.rate = QuotaRate(window)
+        self.count = 0
+        self.ready_ms: int | None = None
+
+
+class ConnectionQuotas:
+    """The connections of one broker, over all its listeners for clients.
+
+    Args:
+        limits: returns the present limits of a listener.
+    """
+
+    def __init__(self, window: QuotaWindow, limits: Callable[[str], ConnectionLimits]) -> None:
+        self._window = window
+        self._limits = limits
+        self._acceptors: dict[str, _Acceptor] = {}
+        self._open: dict[int, _Client] = {}
+        self._counts: dict[str, int] = {}
+        self._rate = QuotaRate(window)
+        self._rates: Meters[str, QuotaRate] = Meters(lambda: QuotaRate(window))
+
+    def arrive(self, number: int, listener: str, address: str) -> None:
+        """Queue a new connection until `admissions` decides on it."""
+        self._acceptor(listener).queue.append(_Client(number, listener, address))
+
+    def count(self, number: int, listener: str, address: str) -> None:
+        """Count a connection that is open already."""
+        self._open[number] = _Client(number, listener, address)
+        self._counts[address] = self._counts.get(address, 0) + 1
+        self._acceptor(listener).count += 1
+
+    def leave(self, number: int) -> None:
+        """Stop counting a connection that has closed."""
+        client = self._open.pop(number, None)
+        if client is None:
+            for acceptor in self._acceptors.values():
+                if acceptor.queue and acceptor.queue[0].number == number:
+                    acceptor.ready_ms = None
+                acceptor.queue = deque(c for c in acceptor.queue if c.number != number)
+            return
+        self._acceptors[client.listener].count -= 1
+        self._counts[client.address] -= 1
+        if not self._counts[client.address]:
+            del self._counts[client.address]
+
+    def admissions(self, now_ms: int) -> tuple[list[ConnectionVerdict], int | None]:
+        """Decide on the waiting connections that no limit delays any longer.
+
+        Returns:
+            The decisions, and when to call this method again; None if no connection waits.
+        """
+        decided: list[ConnectionVerdict] = []
+        next_ms: int | None = None
+        for name, acceptor in self._acceptors.items():
+            while acceptor.queue:
+                limits = self._limits(name)
+                if acceptor.ready_ms is None:
+                    acceptor.ready_ms = now_ms + self._delay_ms(acceptor, limits, now_ms)
+                if now_ms < acceptor.ready_ms:
+                    wake_ms = acceptor.ready_ms
+                elif (
+                    acceptor.count < limits.listener_count_max
+                    and len(self._open) < limits.count_max
+                ):
+                    acceptor.ready_ms = None
+                    client = acceptor.queue.popleft()
+                    decided.append(self._decide(acceptor, client, limits, now_ms))
+                    continue
+                else:
+                    wake_ms = now_ms + _LOOK_AGAIN_MS
+                next_ms = wake_ms if next_ms is None else min(next_ms, wake_ms)
+                break
+        return decided, next_ms
+
+    def _acceptor(self, listener: str) -> _Acceptor:
+        acceptor = self._acceptors.get(listener)
+        if acceptor is None:
+            acceptor = self._acceptors[listener] = _Acceptor(self._window)
+        return acceptor
+
+    def _delay_ms(self, acceptor: _Acceptor, limits: ConnectionLimits, now_ms: int) -> int:
+        """Count a new connection, and return how long it must wait because of the rates."""
+        delay_ms = 0
+        for rate, rate_max in (
+            (self._rate, limits.rate_max),
+            (acceptor.rate, limits.listener_rate_max),
+        ):
+            rate.record(1, now_ms)
+            delay_ms = max(delay_ms, rate.excess_ms(rate_max, now_ms))
+        return min(delay_ms, self._window.sample_ms)
+
+    def _decide(
+        self, acceptor: _Acceptor, client: _Client, limits: ConnectionLimits, now_ms: int
+    ) -> ConnectionVerdict:
+        """Admit a connection if the limits of its address allow it."""
+        number, address = client.number, client.address
+        rate_max = limits.address_rates.get(address, limits.address_rates.get(""))
+        if rate_max is not None:
+            rate = self._rates.get(address, now_ms)
+            rate.record(1, now_ms)
+            excess_ms = min(rate.excess_ms(rate_max, now_ms), self._window.sample_ms)
+            if excess_ms:
+                for each in (rate, self._rate, acceptor.rate):
+                    each.record(-1, now_ms)
+                return ConnectionVerdict(number, admitted=False, delay_ms=excess_ms)
+        count_max = limits.address_counts.get(address, limits.address_count_max)
+        if self._counts.get(address, 0) >= count_max:
+            return ConnectionVerdict(number, admitted=False)
+        self.count(number, client.listener, address)
+        return ConnectionVerdict(number, admitted=True)

@@ -1,0 +1,244 @@
+"""Validates the records of a produce request before the leader appends them.
+
+Reads only the batch header, unless the topic is compacted, or limits old timestamps or the
+decompressed size of records, or the header's timestamps are doubtful. The log checks sequence
+numbers and transactions. Counterparts:
+ProduceRequest.validateRecords, UnifiedLog.analyzeAndValidateRecords and LogValidator, in that
+order; the first error is returned. KIP-98, KIP-110, KIP-467, KIP-937.
+"""
+
+from __future__ import annotations
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_TIMESTAMP, TopicPartition
+from minikafka.core.records.batch import (
+    ATTRIBUTES_POSITION,
+    CODEC_MASK,
+    CONTROL_BIT,
+    HEADER_BYTES,
+    LOG_APPEND_TIME_BIT,
+    Batch,
+    batch_size,
+    stamp_times,
+)
+from minikafka.core.records.compressors import Codec
+from minikafka.core.records.crc import crc32c
+from minikafka.core.records.record_parser import (
+    DecodedRecord,
+    decode_records,
+    largest_record_size,
+)
+from minikafka.core.records.records_refused import RecordError, RecordsRefused
+
+__all__ = ["RecordError", "RecordsRefused", "only_batch", "validate_produced"]
+
+_LAST_CODEC = int(Codec.ZSTD)
+# Length, attributes, timestamp, offset, key, value and headers need at least one byte each.
+_RECORD_BYTES_MIN = 7
+# The defaults of message.timestamp.before.max.ms and max.decompressed.message.bytes: no limit.
+_LONG_MAX = 2**63 - 1
+_ARRAY_BYTES_MAX = 2**31 - 9
+_ZSTD_API_VERSION_MIN = 7
+# Kafka's own texts, here and for single records.
+_REJECTED = "One or more records have been rejected"
+_KEY_MISSING = "Compacted topic cannot accept message without key"
+
+
+def validate_produced(
+    records: memoryview | None,
+    *,
+    api_version: int,
+    max_message_bytes: int,
+    now_timestamp_ms: int,
+    timestamp_before_max_ms: int,
+    timestamp_after_max_ms: int,
+    compacted: bool,
+    log_append_time: bool = False,
+    max_decompressed_message_bytes: int = _ARRAY_BYTES_MAX,
+    partition: TopicPartition | None = None,
+) -> Batch:
+    """Return the batch that a producer sent to one partition, after validation.
+
+    Args:
+        records: as in the request; None counts as empty. An incomplete second batch is ignored.
+        api_version: of Produce.
+        max_message_bytes: the topic's limit for a batch, header included.
+        now_timestamp_ms: wall-clock time.
+        timestamp_before_max_ms: how much older than now a record may be.
+        timestamp_after_max_ms: how far in the future its timestamp may be.
+        compacted: the topic is compacted, so each record needs a key.
+        log_append_time: the topic sets the timestamps, so the producer's are not checked.
+        max_decompressed_message_bytes: the topic's limit for each record of a compressed batch.
+        partition: for messages to clients.
+
+    Raises:
+        KafkaError: INVALID_RECORD; MESSAGE_TOO_LARGE; CORRUPT_MESSAGE, as in Kafka with a message
+            only if the framing is invalid; INVALID_TIMESTAMP; UNSUPPORTED_COMPRESSION_TYPE for
+            zstd before Produce 7, UNKNOWN_SERVER_ERROR for an unknown codec. `RecordsRefused` if
+            Kafka would find the error while it appends.
+    """
+    batch = _sent_batch(records, api_version, max_message_bytes)
+    attributes, count = batch.attributes, batch.record_count
+    codec = attributes & CODEC_MASK
+    if (
+        count <= 0
+        or count != batch.last_offset + 1
+        or attributes & CONTROL_BIT
+        or (batch.base_sequence < 0 <= batch.producer_id)
+        or codec > _LAST_CODEC
+        or (not codec and batch.size < HEADER_BYTES + _RECORD_BYTES_MIN * count)
+    ):
+        raise _header_error(batch)
+    if codec and max_decompressed_message_bytes < _ARRAY_BYTES_MAX:
+        _check_sizes(batch, max_decompressed_message_bytes)
+    latest_ms = now_timestamp_ms + timestamp_after_max_ms
+    # librdkafka writes 0 for records without a timestamp, and other producers leave -1.
+    is_doubtful = not 0 < batch.max_timestamp_ms <= latest_ms or (
+        batch.max_timestamp_ms != batch.base_timestamp_ms and _contradicts_first(batch)
+    )
+    has_limit = timestamp_before_max_ms != _LONG_MAX
+    if compacted or attributes & LOG_APPEND_TIME_BIT or is_doubtful or has_limit:
+        bounds = (now_timestamp_ms - timestamp_before_max_ms, latest_ms)
+        _check_records(batch, None if log_append_time else bounds, compacted, partition)
+    return batch
+
+
+def only_batch(records: memoryview | None, api_version: int) -> Batch:
+    """Return the only batch of a partition in a produce request.
+
+    Raises:
+        KafkaError: from the checks that Kafka makes before it verifies the transaction; see
+            `validate_produced`.
+    """
+    size = batch_size(records, 0) if records else None
+    if not records or size is None:
+        # DIVERGENCE(null-records): Kafka never responds to a request with null records.
+        raise KafkaError(ErrorCode.INVALID_RECORD, "no complete record batch")
+    more = size < len(records)
+    batch = Batch(records[:size] if more else records)
+    if api_version < _ZSTD_API_VERSION_MIN and batch.codec >= Codec.ZSTD:
+        if batch.codec > Codec.ZSTD:
+            raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, _unknown_codec(batch))
+        message = f"zstd needs Produce {_ZSTD_API_VERSION_MIN} or later, not {api_version}"
+        raise KafkaError(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, message)
+    if more and batch_size(records, size) is not None:
+        raise KafkaError(ErrorCode.INVALID_RECORD, "more than one record batch")
+    return batch
+
+
+def _sent_batch(records: memoryview | None, api_version: int, max_message_bytes: int) -> Batch:
+    """Return the only batch, after a check of its magic, base offset, size and CRC."""
+    batch = only_batch(records, api_version)
+    size = batch.size
+    if batch.base_offset:
+        message = f"base offset is {batch.base_offset}, not 0"
+        raise RecordsRefused(ErrorCode.INVALID_RECORD, message)
+    if size > max_message_bytes:
+        message = f"batch of {size} bytes exceeds max.message.bytes, {max_message_bytes}"
+        raise KafkaError(ErrorCode.MESSAGE_TOO_LARGE, message)
+    if crc32c(batch.view[ATTRIBUTES_POSITION:]) != batch.crc:
+        raise KafkaError(ErrorCode.CORRUPT_MESSAGE)
+    return batch
+
+
+def _header_error(batch: Batch) -> KafkaError:
+    if batch.codec > Codec.ZSTD:
+        return RecordsRefused(ErrorCode.UNKNOWN_SERVER_ERROR, _unknown_codec(batch))
+    if batch.record_count <= 0 or batch.record_count != batch.last_offset + 1:
+        message = f"{batch.record_count} records in offsets 0 to {batch.last_offset}"
+    elif batch.is_control:
+        message = "clients must not write control records"
+    elif batch.base_sequence < 0 <= batch.producer_id:
+        message = f"producer id {batch.producer_id} with invalid sequence {batch.base_sequence}"
+    else:
+        message = f"{batch.record_count} records do not fit into {batch.size} bytes"
+    return RecordsRefused(ErrorCode.INVALID_RECORD, message)
+
+
+def _unknown_codec(batch: Batch) -> str:
+    return f"unknown compression codec {batch.codec}"
+
+
+def _check_sizes(batch: Batch, size_max: int) -> None:
+    try:
+        size = largest_record_size(batch)
+    except KafkaError as error:
+        raise RecordsRefused(ErrorCode.INVALID_RECORD, str(error)) from error
+    if size > size_max:
+        message = f"record of {size} bytes exceeds max.decompressed.message.bytes, {size_max}"
+        raise RecordsRefused(ErrorCode.INVALID_RECORD, message)
+
+
+def _contradicts_first(batch: Batch) -> bool:
+    """Return True if the largest timestamp cannot differ from the first one in this way."""
+    return batch.record_count == 1 or batch.max_timestamp_ms < batch.base_timestamp_ms
+
+
+def _correct_times(batch: Batch, records: list[DecodedRecord]) -> None:
+    """Set the largest timestamp of the records, and the timestamp type CreateTime."""
+    has_append_time = batch.uses_log_append_time
+    if has_append_time:
+        batch.attributes &= ~LOG_APPEND_TIME_BIT
+        records = decode_records(batch)
+    latest_ms = max(NO_TIMESTAMP, *(record.timestamp_ms for record in records))
+    if has_append_time or latest_ms != batch.max_timestamp_ms:
+        stamp_times(batch, latest_ms, log_append_time=False)
+
+
+def _check_records(
+    batch: Batch,
+    bounds: tuple[int, int] | None,
+    compacted: bool,
+    partition: TopicPartition | None,
+) -> None:
+    """Check each record, and correct the header.
+
+    Args:
+        bounds: the earliest and the latest valid timestamp; None for any.
+    """
+    # DIVERGENCE(producer-headers-trusted): Kafka reads the records of every batch, rejects
+    # malformed ones and computes the maximum timestamp; here a plausible header is trusted.
+    errors: list[RecordError] = []
+    code = ErrorCode.INVALID_RECORD
+    try:
+        records = decode_records(batch)
+    except KafkaError as error:
+        raise RecordsRefused(ErrorCode.INVALID_RECORD, str(error)) from error
+    for index, record in enumerate(records):
+        if compacted and record.key is None:
+            errors.append(RecordError(index, f"{_KEY_MISSING} in topic partition {partition}"))
+            continue
+        message = _timestamp_error(record, bounds, batch.uses_log_append_time)
+        if message is not None:
+            errors.append(RecordError(index, message))
+            code = ErrorCode.INVALID_TIMESTAMP
+    if not errors:
+        _correct_times(batch, records)
+        return
+    if code is ErrorCode.INVALID_TIMESTAMP:
+        raise RecordsRefused(code, f"{_REJECTED} due to invalid timestamp", errors)
+    shown = ", ".join(
+        f"RecordError(batchIndex={item.batch_index}, message='{item.message}')"
+        for item in errors[:3]
+    )
+    total = f"{len(errors)} record errors in total, and only showing the first three errors"
+    raise RecordsRefused(code, f"{_REJECTED} due to {total} at most: [{shown}]", errors)
+
+
+def _timestamp_error(
+    record: DecodedRecord, bounds: tuple[int, int] | None, append_time_bit: bool
+) -> str | None:
+    timestamp_ms = record.timestamp_ms
+    if bounds is None or timestamp_ms == NO_TIMESTAMP:
+        # For a topic with CreateTime, `_correct_times` clears the bit afterwards.
+        return (
+            "Producer should not set timestamp type to LogAppendTime"
+            if append_time_bit
+            else None
+        )
+    if bounds[0] <= timestamp_ms <= bounds[1]:
+        return None
+    return (
+        f"Timestamp {timestamp_ms} of message with offset {record.offset} is out of range. "
+        f"The timestamp should be within [{bounds[0]}, {bounds[1]}]"
+    )

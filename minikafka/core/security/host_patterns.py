@@ -1,0 +1,126 @@
+"""Compares client addresses with the hosts in ACLs.
+
+The host of an ACL is an address as Java writes it, `*`, or a range of addresses such as
+`10.0.0.0/8`. Counterpart: org.apache.kafka.server.authorizer.internals.CidrUtils.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+from typing import TYPE_CHECKING
+
+from minikafka.core.security.acl import WILDCARD
+
+if TYPE_CHECKING:
+    from ipaddress import IPv6Address
+
+__all__ = ["check_range", "host_matches", "java_address"]
+
+_CACHED_COUNT = 1024
+_RANGE_4 = re.compile(r"(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})/(\d{1,2})", re.ASCII)
+_ADDRESS_4 = re.compile(r"(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})", re.ASCII)
+_BITS_4, _BITS_6 = 32, 128
+
+
+def host_matches(host: str, pattern: str) -> bool:
+    """Return True if the host of an ACL includes a client's address."""
+    return pattern in (WILDCARD, host) or ("/" in pattern and _in_range(host, pattern))
+
+
+@lru_cache(maxsize=_CACHED_COUNT)
+def java_address(host: str) -> str:
+    """Return an address as Java writes it: IPv6 without `::`, and embedded IPv4 as IPv4.
+
+    >>> java_address("::1")
+    '0:0:0:0:0:0:0:1'
+    """
+    if ":" not in host:
+        return host
+    plain, percent, zone = host.partition("%")
+    address = _ipv6(plain)
+    if address is None:
+        return host
+    if address.ipv4_mapped is not None:
+        return str(address.ipv4_mapped)
+    groups = (f"{int(group, 16):x}" for group in address.exploded.split(":"))
+    return ":".join(groups) + percent + zone
+
+
+def check_range(pattern: str) -> None:
+    """Check a range of addresses.
+
+    Raises:
+        ValueError: the range is invalid; with Kafka's text.
+    """
+    _parse_range(pattern)
+
+
+@lru_cache(maxsize=_CACHED_COUNT)
+def _in_range(host: str, pattern: str) -> bool:
+    try:
+        bits, network, prefix = _parse_range(pattern)
+    except ValueError:
+        return False
+    address = _number(host, bits)
+    # Kafka's ranges of IPv4 addresses never contain 0.0.0.0.
+    if address is None or (bits == _BITS_4 and address == 0):
+        return False
+    return address >> (bits - prefix) == network >> (bits - prefix)
+
+
+def _number(host: str, bits: int) -> int | None:
+    """Return an address as a number; None if it is of the other family."""
+    if bits == _BITS_6:
+        address = _ipv6(host.partition("%")[0])
+        return None if address is None else int(address)
+    found = _ADDRESS_4.fullmatch(host)
+    return None if found is None else _from_octets(found)
+
+
+def _parse_range(pattern: str) -> tuple[int, int, int]:
+    """Return the length of the addresses, an address and the length of the prefix."""
+    if ":" in pattern:
+        return _parse_range_6(pattern)
+    found = _RANGE_4.fullmatch(pattern)
+    if found is None:
+        raise ValueError(f"Could not parse [{pattern}]")
+    return _BITS_4, _from_octets(found), _in_bounds(int(found[5]), _BITS_4)
+
+
+def _parse_range_6(pattern: str) -> tuple[int, int, int]:
+    text, _, length = pattern.partition("/")
+    problem = f"Could not parse [{pattern}]"
+    if not re.fullmatch(r"[+-]?\d{1,9}", length, re.ASCII):
+        raise ValueError(f"{problem} - invalid prefix length")
+    prefix = int(length)
+    if not 0 <= prefix <= _BITS_6:
+        raise ValueError(f"{problem} - prefix length must be between 0 and {_BITS_6}")
+    address = _ipv6(text)
+    if address is None:
+        raise ValueError(f"Could not parse [{text}]")
+    if address.ipv4_mapped is not None:
+        raise ValueError(f"Could not parse [{text}] - not an IPv6 address")
+    return _BITS_6, int(address), prefix
+
+
+def _from_octets(found: re.Match[str]) -> int:
+    number = 0
+    for octet in found.groups()[:4]:
+        number = number << 8 | _in_bounds(int(octet), 255)
+    return number
+
+
+def _in_bounds(value: int, end: int) -> int:
+    if value > end:
+        raise ValueError(f"Value [{value}] not in range [0,{end}]")
+    return value
+
+
+def _ipv6(text: str) -> IPv6Address | None:
+    from ipaddress import AddressValueError, IPv6Address  # most clients use IPv4
+
+    try:
+        return IPv6Address(text)
+    except AddressValueError:
+        return None

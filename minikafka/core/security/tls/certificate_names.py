@@ -1,0 +1,163 @@
+"""The user of a client certificate.
+
+Counterparts: javax.security.auth.x500.X500Principal.getName, SslPrincipalMapper; KIP-371.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from functools import lru_cache
+
+from msgspec import Struct
+
+from minikafka.core.base.config import ConfigError
+from minikafka.core.security.extra import require_cryptography
+
+__all__ = ["NoMatchingRule", "check_rules", "distinguished_name", "mapped_name"]
+
+_RULE = r"(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|(?:.*?)"
+_SPLITTER = re.compile(rf"\s*(?P<rule>{_RULE})\s*(?:,\s*|$)")
+_PARSER = re.compile(_RULE)
+_CONFIG = "ssl.principal.mapping.rules"
+_REFERENCE = re.compile(r"\\(?P<literal>.)|\$(?P<group>[0-9]+)")
+# As in RFC 2253. Java writes other attributes as their object id and the encoded value.
+_NAMED = frozenset(
+    [
+        "0.9.2342.19200300.100.1.1",
+        "0.9.2342.19200300.100.1.25",
+        "2.5.4.10",
+        "2.5.4.11",
+        "2.5.4.3",
+        "2.5.4.6",
+        "2.5.4.7",
+        "2.5.4.8",
+        "2.5.4.9",
+    ]
+)
+
+
+class NoMatchingRule(Exception):
+    """No rule applies to the name of a certificate, so its client is refused."""
+
+
+class _Rule(Struct, frozen=True):
+    """A pattern and its replacement; DEFAULT has no pattern."""
+
+    pattern: str | None
+    replacement: str = ""
+    case: str = ""
+
+    def apply(self, name: str) -> str | None:
+        if self.pattern is None:
+            return name
+        if re.fullmatch(self.pattern, name) is None:
+            return None
+        result = re.sub(self.pattern, self._expanded, name)
+        changes: dict[str, Callable[[str], str]] = {"L": str.lower, "U": str.upper}
+        return changes.get(self.case, str)(result)
+
+    def _expanded(self, match: re.Match[str]) -> str:
+        """Return the replacement with `$1` filled in; a group that does not exist is literal."""
+
+        def fill(reference: re.Match[str]) -> str:
+            if reference["literal"] is not None:
+                return reference["literal"]
+            digits, rest = reference["group"], ""
+            while len(digits) > 1 and int(digits) > match.re.groups:
+                digits, rest = digits[:-1], digits[-1] + rest
+            if int(digits) > match.re.groups:
+                return reference[0]
+            return (match[int(digits)] or "") + rest
+
+        return _REFERENCE.sub(fill, self.replacement)
+
+
+@lru_cache(maxsize=16)
+def _rules(text: str) -> tuple[_Rule, ...]:
+    found = []
+    for part in _SPLITTER.finditer(text.strip()):
+        rule = part["rule"]
+        match = _PARSER.match(rule)
+        if match is None or match.end() != len(rule):
+            end = 0 if match is None else match.end()
+            problem = f"Invalid rule: `{rule}`, unmatched substring: `{rule[end:]}`"
+            raise ConfigError(f"{problem}; {_CONFIG} must look like RULE:PATTERN/NAME/,DEFAULT")
+        if match[1] is not None:
+            found.append(_Rule(None))
+        elif match[2] is not None:
+            found.append(_Rule(_pattern(match[2]), match[3], match[4]))
+    return tuple(found)
+
+
+def _pattern(text: str) -> str:
+    """Return a regular expression of Java in the syntax of Python."""
+    pattern = re.sub(r"(?<!\\)\(\?<(?=[A-Za-z])", "(?P<", text)
+    try:
+        # Java's \w and \d are ASCII.
+        return re.compile(f"(?a){pattern}").pattern
+    except (re.error, RecursionError, OverflowError) as error:
+        raise ConfigError(
+            f"{_CONFIG} has the pattern `{text}`, which Python cannot read: "
+            f"{getattr(error, 'msg', error)}; write it without constructs that only Java has"
+        ) from error
+
+
+def check_rules(rules: str) -> None:
+    """Raise ConfigError if the text of `ssl.principal.mapping.rules` is malformed."""
+    _rules(rules)
+
+
+def mapped_name(name: str, rules: str) -> str:
+    """Return the user for the distinguished name of a certificate.
+
+    Args:
+        rules: the text of `ssl.principal.mapping.rules`.
+
+    Raises:
+        NoMatchingRule: no rule applies.
+        ConfigError: a rule is malformed.
+
+    >>> mapped_name("CN=alice,OU=dev", "RULE:^CN=(.*?),.*$/$1/U,DEFAULT")
+    'ALICE'
+    >>> mapped_name("CN=alice,OU=dev", "DEFAULT")
+    'CN=alice,OU=dev'
+    """
+    for rule in _rules(rules):
+        found = rule.apply(name)
+        if found is not None:
+            return found
+    raise NoMatchingRule(f"No rules apply to {name}")
+
+
+def distinguished_name(certificate: bytes) -> str:
+    """Return the subject of a certificate (DER) as Java writes it: most specific part first."""
+    require_cryptography("ssl.client.auth")
+    from cryptography import x509
+
+    subject = x509.load_der_x509_certificate(certificate).subject
+
+    def text(attribute: x509.NameAttribute[str | bytes]) -> str:
+        if attribute.oid.dotted_string in _NAMED:
+            return attribute.rfc4514_string()
+        encoded = x509.Name([attribute]).public_bytes()
+        for _ in range(3):  # a sequence of sets of sequences
+            encoded = _content(encoded)
+        value = encoded[_header(encoded)[1] :]  # after the object id
+        return f"{attribute.oid.dotted_string}=#{value.hex()}"
+
+    return ",".join("+".join(map(text, each)) for each in reversed(subject.rdns))
+
+
+def _header(encoded: bytes) -> tuple[int, int]:
+    """Return the start and the end position of the content of a DER value."""
+    length, start = encoded[1], 2
+    if length & 0x80:
+        start += length & 0x7F
+        length = int.from_bytes(encoded[2:start])
+    return start, start + length
+
+
+def _content(encoded: bytes) -> bytes:
+    start, end = _header(encoded)
+    return encoded[start:end]

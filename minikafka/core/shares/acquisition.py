@@ -1,0 +1,236 @@
+"""Chooses the records that a member of a share group gets from one partition.
+
+Records that were released are delivered before new ones, in offset order, lot by lot. A record
+that was delivered often is delivered with fewer others, and alone at its last attempt, so that
+one record that no member can process does not use up the attempts of the others.
+Counterpart: SharePartition.acquire and what it calls. KIP-932, KIP-1206.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from enum import IntEnum
+from typing import NamedTuple
+
+from minikafka.core.base.ids import Offset
+from minikafka.core.shares.in_flight import InFlight, Lot, RecordRange
+from minikafka.core.shares.state_batches import RecordState
+
+__all__ = ["AcquireMode", "AcquiredRecords", "Acquisition", "without"]
+
+_THROTTLED_MIN = 2
+
+
+class AcquireMode(IntEnum):
+    """The meaning of `max_records`: a consumer's `share.acquire.mode`, by Kafka's numbers."""
+
+    BATCH_OPTIMIZED = 0
+    """A limit that the end of a batch may exceed."""
+    RECORD_LIMIT = 1
+    """A strict limit."""
+
+
+class AcquiredRecords(NamedTuple):
+    """Records that were delivered to a member; both ends are inclusive."""
+
+    first: Offset
+    last: Offset
+    delivery_count: int
+
+
+class Acquisition:
+    """One choice of records.
+
+    Args:
+        batches: first and last offset of each batch that was read from the log, both inclusive.
+        batch_size: split new records into pieces of about this many, at the ends of batches.
+        delivery_count_limit: a record is delivered at most so often.
+        lock: gives records to the member.
+
+    Attributes:
+        acquired: the records that the member got.
+        end_offset: exclusive; the end of the new records, or 0.
+    """
+
+    def __init__(
+        self,
+        flight: InFlight,
+        batches: Sequence[tuple[Offset, Offset]],
+        *,
+        mode: AcquireMode,
+        batch_size: int,
+        delivery_count_limit: int,
+        lock: Callable[[RecordRange], None],
+    ) -> None:
+        self.acquired: list[AcquiredRecords] = []
+        self.end_offset: Offset = 0
+        self._flight = flight
+        self._batches = batches
+        self._strict = mode is AcquireMode.RECORD_LIMIT
+        self._batch_size = batch_size
+        self._deliveries = delivery_count_limit
+        self._throttled_from = max(_THROTTLED_MIN, (delivery_count_limit + 1) // 2)
+        self._lock = lock
+
+    def run(self, position: Offset, last: Offset, max_records: int) -> None:
+        """Acquire up to `max_records` records from `position` to `last`, inclusive."""
+        left = max_records
+        while position <= last and left > 0:
+            each = next(self._flight.ending_from(position), None)
+            if each is None or each.first > position:
+                end = last if each is None else min(last, each.first - 1)
+                left -= self._take_new(position, end, left)
+                position = end + 1
+                continue
+            if each.lot is None:
+                position = each.last + 1
+                continue
+            count, goes_on = self._take_again(each.lot, last, left)
+            left -= count
+            if not goes_on:
+                return
+            position = each.lot.last + 1
+
+    # --- new records -----------------------------------------------------------------------
+
+    def _take_new(self, first: Offset, last: Offset, left: int) -> int:
+        """Deliver records for the first time; return how many."""
+        if left < last - first + 1:
+            last = min(last, _batch_end(self._batches, first + left - 1))
+        self.end_offset = last + 1
+        if not self._strict:
+            for begin, end in _pieces(self._batches, first, last, self._batch_size):
+                self._begin(Lot(begin, end), begin, end)
+            return last - first + 1
+        lot = Lot(first, last)
+        until = min(last, first + left - 1)
+        self._begin(lot, first, until)
+        if until < last:
+            lot.is_divided = True
+            self._flight.insert(RecordRange(until + 1, last, RecordState.AVAILABLE, 0, lot=lot))
+        return until - first + 1
+
+    def _begin(self, lot: Lot, first: Offset, last: Offset) -> None:
+        new = RecordRange(first, last, RecordState.AVAILABLE, 0, lot=lot)
+        self._flight.insert(new)
+        self._lock(new)
+        self.acquired.append(AcquiredRecords(first, last, new.delivery_count))
+
+    # --- released records ------------------------------------------------------------------
+
+    def _take_again(self, lot: Lot, last: Offset, left: int) -> tuple[int, bool]:
+        """Deliver released records of a lot; return how many, and whether more may follow."""
+        first = self._batches[0][0]
+        found = [
+            each
+            for each in self._flight.within(max(first, lot.first), min(last, lot.last))
+            if each.is_available
+        ]
+        if not found:
+            return 0, True
+        throttled = max(each.delivery_count for each in found) >= self._throttled_from
+        if throttled and self.acquired:
+            return 0, False
+        if throttled or (self._strict and lot.count > left):
+            taken = self._take_some(lot, found, first, last, left)
+        else:
+            taken = []
+            for each in self._inside(found, first, last):
+                self._lock(each)
+                taken.append(AcquiredRecords(each.first, each.last, each.delivery_count))
+        self.acquired += _merged(taken)
+        return sum(each.last - each.first + 1 for each in taken), not throttled
+
+    def _take_some(
+        self, lot: Lot, found: Iterable[RecordRange], first: Offset, last: Offset, left: int
+    ) -> list[AcquiredRecords]:
+        """Deliver single records of a lot until a limit is reached."""
+        taken: list[AcquiredRecords] = []
+        limit: int | None = None
+        alone = self._deliveries > _THROTTLED_MIN
+        for each in self._singles(found, first, last):
+            if alone and taken and each.delivery_count == self._deliveries - 1:
+                break
+            times = each.delivery_count - self._throttled_from
+            if times >= 0 and limit is None:
+                limit = max(1, lot.count >> (times + 1))
+            self._lock(each)
+            taken.append(AcquiredRecords(each.first, each.last, each.delivery_count))
+            if alone and each.delivery_count == self._deliveries:
+                break
+            if len(taken) == limit or (self._strict and len(taken) == left):
+                break
+        return taken
+
+    def _singles(
+        self, found: Iterable[RecordRange], first: Offset, last: Offset
+    ) -> Iterator[RecordRange]:
+        for each in found:
+            for single in self._flight.divide(each):
+                if first <= single.first <= last:
+                    yield single
+
+    def _inside(
+        self, found: Iterable[RecordRange], first: Offset, last: Offset
+    ) -> Iterator[RecordRange]:
+        """Yield ranges from `first` to `last`; divide those that lie partly outside."""
+        for each in found:
+            if first <= each.first and each.last <= last:
+                yield each
+            else:
+                yield from self._singles((each,), first, last)
+
+
+def without(
+    acquired: Iterable[AcquiredRecords], removed: Iterable[tuple[Offset, Offset]]
+) -> list[AcquiredRecords]:
+    """Return acquired records without these ranges, whose ends are inclusive.
+
+    >>> without([AcquiredRecords(0, 9, 1)], [(0, 1), (4, 5)])
+    [AcquiredRecords(first=2, last=3, delivery_count=1), AcquiredRecords(first=6, last=9, delivery_count=1)]
+    """
+    left = list(acquired)
+    for first, last in removed:
+        parts = []
+        for each in left:
+            if each.last < first or each.first > last:
+                parts.append(each)
+                continue
+            if each.first < first:
+                parts.append(each._replace(last=first - 1))
+            if each.last > last:
+                parts.append(each._replace(first=last + 1))
+        left = parts
+    return left
+
+
+def _merged(taken: Iterable[AcquiredRecords]) -> list[AcquiredRecords]:
+    """Merge neighbours with the same delivery count."""
+    merged: list[AcquiredRecords] = []
+    for each in taken:
+        if merged and merged[-1].last + 1 == each.first and merged[-1][2] == each[2]:
+            merged[-1] = merged[-1]._replace(last=each.last)
+        else:
+            merged.append(each)
+    return merged
+
+
+def _batch_end(batches: Sequence[tuple[Offset, Offset]], offset: Offset) -> Offset:
+    """Return the last offset of the batch that contains an offset; without one, the offset itself."""
+    return next((last for first, last in batches if first <= offset <= last), offset)
+
+
+def _pieces(
+    batches: Sequence[tuple[Offset, Offset]], first: Offset, last: Offset, batch_size: int
+) -> list[tuple[Offset, Offset]]:
+    """Split a range at the starts of batches, into pieces of at least `batch_size` except the last."""
+    pieces = []
+    if last - first + 1 > batch_size:
+        for base, _ in batches:
+            if base > last:
+                break
+            if base - first >= max(1, batch_size):
+                pieces.append((first, base - 1))
+                first = base
+    pieces.append((first, last))
+    return pieces

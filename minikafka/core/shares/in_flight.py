@@ -1,0 +1,252 @@
+"""The in-flight records of a share-partition, as ranges of offsets that share a state.
+
+A range is split into single offsets if only a part of it changes. `share_partition` has the
+rules of delivery. Counterpart: SharePartition's cachedState, InFlightBatch and InFlightState.
+KIP-932.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator
+
+from minikafka.core.base.errors import BrokerBug
+from minikafka.core.base.ids import Offset
+from minikafka.core.shares.state_batches import RecordState, StateBatch
+
+__all__ = ["NOBODY", "InFlight", "Lot", "RecordRange"]
+
+NOBODY = ""
+"""The member id of records that no member holds."""
+
+
+class Lot:
+    """Records that were first delivered together, or were persisted together; both ends inclusive.
+
+    Attributes:
+        is_divided: True if its records may have different states. It stays True.
+    """
+
+    __slots__ = ("first", "is_divided", "last")
+
+    def __init__(self, first: Offset, last: Offset) -> None:
+        self.first = first
+        self.last = last
+        self.is_divided = False
+
+    @property
+    def count(self) -> int:
+        """The number of offsets."""
+        return self.last - self.first + 1
+
+
+class RecordRange:
+    """Records that share a state; `first` and `last` are inclusive.
+
+    Attributes:
+        lot: the records with which these were first delivered; None if the log has no such
+            records, because compaction removed them.
+        member_id: of the member that holds the records; NOBODY unless they are acquired.
+        deadline_ms: when the lock ends, monotonic; None unless the records are acquired.
+        before: the previous state, delivery count, member and deadline while a change is being
+            written; else None.
+    """
+
+    __slots__ = (
+        "before",
+        "deadline_ms",
+        "delivery_count",
+        "first",
+        "last",
+        "lot",
+        "member_id",
+        "state",
+    )
+
+    def __init__(
+        self,
+        first: Offset,
+        last: Offset,
+        state: RecordState,
+        delivery_count: int,
+        member_id: str = NOBODY,
+        deadline_ms: int | None = None,
+        *,
+        lot: Lot | None = None,
+    ) -> None:
+        self.first = first
+        self.last = last
+        self.lot = lot
+        self.state = state
+        self.delivery_count = delivery_count
+        self.member_id = member_id
+        self.deadline_ms = deadline_ms
+        self.before: tuple[RecordState, int, str, int | None] | None = None
+
+    @property
+    def count(self) -> int:
+        """The number of offsets."""
+        return self.last - self.first + 1
+
+    @property
+    def is_available(self) -> bool:
+        """True if the records can be delivered now."""
+        return self.state is RecordState.AVAILABLE and self.before is None
+
+    @property
+    def is_acquired(self) -> bool:
+        """True if a member holds the records and has not acknowledged them."""
+        return self.state is RecordState.ACQUIRED and self.before is None
+
+    @property
+    def is_final(self) -> bool:
+        """True if the state is final, persisted or not."""
+        return self.state in (RecordState.ACKNOWLEDGED, RecordState.ARCHIVED)
+
+    @property
+    def is_done(self) -> bool:
+        """True if the records will never be delivered again."""
+        return self.is_final and self.before is None
+
+    def become(
+        self,
+        state: RecordState,
+        delivery_count: int,
+        member_id: str = NOBODY,
+        deadline_ms: int | None = None,
+    ) -> None:
+        """Set the state."""
+        self.state = state
+        self.delivery_count = delivery_count
+        self.member_id = member_id
+        self.deadline_ms = deadline_ms
+
+    def batch(self) -> StateBatch:
+        """Return the state in the form in which it is persisted."""
+        return StateBatch(self.first, self.last, int(self.state), self.delivery_count)
+
+
+def _first(each: RecordRange) -> Offset:
+    return each.first
+
+
+class InFlight:
+    """Slices in offset order that do not overlap. Offsets between two slices were never delivered."""
+
+    def __init__(self) -> None:
+        self._slices: list[RecordRange] = []
+
+    def __iter__(self) -> Iterator[RecordRange]:
+        return iter(self._slices)
+
+    def __len__(self) -> int:
+        return len(self._slices)
+
+    def floor(self, offset: Offset) -> RecordRange | None:
+        """Return the last slice that starts at or below an offset."""
+        index = bisect_right(self._slices, offset, key=_first)
+        return self._slices[index - 1] if index else None
+
+    def holder(self, offset: Offset) -> tuple[str, int] | None:
+        """Return the member that holds a record and the end of its lock, or None."""
+        each = self.floor(offset)
+        if each is None or offset > each.last or not each.is_acquired:
+            return None
+        assert each.deadline_ms is not None
+        return each.member_id, each.deadline_ms
+
+    def ending_from(self, offset: Offset) -> Iterator[RecordRange]:
+        """Yield the slices that end at or above an offset, in order. Do not change them meanwhile."""
+        index = bisect_right(self._slices, offset, key=_first)
+        if index and self._slices[index - 1].last >= offset:
+            index -= 1
+        slices = self._slices
+        while index < len(slices):
+            yield slices[index]
+            index += 1
+
+    def within(self, first: Offset, last: Offset) -> list[RecordRange]:
+        """Return the slices that overlap this range; both ends are inclusive."""
+        found = []
+        for each in self.ending_from(first):
+            if each.first > last:
+                break
+            found.append(each)
+        return found
+
+    def insert(self, new: RecordRange) -> None:
+        """Insert a slice that overlaps no other."""
+        index = bisect_right(self._slices, new.first, key=_first)
+        before = self._slices[index - 1] if index else None
+        after = self._slices[index] if index < len(self._slices) else None
+        if (before is not None and before.last >= new.first) or (
+            after is not None and after.first <= new.last
+        ):
+            raise BrokerBug(f"{new.first}..{new.last} overlaps another slice")
+        self._slices.insert(index, new)
+
+    def divide(self, whole: RecordRange) -> list[RecordRange]:
+        """Replace a slice by slices of one offset each, in the same state, and return them."""
+        if whole.before is not None:
+            raise BrokerBug(f"{whole.first}..{whole.last} has a state change pending")
+        if whole.lot is not None:
+            whole.lot.is_divided = True
+        if whole.count == 1:
+            return [whole]
+        index = bisect_right(self._slices, whole.first, key=_first) - 1
+        assert self._slices[index] is whole
+        parts = [
+            RecordRange(
+                offset,
+                offset,
+                whole.state,
+                whole.delivery_count,
+                whole.member_id,
+                whole.deadline_ms,
+                lot=whole.lot,
+            )
+            for offset in range(whole.first, whole.last + 1)
+        ]
+        self._slices[index : index + 1] = parts
+        # The lock timer of the replaced slice must not fire.
+        whole.deadline_ms = None
+        return parts
+
+    def cut(self, start_offset: Offset) -> None:
+        """Remove everything below an offset."""
+        index = 0
+        while index < len(self._slices) and self._slices[index].last < start_offset:
+            index += 1
+        del self._slices[:index]
+        if self._slices and self._slices[0].first < start_offset:
+            cut = self._slices[0]
+            cut.first = start_offset
+            if cut.lot is not None:
+                cut.lot.is_divided = True
+
+    def take_missing(self, start_offset: Offset) -> Offset:
+        """Remove offsets without records at the start, and return the offset that follows them."""
+        if (
+            self._slices
+            and self._slices[0].lot is None
+            and self._slices[0].first == start_offset
+        ):
+            return self._slices.pop(0).last + 1
+        return start_offset
+
+    def done_count(self) -> int:
+        """Return the number of records that are finished, or will be when they are persisted."""
+        return sum(
+            each.count for each in self._slices if each.lot is not None and each.is_final
+        )
+
+    def take_done(self, start_offset: Offset) -> Offset:
+        """Remove the finished slices at the start, and return the offset that follows them."""
+        index = 0
+        for each in self._slices:
+            if each.first != start_offset or not each.is_done:
+                break
+            start_offset = each.last + 1
+            index += 1
+        del self._slices[:index]
+        return start_offset

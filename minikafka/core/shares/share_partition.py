@@ -1,0 +1,472 @@
+"""Delivers the records of one partition to the members of one share group.
+
+Pure: the caller reads the log, passes in the batches and the time, and persists the states that
+come out. A record whose new state is being persisted (`Transition`) belongs to no member until
+`settle`. Counterpart: kafka.server.share.SharePartition. KIP-932.
+
+Rules of this file
+    At most one member holds a record, and only until the lock of the record ends. The member can
+    renew the lock (KIP-1222).
+    A record that is acknowledged or archived is never delivered again.
+    A record is delivered at most `delivery_count_limit` times.
+    If the group has a dead-letter topic, a record that is rejected or was delivered too often
+    becomes ARCHIVING. It is archived after it was written to that topic (KIP-1191).
+    The start offset never decreases.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from heapq import heappop, heappush
+from types import MappingProxyType
+from typing import NamedTuple
+
+from msgspec import Struct
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import Offset
+from minikafka.core.shares.acquisition import AcquiredRecords, AcquireMode, Acquisition, without
+from minikafka.core.shares.in_flight import NOBODY, InFlight, Lot, RecordRange
+from minikafka.core.shares.state_batches import RecordState, StateBatch
+
+__all__ = [
+    "ACKNOWLEDGE_TYPES",
+    "DELIVERED_TOO_OFTEN",
+    "REJECTED",
+    "RENEW",
+    "AcknowledgementBatch",
+    "DeadRecords",
+    "ShareLimits",
+    "SharePartition",
+    "Transition",
+]
+
+ACKNOWLEDGE_TYPES = MappingProxyType(
+    {
+        0: RecordState.ARCHIVED,  # a gap: there is no such record
+        1: RecordState.ACKNOWLEDGED,
+        2: RecordState.AVAILABLE,
+        3: RecordState.ARCHIVED,
+    }
+)
+"""The new state of a record, by the acknowledge type that the member sends."""
+_REJECT = 3
+RENEW = 4
+"""The acknowledge type with which a member keeps a record and restarts its lock (KIP-1222)."""
+
+REJECTED = "Offset rejected by client."
+DELIVERED_TOO_OFTEN = "Offset delivery count exceeded the threshold."
+
+
+class ShareLimits(Struct, frozen=True):
+    """The configs of a share-partition: share.* of the group, or group.share.* of the broker.
+
+    Attributes:
+        renews: members can renew locks.
+        has_dead_letters: the group has a dead-letter topic.
+    """
+
+    delivery_count_limit: int = 5
+    record_lock_duration_ms: int = 30_000
+    max_record_locks: int = 2_000
+    renews: bool = True
+    has_dead_letters: bool = False
+
+
+class DeadRecords(NamedTuple):
+    """Records for the dead-letter topic; both ends are inclusive.
+
+    `reason` is Kafka's text. Pass the object to `SharePartition.bury` after the records were written.
+    """
+
+    first: Offset
+    last: Offset
+    delivery_count: int
+    reason: str
+    records: RecordRange
+
+
+class AcknowledgementBatch(NamedTuple):
+    """A member's acknowledgement of records: one type for all of them, or one for each."""
+
+    first: Offset
+    last: Offset
+    types: tuple[int, ...]
+
+
+class Transition(Struct):
+    """State changes to persist; pass it to `settle` with the result.
+
+    Attributes:
+        slices: the changed records.
+        reasons: for each of them, why it would go to the dead-letter topic.
+    """
+
+    batches: list[StateBatch] = []
+    slices: list[RecordRange] = []
+    reasons: list[str] = []
+
+
+class SharePartition:
+    """The deliveries of one partition to one group, while one broker leads the partition.
+
+    Args:
+        start_offset: all records below it are finished.
+        batches: the persisted states from there on.
+
+    Attributes:
+        limits: the caller may replace them, because they are dynamic.
+        start_offset: the first record that is not finished.
+        end_offset: exclusive; no record from here on was ever delivered.
+    """
+
+    def __init__(
+        self,
+        start_offset: Offset,
+        batches: Iterable[StateBatch] = (),
+        limits: ShareLimits | None = None,
+    ) -> None:
+        self.limits = limits or ShareLimits()
+        self.start_offset = self.end_offset = start_offset
+        self._flight = InFlight()
+        self._locks: list[tuple[int, int, RecordRange]] = []
+        self._lock_count = 0
+        self._dead: list[DeadRecords] = []
+        for each in batches:
+            state, count = RecordState(each.state), each.delivery_count
+            lot = Lot(each.first, each.last)
+            stored = RecordRange(each.first, each.last, state, count, lot=lot)
+            self._flight.insert(stored)
+            self.end_offset = each.last + 1
+            if state is RecordState.ARCHIVING:
+                late = count >= self.limits.delivery_count_limit
+                self._note_dead(stored, DELIVERED_TOO_OFTEN if late else REJECTED)
+        # Invariant: no record from `start_offset` up to this offset can be delivered.
+        self._quiet_until = start_offset
+        self.move_start()
+
+    # --- reading ---------------------------------------------------------------------------
+
+    @property
+    def in_flight_count(self) -> int:
+        """The number of offsets between start and end."""
+        return self.end_offset - self.start_offset if len(self._flight) else 0
+
+    @property
+    def complete_count(self) -> int:
+        """The number of finished records from the start offset on (KIP-1226)."""
+        return self._flight.done_count()
+
+    @property
+    def can_acquire(self) -> bool:
+        """True if records can be delivered: released ones, or new ones below `max_record_locks`."""
+        if self.next_fetch_offset() < self.end_offset:
+            return True
+        return self.in_flight_count < self.limits.max_record_locks
+
+    def holder(self, offset: Offset) -> tuple[str, int] | None:
+        """Return the member that holds a record and the end of its lock, or None."""
+        return self._flight.holder(offset)
+
+    def next_fetch_offset(self) -> Offset:
+        """Return the first offset that can be delivered, whether released or new."""
+        position = max(self._quiet_until, self.start_offset)
+        for each in self._flight.ending_from(position):
+            if each.first > position or each.is_available:
+                break
+            position = each.last + 1
+        self._quiet_until = position
+        return position
+
+    def acquire(
+        self,
+        member_id: str,
+        fetch_offset: Offset,
+        batches: Sequence[tuple[Offset, Offset]],
+        *,
+        max_records: int,
+        batch_size: int,
+        now_ms: int,
+        mode: AcquireMode = AcquireMode.BATCH_OPTIMIZED,
+        aborted: Sequence[tuple[Offset, Offset]] = (),
+    ) -> list[AcquiredRecords]:
+        """Deliver available records of the batches that were read to a member, in offset order.
+
+        Args:
+            fetch_offset: the offset from which the log was read.
+            batches: first and last offset of each batch in the log, both inclusive.
+            max_records: stop after this many records; `mode` determines how strictly.
+            batch_size: split new records into pieces of about this many, at the ends of
+                batches.
+            aborted: first and last offset of each batch that the group must not get.
+        """
+        if not batches or max_records <= 0 or batches[-1][1] < self.start_offset:
+            return []
+        last, most = self._room(fetch_offset, max_records, batches[-1][1])
+        if most <= 0:
+            return []
+        self._skip_missing(fetch_offset, batches[0][0])
+        deadline_ms = now_ms + self.limits.record_lock_duration_ms
+
+        def lock(each: RecordRange) -> None:
+            each.become(RecordState.ACQUIRED, each.delivery_count + 1, member_id, deadline_ms)
+            self._watch(each)
+
+        acquisition = Acquisition(
+            self._flight,
+            batches,
+            mode=mode,
+            batch_size=batch_size,
+            delivery_count_limit=self.limits.delivery_count_limit,
+            lock=lock,
+        )
+        acquisition.run(max(batches[0][0], self.start_offset), last, most)
+        self.end_offset = max(self.end_offset, acquisition.end_offset)
+        self.start_offset = self._flight.take_missing(self.start_offset)
+        if not aborted:
+            return acquisition.acquired
+        self._archive_aborted(aborted)
+        return without(acquisition.acquired, aborted)
+
+    def _room(self, fetch_offset: Offset, max_records: int, last: Offset) -> tuple[Offset, int]:
+        """Return the last offset and count to acquire; `max_record_locks` limits new ones."""
+        room = self.limits.max_record_locks - self.in_flight_count
+        if room <= 0 and fetch_offset < self.end_offset:
+            return min(last, self.end_offset - 1), min(
+                max_records, self.end_offset - fetch_offset
+            )
+        return last, min(max_records, room)
+
+    def _skip_missing(self, first: Offset, end: Offset) -> None:
+        """Archive offsets without records, because compaction removed them."""
+        position = max(first, self.start_offset)
+        while position < end:
+            each = next(self._flight.ending_from(position), None)
+            if each is None or each.first > position:
+                until = end if each is None else min(end, each.first)
+                self._flight.insert(RecordRange(position, until - 1, RecordState.ARCHIVED, 0))
+                position = until
+                self.end_offset = max(self.end_offset, position)
+                continue
+            if each.is_available:
+                if each.last >= end or each.first < position:
+                    self._flight.divide(each)
+                    continue
+                each.become(RecordState.ARCHIVED, each.delivery_count)
+            position = each.last + 1
+
+    def _archive_aborted(self, aborted: Iterable[tuple[Offset, Offset]]) -> None:
+        for first, last in aborted:
+            for each in self._flight.within(first, last):
+                if not each.is_acquired:
+                    continue
+                inside = first <= each.first and each.last <= last
+                for part in (each,) if inside else self._divide_held(each):
+                    if first <= part.first <= last:
+                        part.become(RecordState.ARCHIVED, part.delivery_count)
+
+    # --- acknowledging ---------------------------------------------------------------------
+
+    def acknowledge(
+        self, member_id: str, batches: Iterable[AcknowledgementBatch], now_ms: int = 0
+    ) -> Transition:
+        """Apply a member's acknowledgements to the records that it holds: all of them, or none.
+
+        A renewed lock stays renewed even if a later batch is rejected, as in Kafka.
+
+        Raises:
+            KafkaError: INVALID_RECORD_STATE if the member does not hold a record, or the group
+                does not renew locks; INVALID_REQUEST if a record was never delivered or a type
+                is unknown.
+        """
+        transition = Transition()
+        try:
+            for batch in batches:
+                self._acknowledge(member_id, batch, transition, now_ms)
+        except KafkaError:
+            self.settle(transition, ok=False)
+            raise
+        return transition
+
+    def _acknowledge(
+        self, member_id: str, batch: AcknowledgementBatch, transition: Transition, now_ms: int
+    ) -> None:
+        if any(each not in ACKNOWLEDGE_TYPES and each != RENEW for each in batch.types):
+            raise KafkaError(ErrorCode.INVALID_REQUEST, "Invalid acknowledge type.")
+        if batch.last < self.start_offset:
+            return
+        first = max(batch.first, self.start_offset)
+        for each in self._meant(first, batch.last):
+            _check_holder(each, member_id)
+            if len(batch.types) == 1 and each.first >= first and each.last <= batch.last:
+                self._apply(each, batch.types[0], transition, now_ms)
+                continue
+            for single in self._divide_held(each):
+                if first <= single.first <= batch.last:
+                    at = single.first - batch.first if len(batch.types) > 1 else 0
+                    self._apply(single, batch.types[at], transition, now_ms)
+
+    def _apply(self, each: RecordRange, kind: int, transition: Transition, now_ms: int) -> None:
+        if kind == RENEW:
+            if not self.limits.renews:
+                raise _not_held("Renewing acquisition locks is not enabled for the group.")
+            each.deadline_ms = now_ms + self.limits.record_lock_duration_ms
+            self._watch(each)
+        elif kind == _REJECT and self.limits.has_dead_letters:
+            self._begin(each, RecordState.ARCHIVING, transition)
+        else:
+            self._begin(each, ACKNOWLEDGE_TYPES[kind], transition)
+
+    def _divide_held(self, whole: RecordRange) -> list[RecordRange]:
+        """Split a slice that a member holds into single records that keep its lock deadline."""
+        parts = self._flight.divide(whole)
+        if len(parts) > 1:
+            for each in parts:
+                self._watch(each)
+        return parts
+
+    def _meant(self, first: Offset, last: Offset) -> list[RecordRange]:
+        if self._flight.floor(first) is None:
+            text = (
+                "Batch record not found. The request batch offsets are not found in the cache."
+            )
+            raise _not_held(text)
+        found = self._flight.within(first, last)
+        if not found or last > found[-1].last:
+            end = "last" if found else "first"
+            text = f"The {end} offset in request is past acquired records."
+            raise KafkaError(ErrorCode.INVALID_REQUEST, f"Batch record not found. {text}")
+        return found
+
+    def release(self, member_id: str) -> Transition:
+        """Release the records of a member whose session ended."""
+        transition = Transition()
+        for each in self._flight:
+            if each.is_acquired and each.member_id == member_id:
+                self._begin(each, RecordState.AVAILABLE, transition)
+        return transition
+
+    def _begin(self, each: RecordRange, state: RecordState, transition: Transition) -> None:
+        before = (each.state, each.delivery_count, each.member_id, each.deadline_ms)
+        self._leave(each, state)
+        each.before = before
+        transition.slices.append(each)
+        transition.batches.append(each.batch())
+        transition.reasons.append(
+            REJECTED if state is RecordState.ARCHIVING else DELIVERED_TOO_OFTEN
+        )
+
+    def _leave(self, each: RecordRange, state: RecordState) -> None:
+        count = each.delivery_count
+        if state is RecordState.AVAILABLE and count >= self.limits.delivery_count_limit:
+            dead = self.limits.has_dead_letters
+            state = RecordState.ARCHIVING if dead else RecordState.ARCHIVED
+        each.become(state, count, NOBODY, None)
+
+    def settle(self, transition: Transition, *, ok: bool) -> None:
+        """End a transition: make it final if it was persisted, or else undo it."""
+        for each, reason in zip(transition.slices, transition.reasons, strict=True):
+            before, each.before = each.before, None
+            assert before is not None, "a transition is settled only once"
+            if not ok:
+                each.become(*before)
+                self._watch(each)
+            elif each.is_available:
+                self._quiet_until = min(self._quiet_until, each.first)
+            elif each.state is RecordState.ARCHIVING:
+                self._note_dead(each, reason)
+        if ok:
+            self.move_start()
+
+    # --- the dead-letter topic --------------------------------------------------------------
+
+    def _note_dead(self, each: RecordRange, reason: str) -> None:
+        dead = DeadRecords(each.first, each.last, each.delivery_count, reason, each)
+        self._dead.append(dead)
+
+    def take_dead(self) -> list[DeadRecords]:
+        """Return the records to write to the dead-letter topic; each is returned once."""
+        dead, self._dead = self._dead, []
+        return dead
+
+    def bury(self, dead: DeadRecords) -> list[StateBatch]:
+        """Archive records that reached the dead-letter topic; return the states to persist."""
+        dead.records.become(RecordState.ARCHIVED, dead.delivery_count)
+        return [
+            StateBatch(dead.first, dead.last, int(RecordState.ARCHIVED), dead.delivery_count)
+        ]
+
+    # --- time ------------------------------------------------------------------------------
+
+    def next_deadline_ms(self) -> int | None:
+        """Return when the next lock ends, or None if no record is locked."""
+        while self._locks and not self._is_held(self._locks[0]):
+            heappop(self._locks)
+        return self._locks[0][0] if self._locks else None
+
+    def expire(self, now_ms: int) -> list[StateBatch]:
+        """Release records whose lock has ended, and return their new states to persist.
+
+        The release takes effect at once, whether it is persisted or not. Call `move_start`
+        after the attempt to persist it.
+        """
+        batches = []
+        while (deadline_ms := self.next_deadline_ms()) is not None and deadline_ms <= now_ms:
+            each = heappop(self._locks)[2]
+            self._leave(each, RecordState.AVAILABLE)
+            if each.is_available:
+                self._quiet_until = min(self._quiet_until, each.first)
+            elif each.state is RecordState.ARCHIVING:
+                self._note_dead(each, DELIVERED_TOO_OFTEN)
+            batches.append(each.batch())
+        return batches
+
+    def _watch(self, each: RecordRange) -> None:
+        assert each.deadline_ms is not None
+        self._lock_count += 1
+        heappush(self._locks, (each.deadline_ms, self._lock_count, each))
+
+    def _is_held(self, lock: tuple[int, int, RecordRange]) -> bool:
+        deadline_ms, _, each = lock
+        held = each.is_acquired and each.deadline_ms == deadline_ms
+        return held and each.last >= self.start_offset
+
+    # --- the start -------------------------------------------------------------------------
+
+    def on_log_start(self, log_start_offset: Offset) -> None:
+        """Finish the records that were deleted from the start of the log."""
+        if log_start_offset <= self.start_offset:
+            return
+        self._flight.cut(log_start_offset)
+        self.start_offset = log_start_offset
+        self.end_offset = max(self.end_offset, log_start_offset)
+        self.move_start()
+
+    def move_start(self) -> None:
+        """Move the start offset past finished records."""
+        self.start_offset = self._flight.take_done(self.start_offset)
+
+    def check_invariants(self) -> None:
+        """Assert the invariants that hold between two calls."""
+        position = self.start_offset
+        for each in self._flight:
+            assert position <= each.first <= each.last < self.end_offset
+            assert (each.state is RecordState.ACQUIRED) == (each.member_id != NOBODY)
+            assert 0 <= each.delivery_count <= self.limits.delivery_count_limit
+            position = each.last + 1
+        assert self.start_offset <= self.next_fetch_offset() <= self.end_offset
+
+
+def _not_held(message: str) -> KafkaError:
+    return KafkaError(ErrorCode.INVALID_RECORD_STATE, message)
+
+
+def _check_holder(each: RecordRange, member_id: str) -> None:
+    """Raise KafkaError INVALID_RECORD_STATE, with Kafka's text, unless the member holds records."""
+    kind = "offset" if each.lot is None or each.lot.is_divided else "batch"
+    if not each.is_acquired:
+        state = "not acquired" if kind == "offset" else "not in the acquired state"
+        raise _not_held(f"The {kind} cannot be acknowledged. The {kind} is {state}.")
+    if each.member_id != member_id:
+        record = "offset" if kind == "offset" else "batch record"
+        raise _not_held(f"Member is not the owner of {record}")

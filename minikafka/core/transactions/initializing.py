@@ -1,0 +1,100 @@
+"""Assigns a transactional id to a producer: InitProducerId.
+
+Counterpart: TransactionCoordinator.handleInitProducerId. KIP-98, KIP-360, KIP-588.
+"""
+
+from __future__ import annotations
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ProducerId
+from minikafka.core.transactions.metadata import (
+    EPOCH_MAX,
+    NO_PRODUCER_EPOCH,
+    TransactionMetadata,
+    epoch_is_exhausted,
+)
+from minikafka.core.transactions.transaction_commands import (
+    InitProducerId,
+    ProducerIdentity,
+    ProducerIdNeeded,
+)
+from minikafka.core.transactions.transaction_states import PREPARED, TransactionState
+
+__all__ = ["check_form", "initialize"]
+
+
+def check_form(command: InitProducerId, timeout_max_ms: int) -> None:
+    """Reject invalid requests.
+
+    Raises:
+        KafkaError: INVALID_REQUEST without a transactional id, INVALID_TRANSACTION_TIMEOUT.
+    """
+    if not command.transactional_id:
+        raise KafkaError(ErrorCode.INVALID_REQUEST)
+    if not 0 < command.timeout_ms <= timeout_max_ms:
+        raise KafkaError(ErrorCode.INVALID_TRANSACTION_TIMEOUT)
+
+
+def initialize(
+    known: TransactionMetadata | None,
+    command: InitProducerId,
+    new_producer_id: ProducerId | None,
+    *,
+    pending: bool,
+    version: int,
+    timestamp_ms: int,
+) -> TransactionMetadata:
+    """Return the transactional id with its new producer.
+
+    An ongoing transaction is aborted first: the result is then the abort, with an epoch that
+    fences its producer. The new producer must retry.
+
+    Args:
+        known: None for a new transactional id.
+        new_producer_id: None if not allocated yet.
+        version: the cluster's transaction.version; it determines how the coordinator aborts.
+
+    Raises:
+        KafkaError: PRODUCER_FENCED, CONCURRENT_TRANSACTIONS.
+        ProducerIdNeeded: `new_producer_id` is needed.
+    """
+    if pending or (known is not None and known.state in PREPARED):
+        raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
+    if known is None:
+        known = TransactionMetadata(_taken(new_producer_id), command.timeout_ms)
+    expected = command.expected
+    if expected is not None and not _may_be(known, expected):
+        raise KafkaError(ErrorCode.PRODUCER_FENCED)
+    if known.state is TransactionState.ONGOING:
+        return known.fenced(version, timestamp_ms)
+    if known.epoch_exhausted:
+        if expected is None or expected.epoch == known.producer_epoch:
+            return known.rotated(
+                _taken(new_producer_id), command.timeout_ms, expected is not None, timestamp_ms
+            )
+        # The last epoch is only for fencing; no producer has it.
+        if known.producer_epoch == EPOCH_MAX or expected.epoch != known.last_producer_epoch:
+            raise KafkaError(ErrorCode.PRODUCER_FENCED)
+    expected_epoch = None if expected is None else expected.epoch
+    return known.bumped(command.timeout_ms, expected_epoch, timestamp_ms)
+
+
+def _taken(producer_id: ProducerId | None) -> ProducerId:
+    if producer_id is None:
+        raise ProducerIdNeeded
+    return producer_id
+
+
+def _may_be(known: TransactionMetadata, expected: ProducerIdentity) -> bool:
+    """Return True if this producer id may belong to the owner; the epoch is checked later.
+
+    An owner whose epochs were exhausted may not have received its new producer id.
+    """
+    return (
+        known.producer_epoch == NO_PRODUCER_EPOCH
+        or expected.producer_id == known.producer_id
+        or (
+            expected.producer_id == known.previous_producer_id
+            and epoch_is_exhausted(expected.epoch)
+        )
+    )

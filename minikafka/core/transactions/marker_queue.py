@@ -1,0 +1,104 @@
+"""The markers that remain to be written for decided transactions, and how to handle errors.
+
+The coordinator sends markers to partition leaders until every partition of the transaction has
+its marker. Meanwhile leaders may change, and partitions may be deleted. Counterpart:
+TransactionMarkerChannelManager, TransactionMarkerRequestCompletionHandler. KIP-98.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from enum import Enum
+from types import MappingProxyType
+
+from msgspec import Struct
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import NO_LEADER, BrokerId, ProducerId, TopicPartition
+from minikafka.core.transactions.metadata import TransactionMetadata
+from minikafka.core.transactions.transaction_states import TransactionState
+
+__all__ = ["MarkerOutcome", "MarkersOwed", "by_leader", "outcome_of"]
+
+
+class MarkersOwed(Struct, frozen=True):
+    """The markers to write for one decided transaction.
+
+    `producer_epoch` is the epoch of the decision, which the markers have as well.
+    """
+
+    transactional_id: str
+    producer_id: ProducerId
+    producer_epoch: int
+    committed: bool
+    partitions: tuple[TopicPartition, ...]
+    version: int
+
+    @classmethod
+    def of(cls, transactional_id: str, known: TransactionMetadata) -> MarkersOwed:
+        """Return the markers for a decision."""
+        return cls(
+            transactional_id,
+            known.producer_id,
+            known.producer_epoch,
+            known.state is TransactionState.PREPARE_COMMIT,
+            known.topic_partitions,
+            known.client_transaction_version,
+        )
+
+
+class MarkerOutcome(Enum):
+    """The next action after the response of a partition leader."""
+
+    WRITTEN = "written"
+    AGAIN = "again"
+    """Retry after a moment, with the current leader."""
+    NEEDLESS = "needless"
+    """The partition cannot have markers."""
+    FENCED = "fenced"
+    """Another broker coordinates the transactional id now: send no more markers for it."""
+
+
+_OUTCOMES: Mapping[ErrorCode, MarkerOutcome] = MappingProxyType(
+    {
+        ErrorCode.NONE: MarkerOutcome.WRITTEN,
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION: MarkerOutcome.AGAIN,
+        ErrorCode.NOT_LEADER_OR_FOLLOWER: MarkerOutcome.AGAIN,
+        ErrorCode.NOT_ENOUGH_REPLICAS: MarkerOutcome.AGAIN,
+        ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND: MarkerOutcome.AGAIN,
+        ErrorCode.REQUEST_TIMED_OUT: MarkerOutcome.AGAIN,
+        ErrorCode.KAFKA_STORAGE_ERROR: MarkerOutcome.AGAIN,
+        ErrorCode.COORDINATOR_LOAD_IN_PROGRESS: MarkerOutcome.AGAIN,
+        ErrorCode.COORDINATOR_NOT_AVAILABLE: MarkerOutcome.AGAIN,
+        ErrorCode.NOT_COORDINATOR: MarkerOutcome.AGAIN,
+        ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT: MarkerOutcome.NEEDLESS,
+        ErrorCode.INVALID_PRODUCER_EPOCH: MarkerOutcome.FENCED,
+        ErrorCode.TRANSACTION_COORDINATOR_FENCED: MarkerOutcome.FENCED,
+    }
+)
+
+
+def outcome_of(error: ErrorCode) -> MarkerOutcome:
+    """Return the next action after an error code; unknown errors are retried."""
+    return _OUTCOMES.get(error, MarkerOutcome.AGAIN)
+
+
+def by_leader(
+    partitions: Iterable[TopicPartition],
+    leader_of: Callable[[TopicPartition], BrokerId | None],
+) -> tuple[Mapping[BrokerId, tuple[TopicPartition, ...]], tuple[TopicPartition, ...]]:
+    """Group partitions by leader; return the groups, and the partitions that no longer exist.
+
+    Args:
+        leader_of: returns NO_LEADER if the partition has no leader, None if it does not exist.
+            Partitions without a leader are in neither result, because they must wait.
+    """
+    asked: dict[BrokerId, list[TopicPartition]] = {}
+    gone = []
+    for partition in partitions:
+        leader = leader_of(partition)
+        if leader is None:
+            gone.append(partition)
+        elif leader != NO_LEADER:
+            asked.setdefault(leader, []).append(partition)
+    return {leader: tuple(each) for leader, each in sorted(asked.items())}, tuple(gone)

@@ -1,0 +1,373 @@
+"""The coordinator of the transactional ids in one partition of `__transaction_state`.
+
+Pure: takes commands and returns decisions, as `core/groups/group_coordinator.py` does. A response is sent,
+and markers are written, only after the decision is committed to the log. A transactional id has
+at most one uncommitted step; later requests must wait. Counterpart: TransactionCoordinator,
+TransactionStateManager. KIP-98, KIP-360, KIP-447, KIP-890.
+
+Rules of this file
+    outcome-decided-once: The decision to commit or abort a transaction never changes.
+    decision-carried-out: A new coordinator completes every decision that it finds in the log.
+    markers-for-committed-only: Markers are written only for decisions that are committed to the
+        log.
+    markers-before-next-transaction: The next transaction begins only after all markers of the
+        previous one are written.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from functools import partial
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import ProducerId, TopicPartition
+from minikafka.core.transactions.ending import end_transaction
+from minikafka.core.transactions.initializing import check_form, initialize
+from minikafka.core.transactions.marker_queue import MarkersOwed
+from minikafka.core.transactions.metadata import TransactionMetadata
+from minikafka.core.transactions.transaction_commands import (
+    AddPartitions,
+    EndTransaction,
+    Initialized,
+    InitProducerId,
+    ListedTransaction,
+    ProducerIdentity,
+    TransactionLimits,
+)
+from minikafka.core.transactions.transaction_records import TransactionRecord
+from minikafka.core.transactions.transaction_states import ENDED, PREPARED, TransactionState
+
+__all__ = ["TransactionCoordinator"]
+
+T = TypeVar("T")
+
+# Transactional ids that expire in one batch, and the pause before the next batch.
+_EXPIRED_MAX, _EXPIRED_PAUSE_MS = 100, 100
+
+
+class TransactionCoordinator:
+    """The coordinator of one partition's transactional ids.
+
+    Args:
+        version: returns the cluster's transaction.version, which determines how the
+            coordinator aborts.
+
+    Attributes:
+        on_command: called for each valid EndTransaction before it is decided; for checks.
+    """
+
+    def __init__(self, limits: TransactionLimits, version: Callable[[], int]) -> None:
+        self._limits = limits
+        self._version = version
+        self._known: dict[str, TransactionMetadata] = {}
+        # Invariant: at most one step of each id is not settled.
+        self._pending: dict[str, None] = {}
+        self._owed: dict[str, MarkersOwed] = {}
+        # The partitions of decided transactions that still lack their marker, if some have it.
+        self._unmarked: dict[str, tuple[TopicPartition, ...]] = {}
+        self._is_loaded = False
+        self.on_command: Callable[[EndTransaction], None] | None = None
+        self._timed_out: deque[str] = deque()
+        self._next_abort_check_ms = 0
+        self._next_expiry_check_ms = 0
+
+    # --- the log ---------------------------------------------------------------------------
+
+    def replay(self, records: Iterable[TransactionRecord]) -> None:
+        """Apply records of the log."""
+        for record in records:
+            if record.metadata is None:
+                self._known.pop(record.transactional_id, None)
+            else:
+                self._known[record.transactional_id] = record.metadata
+
+    def commit(self, records: Iterable[TransactionRecord]) -> None:
+        """Queue the markers of committed decisions; during loading, `loaded` does this instead."""
+        if not self._is_loaded:
+            return
+        for record in records:
+            known = record.metadata
+            if known is not None and known.state in PREPARED:
+                self._owe(record.transactional_id, known)
+
+    def loaded(self, now: Moment) -> None:
+        """Queue the markers of all decisions that the previous coordinator did not complete."""
+        self._is_loaded = True
+        self._next_abort_check_ms = now.ms + self._limits.abort_interval_ms
+        self._next_expiry_check_ms = now.ms + self._limits.expiry_interval_ms
+        for transactional_id, known in self._known.items():
+            if known.state in PREPARED:
+                self._owe(transactional_id, known)
+
+    def _owe(self, transactional_id: str, known: TransactionMetadata) -> None:
+        self._owed[transactional_id] = MarkersOwed.of(transactional_id, known)
+
+    def unload(self, error: ErrorCode) -> None:
+        """Drop all state, because another broker is the coordinator now."""
+        self._known.clear()
+        self._pending.clear()
+        self._owed.clear()
+        self._unmarked.clear()
+        self._timed_out.clear()
+
+    def take_owed(self) -> Sequence[MarkersOwed]:
+        """Return the markers to write, and clear the queue."""
+        owed = tuple(self._owed.values())
+        self._owed.clear()
+        return owed
+
+    # --- commands --------------------------------------------------------------------------
+
+    def init_producer_id(
+        self, command: InitProducerId, new_producer_id: ProducerId | None, now: Moment
+    ) -> Decision[Initialized]:
+        """Assign a transactional id to a producer, and fence its previous producer.
+
+        Raises:
+            KafkaError: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT, PRODUCER_FENCED,
+                CONCURRENT_TRANSACTIONS.
+            ProducerIdNeeded: call again with a new producer id.
+        """
+        transactional_id = command.transactional_id
+        check_form(command, self._limits.timeout_max_ms)
+        after = initialize(
+            self._known.get(transactional_id),
+            command,
+            new_producer_id,
+            pending=transactional_id in self._pending,
+            version=self._version(),
+            timestamp_ms=now.timestamp_ms,
+        )
+        if after.state is TransactionState.PREPARE_ABORT:
+            answer = Initialized(ErrorCode.CONCURRENT_TRANSACTIONS)
+        else:
+            identity = ProducerIdentity(after.producer_id, after.producer_epoch)
+            answer = Initialized(ErrorCode.NONE, identity)
+        return self._step(transactional_id, after, answer)
+
+    def add_partitions(self, command: AddPartitions, now: Moment) -> Decision[None]:
+        """Add partitions to the producer's transaction; the first ones begin it.
+
+        Raises:
+            KafkaError: INVALID_REQUEST, INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED,
+                CONCURRENT_TRANSACTIONS.
+        """
+        transactional_id = command.transactional_id
+        # Checked before the owner: a producer may have the id and epoch that the step introduces.
+        if transactional_id in self._pending or self._of(transactional_id).state in PREPARED:
+            raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
+        known = self._owned(transactional_id, command.producer)
+        if known.state is TransactionState.ONGOING and all(
+            each in known.topic_partitions for each in command.partitions
+        ):
+            return Decision((), None)
+        after = known.added(command.partitions, command.version, now.timestamp_ms)
+        return self._step(transactional_id, after, None)
+
+    def verify_partitions(self, command: AddPartitions) -> Mapping[TopicPartition, ErrorCode]:
+        """Check which partitions are part of the producer's transaction (KIP-890).
+
+        Raises:
+            KafkaError: as `add_partitions`.
+        """
+        known = self._owned(command.transactional_id, command.producer)
+        if known.state in PREPARED:
+            raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
+        return {
+            each: ErrorCode.NONE
+            if each in known.topic_partitions
+            else ErrorCode.TRANSACTION_ABORTABLE
+            for each in command.partitions
+        }
+
+    def end_transaction(
+        self, command: EndTransaction, new_producer_id: ProducerId | None, now: Moment
+    ) -> Decision[ProducerIdentity]:
+        """Commit or abort the producer's transaction; return the producer's next id and epoch.
+
+        Raises:
+            KafkaError: INVALID_REQUEST, INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED,
+                CONCURRENT_TRANSACTIONS, INVALID_TXN_STATE.
+            ProducerIdNeeded: call again with a new producer id.
+        """
+        transactional_id = command.transactional_id
+        known = self._of(transactional_id)
+        after = end_transaction(
+            known,
+            command,
+            new_producer_id,
+            pending=transactional_id in self._pending,
+            timestamp_ms=now.timestamp_ms,
+        )
+        if after is None:
+            return Decision((), ProducerIdentity(known.producer_id, known.producer_epoch))
+        if self.on_command is not None:
+            self.on_command(command)
+        return self._step(transactional_id, after, ProducerIdentity(*after.told))
+
+    def mark(self, owed: MarkersOwed, left: tuple[TopicPartition, ...]) -> None:
+        """Note which partitions of a transaction still lack their marker, for `describe`."""
+        self._unmarked[owed.transactional_id] = left
+
+    def complete(self, owed: MarkersOwed, now: Moment) -> Decision[None]:
+        """Complete a transaction whose markers are written; do nothing if it is already complete."""
+        known = self._known.get(owed.transactional_id)
+        self._unmarked.pop(owed.transactional_id, None)
+        if (
+            known is None
+            or known.state not in PREPARED
+            or (known.producer_id, known.producer_epoch)
+            != (owed.producer_id, owed.producer_epoch)
+        ):
+            return Decision((), None)
+        after = known.completed(now.timestamp_ms)
+        return self._step(owed.transactional_id, after, None)
+
+    def _step(
+        self, transactional_id: str, after: TransactionMetadata | None, answer: T
+    ) -> Decision[T]:
+        """Return the decision; until it is settled, the transactional id accepts no other step."""
+        self._pending[transactional_id] = None
+        record = TransactionRecord(transactional_id, after)
+        settled = partial(self._settled, (transactional_id,))
+        return Decision((record,), answer, settled, replays=True)
+
+    def _settled(self, transactional_ids: Sequence[str], error: ErrorCode, now: Moment) -> None:
+        for transactional_id in transactional_ids:
+            self._pending.pop(transactional_id, None)
+
+    def _of(self, transactional_id: str) -> TransactionMetadata:
+        _check_id(transactional_id)
+        known = self._known.get(transactional_id)
+        if known is None:
+            raise KafkaError(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+        return known
+
+    def _owned(self, transactional_id: str, producer: ProducerIdentity) -> TransactionMetadata:
+        known = self._of(transactional_id)
+        if known.producer_id != producer.producer_id:
+            raise KafkaError(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+        if known.producer_epoch != producer.epoch:
+            raise KafkaError(ErrorCode.PRODUCER_FENCED)
+        return known
+
+    # --- inspection ------------------------------------------------------------------------
+
+    def describe(self, transactional_id: str) -> TransactionMetadata:
+        """Return a transactional id, without the partitions that already have their marker.
+
+        Raises:
+            KafkaError: INVALID_REQUEST, TRANSACTIONAL_ID_NOT_FOUND.
+        """
+        _check_id(transactional_id)
+        known = self._known.get(transactional_id)
+        if known is None:
+            raise KafkaError(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
+        left = self._unmarked.get(transactional_id)
+        return known if left is None else replace(known, topic_partitions=left)
+
+    def list_transactions(
+        self,
+        producer_ids: Collection[ProducerId],
+        states: Collection[TransactionState] | None,
+        duration_ms: int,
+        timestamp_ms: int,
+    ) -> Sequence[ListedTransaction]:
+        """Return the transactional ids that match the filters.
+
+        Args:
+            producer_ids: empty for all.
+            states: None for all.
+            duration_ms: only transactions that have run for longer (KIP-994); negative for all.
+        """
+        return [
+            ListedTransaction(transactional_id, known.producer_id, known.state.text)
+            for transactional_id, known in self._known.items()
+            if (not producer_ids or known.producer_id in producer_ids)
+            and (states is None or known.state in states)
+            and (duration_ms < 0 or timestamp_ms - known.start_timestamp_ms > duration_ms)
+        ]
+
+    # --- time ------------------------------------------------------------------------------
+
+    def next_deadline_ms(self) -> int | None:
+        """Return when to check for timeouts, or None if there is no transactional id."""
+        if not self._known:
+            return None
+        return min(self._next_abort_check_ms, self._next_expiry_check_ms)
+
+    def tick(self, now: Moment) -> Decision[None] | None:
+        """Abort the next transaction that has timed out, or delete unused transactional ids.
+
+        If writing a step fails, the next periodic check tries it again.
+        """
+        if now.ms >= self._next_abort_check_ms:
+            self._next_abort_check_ms = now.ms + self._limits.abort_interval_ms
+            self._timed_out = deque(
+                transactional_id
+                for transactional_id in self._known
+                if self._is_timed_out(transactional_id, now)
+            )
+        while self._timed_out:
+            transactional_id = self._timed_out.popleft()
+            if self._is_timed_out(transactional_id, now):
+                after = self._known[transactional_id].fenced(self._version(), now.timestamp_ms)
+                return self._step(transactional_id, after, None)
+        if now.ms >= self._next_expiry_check_ms:
+            return self._expire(now)
+        return None
+
+    def check_now(self, now: Moment) -> None:
+        """Make the next `tick` look for timeouts and unused ids, even if no check is due."""
+        self._next_abort_check_ms = self._next_expiry_check_ms = now.ms
+
+    @property
+    def is_ending(self) -> bool:
+        """True while markers of a decided transaction are being written."""
+        return any(
+            known.state in (TransactionState.PREPARE_COMMIT, TransactionState.PREPARE_ABORT)
+            for known in self._known.values()
+        )
+
+    def _is_timed_out(self, transactional_id: str, now: Moment) -> bool:
+        known = self._known.get(transactional_id)
+        return (
+            known is not None
+            and known.state is TransactionState.ONGOING
+            and transactional_id not in self._pending
+            and known.start_timestamp_ms + known.timeout_ms < now.timestamp_ms
+        )
+
+    def _expire(self, now: Moment) -> Decision[None] | None:
+        """Delete a batch of expired ids; the last batch ends the check.
+
+        The pause between batches prevents an endless loop if the log rejects the records.
+        """
+        oldest_ms = now.timestamp_ms - self._limits.expiration_ms
+        expired = [
+            transactional_id
+            for transactional_id, known in self._known.items()
+            if known.state in ENDED
+            and transactional_id not in self._pending
+            and known.last_update_timestamp_ms <= oldest_ms
+        ]
+        is_last = len(expired) <= _EXPIRED_MAX
+        self._next_expiry_check_ms = now.ms + (
+            self._limits.expiry_interval_ms if is_last else _EXPIRED_PAUSE_MS
+        )
+        if not expired:
+            return None
+        batch = tuple(expired[:_EXPIRED_MAX])
+        self._pending.update(dict.fromkeys(batch))
+        records = tuple(TransactionRecord(each, None) for each in batch)
+        return Decision(records, None, partial(self._settled, batch), replays=True)
+
+
+def _check_id(transactional_id: str) -> None:
+    if not transactional_id:
+        raise KafkaError(ErrorCode.INVALID_REQUEST)

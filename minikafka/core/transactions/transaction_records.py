@@ -1,0 +1,147 @@
+"""Encodes and decodes the records of `__transaction_state`, byte for byte as Apache Kafka 4.4.
+
+A record has the whole state of a transactional id; without a value it deletes the id. Version 0
+of the value is for transaction.version 0, the flexible version 1 for all others. Counterpart:
+TransactionLog and the generated classes TransactionLogKey and TransactionLogValue.
+"""
+
+from __future__ import annotations
+
+import struct
+from itertools import groupby
+
+from msgspec import Struct
+
+from minikafka.core.base.errors import BrokerBug
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.transactions.metadata import NO_PRODUCER_ID, TransactionMetadata
+from minikafka.core.transactions.transaction_states import TransactionState
+from minikafka.core.wire.framing import FrameError
+from minikafka.core.wire.primitives import (
+    INT16,
+    INT32,
+    NULL_INT32,
+    compact_bytes,
+    legacy_string,
+    uvarint,
+)
+from minikafka.core.wire.record_reader import INT64, RecordReader
+
+__all__ = ["TransactionRecord", "decode_transaction", "encode_transaction"]
+
+_KEY_VERSION = INT16.pack(0)
+_PREVIOUS_ID, _NEXT_ID, _CLIENT_VERSION = 0, 1, 2
+_HEAD = struct.Struct(">qhib")
+_TIMES = struct.Struct(">qq")
+_NO_TAGS = b"\0"
+
+
+class TransactionRecord(Struct, frozen=True):
+    """The state of a transactional id; a `metadata` of None deletes the id."""
+
+    transactional_id: str
+    metadata: TransactionMetadata | None
+
+
+def encode_transaction(
+    record: TransactionRecord, value_version: int
+) -> tuple[bytes, bytes | None]:
+    """Return the key and the value of a record; version 0 lacks the fields of KIP-890."""
+    key = _KEY_VERSION + legacy_string(record.transactional_id)
+    known = record.metadata
+    if known is None:
+        return key, None
+    head = _HEAD.pack(known.producer_id, known.producer_epoch, known.timeout_ms, known.state)
+    times = _TIMES.pack(known.last_update_timestamp_ms, known.start_timestamp_ms)
+    partitions = _partitions(known, flexible=value_version > 0)
+    tags = _tags(known) if value_version > 0 else b""
+    return key, INT16.pack(value_version) + head + partitions + times + tags
+
+
+def _partitions(known: TransactionMetadata, *, flexible: bool) -> bytes:
+    if known.state is TransactionState.EMPTY:
+        return b"\0" if flexible else NULL_INT32
+    topics = []
+    for topic, group in groupby(known.topic_partitions, key=lambda each: each.topic):
+        numbers = [INT32.pack(each.partition) for each in group]
+        name = compact_bytes(topic) if flexible else legacy_string(topic)
+        end = _NO_TAGS if flexible else b""
+        topics.append(b"".join((name, _count(len(numbers), flexible), *numbers, end)))
+    return _count(len(topics), flexible) + b"".join(topics)
+
+
+def _count(count: int, flexible: bool) -> bytes:
+    return uvarint(count + 1) if flexible else INT32.pack(count)
+
+
+def _tags(known: TransactionMetadata) -> bytes:
+    tags: list[tuple[int, bytes]] = []
+    if known.previous_producer_id != NO_PRODUCER_ID:
+        tags.append((_PREVIOUS_ID, INT64.pack(known.previous_producer_id)))
+    if known.next_producer_id != NO_PRODUCER_ID:
+        tags.append((_NEXT_ID, INT64.pack(known.next_producer_id)))
+    if known.client_transaction_version:
+        tags.append((_CLIENT_VERSION, INT16.pack(known.client_transaction_version)))
+    parts = [uvarint(tag) + uvarint(len(data)) + data for tag, data in tags]
+    return uvarint(len(tags)) + b"".join(parts)
+
+
+def decode_transaction(key: bytes | None, value: bytes | None) -> TransactionRecord | None:
+    """Decode a record; return None if the version of its key is unknown.
+
+    Raises:
+        BrokerBug: the bytes are malformed, or the version of the value is unknown.
+    """
+    if key is None:
+        raise BrokerBug("a record of __transaction_state without a key")
+    try:
+        reader = RecordReader(key)
+        if reader.int16() != 0:
+            return None
+        transactional_id = reader.string()
+        known = None if value is None else _read_value(RecordReader(value))
+    except (struct.error, IndexError, ValueError, FrameError) as error:
+        raise BrokerBug(f"malformed record of a transaction: {key[:60]!r}") from error
+    return TransactionRecord(transactional_id, known)
+
+
+def _read_value(reader: RecordReader) -> TransactionMetadata:
+    flexible = reader.version(1) > 0
+    producer_id, epoch = reader.int64(), reader.int16()
+    timeout_ms, state = reader.int32(), TransactionState(reader.int8())
+    partitions = _read_partitions(reader, flexible)
+    last_update_ms, start_ms = reader.int64(), reader.int64()
+    tags = reader.tagged_fields() if flexible else {}
+    return TransactionMetadata(
+        producer_id,
+        timeout_ms,
+        producer_epoch=epoch,
+        previous_producer_id=_tag(tags, _PREVIOUS_ID, NO_PRODUCER_ID),
+        next_producer_id=_tag(tags, _NEXT_ID, NO_PRODUCER_ID),
+        state=state,
+        topic_partitions=partitions,
+        start_timestamp_ms=start_ms,
+        last_update_timestamp_ms=last_update_ms,
+        client_transaction_version=_tag(tags, _CLIENT_VERSION, 0),
+    )
+
+
+def _tag(tags: dict[int, bytes], tag: int, default: int) -> int:
+    data = tags.get(tag)
+    return default if data is None else int.from_bytes(data, signed=True)
+
+
+def _read_partitions(reader: RecordReader, flexible: bool) -> tuple[TopicPartition, ...]:
+    found = []
+    for _ in range(_read_count(reader, flexible)):
+        topic = reader.compact_string() if flexible else reader.string()
+        numbers = [reader.int32() for _ in range(_read_count(reader, flexible))]
+        found += [TopicPartition(topic, number) for number in numbers]
+        if flexible:
+            reader.skip_tagged_fields()
+    return tuple(sorted(found))
+
+
+def _read_count(reader: RecordReader, flexible: bool) -> int:
+    # Null means no partitions.
+    return reader.compact_nullable_count() if flexible else max(0, reader.int32())

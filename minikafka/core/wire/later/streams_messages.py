@@ -1,0 +1,102 @@
+"""StreamsGroupHeartbeat 1, StreamsGroupDescribe 1 and StreamsGroupTopologyDescriptionUpdate 0.
+
+They carry the description of a topology, which people read in `kafka-streams-groups.sh`.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from kio.schema.streams_group_describe.v0 import response as described
+from kio.schema.streams_group_describe.v0.request import StreamsGroupDescribeRequest
+from kio.schema.streams_group_heartbeat.v0.request import StreamsGroupHeartbeatRequest
+from kio.schema.streams_group_heartbeat.v0.response import StreamsGroupHeartbeatResponse
+
+from minikafka.core.wire.later.message_classes import Message, fields_of, null
+
+__all__ = ["MESSAGES"]
+
+
+def _heartbeat_response() -> Any:
+    older = fields_of(StreamsGroupHeartbeatResponse)
+    del older["acceptable_recovery_lag"]
+    added: dict[str, dict[str, Any]] = {
+        "task_offset_interval": {"acceptable_recovery_lag": ("int64", -1)},
+        "warmup_tasks": {"topology_description_required": "bool"},
+    }
+    ordered: dict[str, Any] = {}
+    for name, item in older.items():
+        ordered |= {name: item, **added.get(name, {})}
+    return Message(88, 1, is_request=False).body("StreamsGroupHeartbeatResponse", **ordered)
+
+
+def _topology_description(message: Message) -> Any:
+    node = message.struct(
+        "TopologyDescriptionNode",
+        name="string",
+        node_type="int8",
+        source_topics=["string"],
+        sink_topic=null("string"),
+        stores=["string"],
+        successors=["string"],
+    )
+    subtopology = message.struct(
+        "TopologyDescriptionSubtopology", subtopology_id="string", nodes=[node]
+    )
+    store = message.struct("TopologyDescriptionGlobalStore", source=node, processor=node)
+    return message.struct(
+        "TopologyDescription", subtopologies=[subtopology], global_stores=[store]
+    )
+
+
+def _describe_response() -> Any:
+    message = Message(89, 1, is_request=False)
+    group = message.struct(
+        "DescribedGroup",
+        **fields_of(described.DescribedGroup),
+        topology_description=null(_topology_description(message)),
+        topology_description_status="int8",
+        assignor_name=null("string"),
+    )
+    body = fields_of(described.StreamsGroupDescribeResponse)
+    return message.body("StreamsGroupDescribeResponse", **body | {"groups": [group]})
+
+
+def _description_update() -> tuple[Any, Any]:
+    request = Message(93, 0, is_request=True)
+    response = Message(93, 0, is_request=False)
+    return (
+        request.body(
+            "StreamsGroupTopologyDescriptionUpdateRequest",
+            group_id="string",
+            member_id="string",
+            topology_epoch="int32",
+            topology_description=_topology_description(request),
+        ),
+        response.body(
+            "StreamsGroupTopologyDescriptionUpdateResponse",
+            throttle_time="timedelta_i32",
+            error_code="error_code",
+            error_message=null("string"),
+        ),
+    )
+
+
+MESSAGES: dict[int, tuple[Any, Any]] = {
+    88: (
+        Message(88, 1, is_request=True).body(
+            "StreamsGroupHeartbeatRequest", **fields_of(StreamsGroupHeartbeatRequest)
+        ),
+        _heartbeat_response(),
+    ),
+    89: (
+        Message(89, 1, is_request=True).body(
+            "StreamsGroupDescribeRequest",
+            **fields_of(StreamsGroupDescribeRequest),
+            include_topology_description="bool",
+        ),
+        _describe_response(),
+    ),
+    93: _description_update(),
+}
+"""The classes of request and response by API key."""

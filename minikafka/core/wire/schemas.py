@@ -1,0 +1,203 @@
+"""Loads the schema of each message and version on first use, and describes its fields.
+
+kio has the schemas of Kafka 4.0 to 4.3, `later` and `earlier` have the others. All are imported
+inside functions, because loading a schema takes some milliseconds and a process that only produces and
+fetches needs none; `codec.preload` loads them in advance. Counterpart: the JSON files in
+clients/src/main/resources/common/message.
+"""
+
+from __future__ import annotations
+
+import sys
+from datetime import timedelta
+from functools import lru_cache
+from types import NoneType, UnionType
+from typing import Any, TypeAlias, get_args, get_origin
+
+from msgspec import NODEFAULT, Struct
+from msgspec.structs import replace
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.framing import UnsupportedVersion
+
+__all__ = [
+    "NO_DEFAULT",
+    "EntityClass",
+    "SchemaField",
+    "default_value",
+    "error_codes",
+    "field_names",
+    "request_class",
+    "response_class",
+    "schema_fields",
+]
+
+# kio generates one class per message, nested struct and version. They have no common base.
+EntityClass: TypeAlias = Any
+
+NO_DEFAULT: Any = NODEFAULT
+
+
+class SchemaField(Struct, frozen=True):
+    """One field of a struct in one version."""
+
+    name: str
+    # "int32", "string", …; None if the type is a struct.
+    kafka_type: str | None
+    struct: EntityClass | None
+    is_array: bool
+    nullable: bool
+    # Number of a tagged field (KIP-482), None for an ordinary one.
+    tag: int | None
+    # NO_DEFAULT if the schema has none.
+    default: Any
+
+
+@lru_cache(maxsize=1)
+def _load_kio() -> None:
+    """Import kio without Hypothesis.
+
+    If Hypothesis is installed, kio registers strategies with it, which takes longer than the
+    rest of a broker's start.
+    """
+    unimported = "hypothesis" not in sys.modules
+    if unimported:
+        sys.modules["hypothesis"] = None  # type: ignore[assignment]  # "import" raises then
+    try:
+        import kio.index  # noqa: F401 - for its effect
+    finally:
+        if unimported:
+            del sys.modules["hypothesis"]
+
+
+@lru_cache(maxsize=1)
+def error_codes() -> dict[int, Any]:
+    """Return the error codes in entities, by number: kio's, and new ones for later codes."""
+    _load_kio()
+    from kio.schema.errors import ErrorCode as KioErrorCode
+
+    return {int(code): code for code in (*ErrorCode, *KioErrorCode)}
+
+
+@lru_cache(maxsize=512)
+def request_class(api_key: int, version: int) -> EntityClass:
+    """Return the class of a request body.
+
+    Raises:
+        UnsupportedVersion: there is no such schema.
+    """
+    _load_kio()
+    from kio.index import KioIndexError, load_request_schema
+
+    other = _own_message(api_key, version, is_request=True)
+    if other is not None:
+        return other
+    try:
+        return load_request_schema(api_key, version)
+    except KioIndexError as error:
+        raise UnsupportedVersion(
+            f"no request schema for {api_key} version {version}"
+        ) from error
+
+
+@lru_cache(maxsize=512)
+def response_class(api_key: int, version: int) -> EntityClass:
+    """Return the class of a response body.
+
+    Raises:
+        UnsupportedVersion: there is no such schema.
+    """
+    _load_kio()
+    from kio.index import KioIndexError, load_response_schema
+
+    other = _own_message(api_key, version, is_request=False)
+    if other is not None:
+        return other
+    try:
+        return load_response_schema(api_key, version)
+    except KioIndexError as error:
+        raise UnsupportedVersion(
+            f"no response schema for {api_key} version {version}"
+        ) from error
+
+
+def _own_message(api_key: int, version: int, *, is_request: bool) -> EntityClass | None:
+    """Return the class of a message that kio lacks, or None."""
+    from minikafka.core.wire.earlier import earlier_message
+    from minikafka.core.wire.later import later_message
+
+    later = later_message(api_key, version, is_request)
+    return later or earlier_message(api_key, version, is_request)
+
+
+@lru_cache(maxsize=2048)
+def schema_fields(struct: EntityClass) -> tuple[SchemaField, ...]:
+    """Return the fields of a struct in wire order."""
+    from dataclasses import fields
+
+    return tuple(_describe(item) for item in fields(struct))
+
+
+@lru_cache(maxsize=2048)
+def field_names(struct: EntityClass) -> frozenset[str]:
+    """Return the names of the fields of a struct."""
+    return frozenset(item.name for item in schema_fields(struct))
+
+
+def _describe(item: Any) -> SchemaField:
+    from dataclasses import MISSING
+
+    default = NO_DEFAULT if item.default is MISSING else item.default
+    kind = item.type
+    nullable = False
+    if get_origin(kind) is UnionType:
+        nullable = True
+        (kind,) = (argument for argument in get_args(kind) if argument is not NoneType)
+    is_array = get_origin(kind) is tuple
+    if is_array:
+        kind = get_args(kind)[0]
+    kafka_type = item.metadata.get("kafka_type")
+    described = SchemaField(
+        name=item.name,
+        kafka_type=kafka_type,
+        struct=kind if kafka_type is None else None,
+        is_array=is_array,
+        nullable=nullable,
+        tag=item.metadata.get("tag"),
+        default=default,
+    )
+    if described.tag is None or described.struct is None or default is not NO_DEFAULT:
+        return described
+    # kio has no default for a tagged struct that is not sent; Kafka uses the default fields.
+    return replace(described, default=default_value(described))
+
+
+_ZEROS: dict[str, Any] = {
+    "string": "",
+    "bytes": b"",
+    "records": None,
+    "bool": False,
+    "float64": 0.0,
+    "timedelta_i32": timedelta(0),
+    "timedelta_i64": timedelta(0),
+    "datetime_i64": None,
+    "uuid": None,
+}
+
+
+def default_value(item: SchemaField) -> Any:
+    """Return the schema's default of a field, or else an empty value of its type."""
+    if item.default is not NO_DEFAULT:
+        return item.default
+    if item.is_array:
+        # Kafka's own default, even for nullable arrays: Java clients fail on null.
+        return ()
+    if item.nullable:
+        return None
+    if item.struct is not None:
+        return item.struct(
+            **{inner.name: default_value(inner) for inner in schema_fields(item.struct)}
+        )
+    if item.kafka_type == "error_code":
+        return error_codes()[0]
+    return _ZEROS.get(item.kafka_type or "", 0)

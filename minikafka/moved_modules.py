@@ -1,0 +1,67 @@
+"""The module paths of earlier releases, and the importer that keeps them working."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from importlib import import_module
+from importlib.machinery import ModuleSpec
+from importlib.util import find_spec
+from types import ModuleType
+
+__all__ = ["MOVED", "MovedModules"]
+
+_AIMED = (
+    "disk", "group", "producer", "quorum", "rare", "rare_client", "rare_group", "replication",
+    "security", "transaction",
+)  # fmt: skip
+
+MOVED = {
+    "base": "core.base",
+    "log": "core.log",
+    "wire": "core.wire",
+    "sim.faults": "selftest.faults",
+    "sim.faults.common_faults": "sim.chaos",
+    **{f"sim.faults.{name}_faults": f"selftest.faults.{name}" for name in _AIMED},
+    "sim.profiles": "selftest.profiles",
+    "sim.trial_clients": "selftest.trial_clients",
+}
+"""The present path below `minikafka` by the released one. A package stands for its modules.
+
+The manual named these paths, or `minikafka trial --write` wrote them into tests.
+"""
+
+
+def _present_name(name: str) -> str | None:
+    """Return the present name of a moved module; None for any other module."""
+    package, _, path = name.partition(".")
+    while path and package == "minikafka":
+        if path in MOVED:
+            return name.replace(path, MOVED[path], 1)
+        path = path.rpartition(".")[0]
+    return None
+
+
+class MovedModules:
+    """Finds and loads a module by its released path; an entry of `sys.meta_path`."""
+
+    def find_spec(
+        self, name: str, path: Sequence[str] | None = None, target: object = None
+    ) -> ModuleSpec | None:
+        """Return the spec of an alias; None if `name` is not a released path."""
+        present = _present_name(name)
+        found = None if present is None else find_spec(present)
+        if found is None:
+            return None
+        # An alias of a package has an empty path, so Python cannot load a module a second time.
+        is_package = found.submodule_search_locations is not None
+        return ModuleSpec(name, self, loader_state=present, is_package=is_package)  # type: ignore[arg-type]
+
+    def create_module(self, spec: ModuleSpec) -> None:
+        """Let Python create the module."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        """Put the present module in place of its alias."""
+        spec = module.__spec__
+        if spec is not None and spec.submodule_search_locations is None:
+            sys.modules[spec.name] = import_module(spec.loader_state)

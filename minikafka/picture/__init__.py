@@ -1,1 +1,0 @@
-"""Draws a cluster over time in a browser: files for the page of a simulated run and for the console."""

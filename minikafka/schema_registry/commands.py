@@ -1,0 +1,473 @@
+"""Decides what a request to the registry changes.
+
+A command reads the state and returns the records to write, with the response that is valid once they
+are written. Counterpart: io.confluent.kafka.schemaregistry.storage.KafkaSchemaRegistry.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from minikafka.core.base.decisions import Decision
+from minikafka.schema_registry.compatibility import incompatibilities
+from minikafka.schema_registry.errors import (
+    RegistryError,
+    incompatible,
+    invalid_schema,
+    not_permitted,
+    not_supported,
+    subject_not_found,
+    version_not_found,
+)
+from minikafka.schema_registry.records import (
+    ContextKey,
+    Int32,
+    RegistryRecord,
+    SchemaKey,
+    SchemaReference,
+    StoredSchema,
+    SubjectKey,
+    checked_metadata,
+    checked_rules,
+)
+from minikafka.schema_registry.schema_reading import SchemaReader
+from minikafka.schema_registry.state import RegistryState
+from minikafka.schema_registry.subject_names import DEFAULT_CONTEXT, SubjectName
+
+if TYPE_CHECKING:
+    from minikafka.schema_registry.parsed_schema import ParsedSchema
+
+__all__ = ["RegistryCommands", "SchemaRequest"]
+
+_DEFAULT_LEVEL = "BACKWARD"
+_IMPORTING = ("IMPORT", "FORWARD")
+
+
+class SchemaRequest(Struct, rename="camel"):
+    """A schema in a request.
+
+    Attributes:
+        id: of an imported schema; -1 for a new one.
+        version: of an imported schema; 0 for the next one, -1 for the latest one.
+    """
+
+    schema: str | None = None
+    schema_type: str | None = None
+    references: tuple[SchemaReference, ...] | None = None
+    metadata: dict[str, Any] | None = None
+    rule_set: dict[str, Any] | None = None
+    id: Int32 | None = None
+    version: Int32 | None = None
+    schema_tags_to_add: Any = None
+    schema_tags_to_remove: Any = None
+    propagate_schema_tags: Any = None
+
+    def __post_init__(self) -> None:
+        if self.schema_tags_to_add or self.schema_tags_to_remove or self.propagate_schema_tags:
+            raise not_supported("changes of tags in a schema")
+        self.metadata = None if self.metadata is None else checked_metadata(self.metadata)
+        self.rule_set = None if self.rule_set is None else checked_rules(self.rule_set)
+
+
+class RegistryCommands:
+    """The commands on one state."""
+
+    def __init__(self, state: RegistryState) -> None:
+        self._state = state
+        self.reader = SchemaReader(state)
+
+    # --- register --------------------------------------------------------------------------
+
+    def register(
+        self,
+        subject: str,
+        request: SchemaRequest,
+        *,
+        normalize: bool = False,
+        force: bool = False,
+    ) -> Decision[StoredSchema]:
+        """Add a version to a subject, unless a version has the same schema.
+
+        Raises:
+            RegistryError: the schema is invalid or incompatible, or the mode forbids it.
+        """
+        try:
+            return self._register(subject, request, normalize=normalize, force=force)
+        except RegistryError as error:
+            # A serializer registers its schema at each start. That changes nothing, so it also
+            # works in read-only mode, and for a version that is not valid as a new one.
+            if (
+                error.code in (42201, 42205)
+                and not request.version
+                and request.id in (None, -1)
+            ):
+                with suppress(RegistryError):
+                    if same := self.look_up(subject, request, normalize=normalize):
+                        return Decision((), same)
+            raise
+
+    def _register(
+        self, subject: str, request: SchemaRequest, *, normalize: bool, force: bool
+    ) -> Decision[StoredSchema]:
+        imports = self._check_mode(subject, request)
+        state = self._state
+        kept, config = state.versions(subject), self.config_in_scope(subject)
+        schema, parsed = self._prepared(
+            subject, request, is_new=not imports, normalize=normalize
+        )
+        wanted = request.version or 0
+        if wanted <= 0:
+            same = self.find_equal(subject, schema)
+            if same is not None and request.id in (None, -1, same.id):
+                return Decision((), same)
+        if not imports and not force:
+            problems = incompatibilities(self.reader, config, parsed, schema, kept)
+            if problems:
+                raise incompatible(subject, problems)
+        used = state.versions(subject, deleted=True)
+        version = used[-1].version + 1 if used else 1
+        if wanted > 0 and wanted != version and not imports:
+            raise invalid_schema("Version is not one more than previous version")
+        context = SubjectName.parse(subject).context
+        new_id = self._id_for(context, schema, request)
+        schema = replace(schema, version=wanted if wanted > 0 else version, id=new_id)
+        replaced = state.version(subject, schema.version, deleted=True)
+        if replaced is not None and replaced.content != schema.content:
+            self._check_unused(SchemaKey(subject, schema.version), (), deleted=True)
+        records: list[RegistryRecord] = []
+        if context != DEFAULT_CONTEXT and context not in state.contexts:
+            content = {"tenant": "default", "context": context}
+            records.append(RegistryRecord(ContextKey(context), content))
+        for old in used:
+            key = SchemaKey(subject, old.version)
+            if old.deleted and old.id == new_id and not state.users_of(key, deleted=True):
+                records.append(RegistryRecord(key, None))
+        records.append(RegistryRecord(SchemaKey(subject, schema.version), schema))
+        return Decision(tuple(records), schema)
+
+    def problems(
+        self,
+        subject: str,
+        request: SchemaRequest,
+        earlier: Sequence[StoredSchema],
+        *,
+        normalize: bool = False,
+    ) -> list[str]:
+        """Return why a schema is incompatible with some versions, by the rules of `register`."""
+        if not (request.schema or "").strip():
+            raise invalid_schema("Empty schema")
+        schema, parsed = self._prepared(subject, request, is_new=True, normalize=normalize)
+        return incompatibilities(
+            self.reader, self.config_in_scope(subject), parsed, schema, earlier
+        )
+
+    def look_up(
+        self,
+        subject: str,
+        request: SchemaRequest,
+        *,
+        normalize: bool = False,
+        deleted: bool = False,
+    ) -> StoredSchema | None:
+        """Return the latest version of a subject that has the schema of a request, or None."""
+        if not (request.schema or "").strip():
+            return None
+        filled, _ = self._prepared(subject, request, is_new=False, normalize=normalize)
+        stated = replace(
+            filled, metadata=request.metadata or None, rule_set=request.rule_set or None
+        )
+        found = self.find_equal(subject, stated, deleted=deleted)
+        if found is None and stated != filled:
+            return self.find_equal(subject, filled, deleted=deleted)
+        return found
+
+    def _prepared(
+        self, subject: str, request: SchemaRequest, *, is_new: bool, normalize: bool
+    ) -> tuple[StoredSchema, ParsedSchema]:
+        """Return the schema that a request would store, and the parsed schema."""
+        config = self.config_in_scope(subject)
+        candidate = self._candidate(subject, request, self._state.versions(subject), config)
+        is_lenient = (
+            candidate.schema_type == "AVRO" and config.get("validateNewSchemas") is False
+        )
+        return self.reader.canonical(
+            candidate,
+            is_new=is_new and not is_lenient,
+            normalize=normalize or bool(config.get("normalize")),
+        )
+
+    def _check_mode(self, subject: str, request: SchemaRequest) -> bool:
+        """Return whether the subject imports schemas with their ids."""
+        mode = self.mode_in_scope(subject)
+        place = f"Subject {subject} in context {SubjectName.parse(subject).prefix}"
+        if mode.startswith("READONLY"):
+            raise not_permitted(f"{place} is in read-only mode")
+        if request.id is not None and request.id >= 0:
+            if mode not in _IMPORTING:
+                raise not_permitted(f"{place} is not in import mode")
+        elif mode != "READWRITE":
+            raise not_permitted(f"{place} is not in read-write mode")
+        return mode in _IMPORTING
+
+    def _candidate(
+        self,
+        subject: str,
+        request: SchemaRequest,
+        kept: Sequence[StoredSchema],
+        config: Mapping[str, Any],
+    ) -> StoredSchema:
+        """Return the schema of a request, with missing parts from the latest version."""
+        latest = kept[-1] if kept else None
+        if not (request.schema or "").strip():
+            if latest is None:
+                raise invalid_schema("Empty schema")
+            found = replace(latest, version=0, id=-1)
+        else:
+            kind, references = request.schema_type or "AVRO", request.references or ()
+            found = StoredSchema(subject, 0, -1, request.schema or "", kind, references)
+        before = (None, None) if latest is None else (latest.metadata, latest.rule_set)
+        metadata = _merged(
+            config, "Metadata", before[0] if request.metadata is None else request.metadata
+        )
+        rules = _merged(
+            config, "RuleSet", before[1] if request.rule_set is None else request.rule_set
+        )
+        return replace(found, metadata=metadata, rule_set=rules)
+
+    def find_equal(
+        self, subject: str, schema: StoredSchema, *, deleted: bool = False
+    ) -> StoredSchema | None:
+        """Return the latest version of a subject that has the same schema, or None.
+
+        A schema without references is also equal to one that refers to the same definitions.
+        """
+        versions = self._state.versions(subject, deleted=deleted)
+        content = schema.content
+        for old in reversed(versions):
+            if old.content == content:
+                return old
+        for old in reversed(versions):
+            if self.reader.means_the_same(schema, old):
+                return old
+        return None
+
+    def _id_for(self, context: str, schema: StoredSchema, request: SchemaRequest) -> int:
+        if request.id is None or request.id < 0:
+            return self._state.id_of(context, schema.content) or self._state.next_id(context)
+        for other in self._state.with_id(context, request.id):
+            if other.content != schema.content:
+                raise not_permitted(
+                    f"Overwrite new schema with id {request.id} in context {context} is not "
+                    "permitted."
+                )
+        return request.id
+
+    # --- delete ----------------------------------------------------------------------------
+
+    def delete_subject(self, subject: str, *, permanent: bool) -> Decision[list[int]]:
+        """Hide all versions of a subject, or remove the hidden ones; return their numbers."""
+        state = self._state
+        known = state.versions(subject, deleted=True)
+        kept = state.versions(subject)
+        if not known:
+            raise subject_not_found(subject)
+        if not kept and not permanent:
+            raise RegistryError(
+                40404,
+                f"Subject '{subject}' was soft deleted.Set permanent=true to delete permanently",
+            )
+        self._check_writable(subject)
+        affected = known if permanent else kept
+        for schema in affected:
+            self._check_unused(
+                SchemaKey(subject, schema.version), (subject,), deleted=permanent
+            )
+        if permanent and kept:
+            raise RegistryError(
+                40405,
+                f"Subject '{subject}' was not deleted first before being permanently deleted",
+            )
+        numbers = [schema.version for schema in affected]
+        if not permanent:
+            value = {"subject": subject, "version": numbers[-1]}
+            return Decision(
+                (RegistryRecord(SubjectKey("DELETE_SUBJECT", subject), value),), numbers
+            )
+        records = [RegistryRecord(SchemaKey(subject, each), None) for each in reversed(numbers)]
+        return Decision((*records, *self._settings_removed(subject)), numbers)
+
+    def delete_version(self, subject: str, version: int, *, permanent: bool) -> Decision[int]:
+        """Hide a version of a subject, or remove a hidden one; return its number."""
+        state = self._state
+        schema = state.version(subject, version, deleted=True)
+        if schema is None:
+            known = state.versions(subject, deleted=True)
+            raise version_not_found(version) if known else subject_not_found(subject)
+        name = f"Subject '{subject}' Version {schema.version}"
+        if schema.deleted and not permanent:
+            raise RegistryError(
+                40406, f"{name} was soft deleted.Set permanent=true to delete permanently"
+            )
+        self._check_writable(subject)
+        key = SchemaKey(subject, schema.version)
+        self._check_unused(key, (), deleted=permanent)
+        if not permanent:
+            hidden = replace(schema, deleted=True)
+            return Decision((RegistryRecord(key, hidden),), schema.version)
+        if not schema.deleted:
+            raise RegistryError(
+                40407, f"{name} was not deleted first before being permanently deleted"
+            )
+        records: tuple[RegistryRecord, ...] = (RegistryRecord(key, None),)
+        if len(state.versions(subject, deleted=True)) == 1:
+            records += self._settings_removed(subject)
+        return Decision(records, schema.version)
+
+    def _check_writable(self, subject: str) -> None:
+        if self.mode_in_scope(subject).startswith("READONLY"):
+            context = SubjectName.parse(subject).prefix
+            raise not_permitted(f"Subject {subject} in context {context} is in read-only mode")
+
+    def _check_unused(self, key: SchemaKey, removed: Collection[str], *, deleted: bool) -> None:
+        """Raise an error if a schema outside of the `removed` subjects refers to a version."""
+        users = self._state.users_of(key, deleted=deleted)
+        if any(user.subject not in removed for user in users):
+            raise RegistryError(
+                42206,
+                "One or more references exist to the schema {magic=1,keytype=SCHEMA,"
+                f"subject={key.subject},version={key.version}}}.",
+            )
+
+    def _settings_removed(self, subject: str) -> tuple[RegistryRecord, ...]:
+        keys = (SubjectKey("MODE", subject), SubjectKey("CONFIG", subject))
+        return tuple(RegistryRecord(key, None) for key in keys if self._state.setting(*key))
+
+    # --- settings --------------------------------------------------------------------------
+
+    def config_in_scope(self, subject: str | None) -> Mapping[str, Any]:
+        """Return the settings that apply to a subject."""
+        own = self._state.setting("CONFIG", subject)
+        found = (
+            own if own is not None else self._state.setting_in_scope("CONFIG", subject) or {}
+        )
+        shared = self._state.setting("CONFIG", None) or {}
+        inherited = {
+            name: shared[name]
+            for name in (
+                "normalize",
+                "validateFields",
+                "validateNewSchemas",
+                "compatibilityGroup",
+            )
+            if own is not None and name in shared
+        }
+        return {"compatibilityLevel": _DEFAULT_LEVEL, **inherited, **_stated(found)}
+
+    def config(self, subject: str | None) -> Mapping[str, Any] | None:
+        """Return the settings of a subject itself, or None; without one, those of all subjects."""
+        found = self._state.setting("CONFIG", subject)
+        if found is None and subject is not None:
+            return None
+        return {"compatibilityLevel": _DEFAULT_LEVEL, **_stated(found or {})}
+
+    def update_config(
+        self, subject: str | None, changes: Mapping[str, Any]
+    ) -> Decision[Mapping[str, Any]]:
+        """Change some settings; None removes one."""
+        if subject is not None:
+            self._check_writable(subject)
+        old = self._state.setting("CONFIG", subject) or {}
+        merged = {**old, **changes}
+        kept = {name: value for name, value in merged.items() if value is not None}
+        value = kept if subject is None else {"subject": subject, **kept}
+        key = SubjectKey("CONFIG", subject)
+        return Decision((RegistryRecord(key, value),), _stated(value))
+
+    def mode_in_scope(self, subject: str | None) -> str:
+        """Return the mode that applies to a subject."""
+        found = self._state.setting_in_scope("MODE", subject)
+        return "READWRITE" if found is None else str(found["mode"])
+
+    def mode(self, subject: str | None) -> str | None:
+        """Return the mode of a subject itself, or None; without one, that of all subjects."""
+        found = self._state.setting("MODE", subject)
+        if found is None:
+            return None if subject is not None else "READWRITE"
+        return str(found["mode"])
+
+    def set_mode(self, subject: str | None, mode: str, *, force: bool) -> Decision[str]:
+        """Set the mode. Importing needs an empty subject, unless `force`."""
+        importing = mode == "IMPORT" and self.mode_in_scope(subject) != "IMPORT" and not force
+        records: list[RegistryRecord] = []
+        if importing:
+            if self._state.subjects_in(subject):
+                raise not_permitted("Cannot import since found existing subjects")
+            names = self._state.subjects_in(subject, deleted=True)
+            for name in names:
+                for schema in self._state.versions(name, deleted=True):
+                    self._check_unused(SchemaKey(name, schema.version), names, deleted=True)
+                    records.append(RegistryRecord(SchemaKey(name, schema.version), None))
+            cleared = {} if subject is None else {"subject": subject}
+            records.append(RegistryRecord(SubjectKey("CLEAR_SUBJECT", subject), cleared))
+        value = {"mode": mode} if subject is None else {"subject": subject, "mode": mode}
+        records.append(RegistryRecord(SubjectKey("MODE", subject), value))
+        return Decision(tuple(records), mode)
+
+    def remove_setting(
+        self, kind: str, subject: str | None, *, recursive: bool = False
+    ) -> Decision[None]:
+        """Remove the config or the mode of a subject, which then follows its context.
+
+        Args:
+            kind: CONFIG or MODE.
+            subject: a subject or a context.
+            recursive: for a context, also remove the setting of each of its subjects.
+        """
+        places = [subject]
+        context, name = SubjectName.parse(subject or "")
+        if recursive and not name:
+            places += [
+                each
+                for each in self._state.places_with(kind)
+                if each != subject and SubjectName.parse(each).context == context
+            ]
+        return Decision(
+            tuple(RegistryRecord(SubjectKey(kind, each), None) for each in places), None
+        )
+
+    def delete_context(self, context: str) -> Decision[None]:
+        """Remove a context that has no subjects."""
+        prefix = SubjectName(context, "").prefix
+        if self._state.subjects(prefix, deleted=True):
+            raise RegistryError(42211, f"The specified context '{context}' is not empty.")
+        return Decision((RegistryRecord(ContextKey(context), None),), None)
+
+
+def _stated(config: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the settings of a stored value."""
+    return {name: value for name, value in config.items() if name != "subject"}
+
+
+def _merged(
+    config: Mapping[str, Any], part: str, stated: Mapping[str, Any] | None
+) -> dict[str, Any] | None:
+    """Return metadata or rules with the defaults and the overrides of the config."""
+    merged: dict[str, Any] = {}
+    for layer in (config.get(f"default{part}"), stated, config.get(f"override{part}")):
+        for name, value in (layer or {}).items():
+            old = merged.get(name)
+            if isinstance(old, dict):
+                value = {**old, **value}
+            elif isinstance(old, list):  # names, or rules with names
+                by_name = {
+                    each if name == "sensitive" else each.get("name"): each
+                    for each in old + value
+                }
+                value = list(by_name.values())
+            merged[name] = value
+    return merged or None

@@ -1,0 +1,196 @@
+"""The state that results from the records of `_schemas`. It changes only by `replay`.
+
+Counterpart: io.confluent.kafka.schemaregistry.storage.InMemoryCache.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from msgspec.structs import replace
+
+from minikafka.schema_registry.records import (
+    ContextKey,
+    RegistryRecord,
+    SchemaKey,
+    SchemaReference,
+    StoredSchema,
+)
+from minikafka.schema_registry.subject_names import GLOBAL_CONTEXT, SubjectName, has_prefix
+
+__all__ = ["RegistryState"]
+
+
+class RegistryState:
+    """Subjects with their versions, and settings.
+
+    Attributes:
+        contexts: all but the default one, in the order of their creation.
+    """
+
+    def __init__(self) -> None:
+        self.contexts: dict[str, None] = {}
+        self._subjects: dict[str, dict[int, StoredSchema]] = {}
+        self._settings: dict[tuple[str, str | None], Mapping[str, Any]] = {}
+        # By context: the versions of each id, the id of each content, and the highest id so far.
+        self._by_id: dict[tuple[str, int], dict[SchemaKey, None]] = {}
+        self._by_content: dict[tuple[str, object], int] = {}
+        self._last_ids: dict[str, int] = {}
+
+    # --- replay ----------------------------------------------------------------------------
+
+    def replay(self, record: RegistryRecord) -> None:
+        """Apply a record."""
+        key, value = record
+        if isinstance(key, SchemaKey):
+            self._forget(key)
+            if isinstance(value, StoredSchema):
+                self._add(value)
+        elif isinstance(key, ContextKey):
+            if value is None:
+                self.contexts.pop(key.context, None)
+            else:
+                self.contexts[key.context] = None
+        elif key.kind == "DELETE_SUBJECT" and isinstance(value, Mapping):
+            self._hide(str(key.subject), value["version"])
+        elif key.kind == "CLEAR_SUBJECT":
+            self._clear(key.subject)
+        elif isinstance(value, Mapping):
+            self._settings[key] = value
+        else:
+            self._settings.pop(key, None)
+
+    def _hide(self, subject: str, last_version: int) -> None:
+        for schema in self.versions(subject):
+            if schema.version <= last_version:
+                self._add(replace(schema, deleted=True))
+
+    def _clear(self, place: str | None) -> None:
+        """Remove the deleted versions of a subject or a context."""
+        for subject in self.subjects_in(place, deleted=True):
+            for schema in self.versions(subject, deleted=True):
+                if schema.deleted:
+                    self._forget(SchemaKey(subject, schema.version))
+
+    def _add(self, schema: StoredSchema) -> None:
+        context = SubjectName.parse(schema.subject).context
+        self._subjects.setdefault(schema.subject, {})[schema.version] = schema
+        key = SchemaKey(schema.subject, schema.version)
+        self._by_id.setdefault((context, schema.id), {})[key] = None
+        self._by_content[context, schema.content] = schema.id
+        self._last_ids[context] = max(schema.id, self._last_ids.get(context, 0))
+
+    def _forget(self, key: SchemaKey) -> None:
+        versions = self._subjects.get(key.subject, {})
+        schema = versions.pop(key.version, None)
+        if schema is None:
+            return
+        if not versions:
+            del self._subjects[key.subject]
+        context = SubjectName.parse(key.subject).context
+        same = self._by_id[context, schema.id]
+        del same[key]
+        if not same:
+            del self._by_id[context, schema.id]
+            self._by_content.pop((context, schema.content), None)
+
+    # --- schemas ---------------------------------------------------------------------------
+
+    def subjects(self, prefix: str = "", *, deleted: bool = False) -> list[str]:
+        """Return the names that begin with a prefix, sorted.
+
+        Args:
+            prefix: begins with `:*:` for subjects of all contexts.
+            deleted: include subjects whose versions are all deleted.
+        """
+        return sorted(
+            subject
+            for subject in self._subjects
+            if has_prefix(subject, prefix)
+            and (
+                deleted
+                or any(not schema.deleted for schema in self._subjects[subject].values())
+            )
+        )
+
+    def subjects_in(self, place: str | None, *, deleted: bool = False) -> list[str]:
+        """Return the subjects of a context, or the one with this name; None is the default context."""
+        if place is None or not SubjectName.parse(place).name:
+            return self.subjects(place or "", deleted=deleted)
+        return [place] if self.versions(place, deleted=deleted) else []
+
+    def versions(self, subject: str, *, deleted: bool = False) -> list[StoredSchema]:
+        """Return the versions of a subject, oldest first."""
+        found = self._subjects.get(subject, {})
+        return [found[each] for each in sorted(found) if deleted or not found[each].deleted]
+
+    def version(
+        self, subject: str, version: int, *, deleted: bool = False
+    ) -> StoredSchema | None:
+        """Return one version; -1 is the latest one that is not deleted."""
+        if version == -1:
+            return next(reversed(self.versions(subject)), None)
+        found = self._subjects.get(subject, {}).get(version)
+        return None if found is None or (found.deleted and not deleted) else found
+
+    def with_id(self, context: str, schema_id: int) -> list[StoredSchema]:
+        """Return all versions with an id, deleted ones too."""
+        keys = self._by_id.get((context, schema_id), {})
+        return [self._subjects[subject][version] for subject, version in keys]
+
+    def id_of(self, context: str, content: object) -> int | None:
+        """Return the id that a schema with this content has in the context, or None."""
+        return self._by_content.get((context, content))
+
+    def next_id(self, context: str) -> int:
+        """Return an id that no schema of the context has had."""
+        return self._last_ids.get(context, 0) + 1
+
+    def last_id(self, context: str) -> int:
+        """Return the highest id of the context so far."""
+        return max(1, self._last_ids.get(context, 0))
+
+    def users_of(self, key: SchemaKey, *, deleted: bool = False) -> list[StoredSchema]:
+        """Return the schemas that refer to a version."""
+        return [schema for schema in self._all(deleted) if key in _referred(schema)]
+
+    def with_guid(self, guid: str) -> list[StoredSchema]:
+        """Return the schemas with this hash, deleted ones too."""
+        return [schema for schema in self._all(deleted=True) if schema.guid == guid]
+
+    def _all(self, deleted: bool) -> Iterator[StoredSchema]:
+        for versions in self._subjects.values():
+            yield from (each for each in versions.values() if deleted or not each.deleted)
+
+    # --- settings --------------------------------------------------------------------------
+
+    def setting(self, kind: str, subject: str | None) -> Mapping[str, Any] | None:
+        """Return the setting of a subject or context itself, or None."""
+        return self._settings.get((kind, subject))
+
+    def places_with(self, kind: str) -> list[str]:
+        """Return the subjects and the named contexts that have a setting, sorted."""
+        return sorted(place for each, place in self._settings if each == kind and place)
+
+    def aliased(self, subject: str) -> str:
+        """Return the subject that a name stands for: its `alias`, or the name itself."""
+        alias = (self.setting("CONFIG", subject) or {}).get("alias")
+        return SubjectName.parse(subject).sibling(alias) if alias else subject
+
+    def setting_in_scope(self, kind: str, subject: str | None) -> Mapping[str, Any] | None:
+        """Return a subject's effective setting: its own, its context's, or the global one."""
+        name = SubjectName.parse(subject or "")
+        for place in (subject, name.prefix or None, f":{GLOBAL_CONTEXT}:"):
+            if (found := self._settings.get((kind, place))) is not None:
+                return found
+        return None
+
+
+def _referred(schema: StoredSchema) -> list[SchemaKey]:
+    """Return the versions that a schema refers to."""
+    return [_target(schema.subject, each) for each in schema.references]
+
+
+def _target(subject: str, reference: SchemaReference) -> SchemaKey:
+    return SchemaKey(SubjectName.parse(subject).sibling(reference.subject), reference.version)

@@ -1,0 +1,1 @@
+"""`minikafka trial`: workloads, aimed faults and planted bugs that test minikafka itself."""

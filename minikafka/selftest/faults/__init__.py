@@ -1,0 +1,1 @@
+"""Kinds of faults that aim at rare states of the brokers, for `Simulation.chaos`."""

@@ -1,0 +1,280 @@
+"""Faults that expose some planted bugs, which other kinds expose very rarely.
+
+No profile draws them, because this would change the runs of existing seeds. The exception is
+`busy_broker` in the profile `upkeep`. docs/simulation.md lists all kinds.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Iterator
+from functools import partial
+from random import Random
+from typing import TYPE_CHECKING
+
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.transactions.metadata import V2
+from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.faults.replication import controller_of, is_fenced, leads
+
+if TYPE_CHECKING:
+    from minikafka.core.metadata.image_parts import PartitionImage
+    from minikafka.sim.rules.invariants import Answer
+    from minikafka.sim.simulation import BrokerHost, Simulation
+
+__all__ = [
+    "AIMED_KINDS",
+    "busy_broker",
+    "fenced_follower",
+    "late_answer",
+    "late_leader",
+    "late_marker",
+    "returned_replica",
+    "unclean_topic",
+]
+
+UNCLEAN = "unclean"
+_WITHIN_S = 20.0
+
+
+async def fenced_follower(simulation: Simulation, draws: Random) -> None:
+    """Cut a follower off from the controller only, until its leader has applied the fencing."""
+    found = _begin(simulation, draws, "fenced_follower")
+    if found is None:
+        return
+    follower, controller = found[2], found[3]
+    simulation.faults += 1
+    network, pair = simulation.network, (follower.host.name, controller.host.name)
+    try:
+        network.partition(*pair)
+        with contextlib.suppress(TimeoutError):
+            await simulation.until(lambda: is_fenced(simulation, follower), _WITHIN_S)
+        await asyncio.sleep(draws.uniform(1.0, 3.0))
+    finally:
+        simulation.alone.clear()
+        network.heal(*pair)
+
+
+async def late_leader(simulation: Simulation, draws: Random) -> None:
+    """Delay the metadata of a leader while one of its followers is fenced and fetches again."""
+    found = _begin(simulation, draws, "late_leader")
+    if found is None:
+        return
+    _, leader, follower, controller = found
+    simulation.faults += 1
+    network, pair = simulation.network, (controller.host.name, leader.host.name)
+    living = simulation.invariants.model.brokers[controller.id].quorum
+
+    def is_decided() -> bool:
+        """Return True if the controller has fenced the follower, even if not yet committed."""
+        decides = living.controller
+        return decides is None or not decides.image.is_active(follower.id)
+
+    try:
+        network.set_link(*pair, latency=(1.8, 2.0), oneway=True)
+        network.partition(follower.host, [leader.host.name, controller.host.name])
+        with contextlib.suppress(TimeoutError):
+            await simulation.until(is_decided, _WITHIN_S)
+        network.heal(follower.host, leader.host.name)
+        # Without a reset, the follower's fetch would wait for the next retransmission.
+        network.reset(follower.host, leader.host.name)
+        await asyncio.sleep(draws.uniform(2.0, 4.0))
+    finally:
+        simulation.alone.clear()
+        network.heal(follower.host, [leader.host.name, controller.host.name])
+        network.set_link(*pair, latency=network.default.latency, oneway=True)
+
+
+async def returned_replica(simulation: Simulation, draws: Random) -> None:
+    """Reassign a replica away from a follower and back, while the follower cannot fetch."""
+    found = _begin(simulation, draws, "returned_replica")
+    if found is None:
+        return
+    name, leader, follower, _ = found
+    network, pair = simulation.network, (leader.host.name, follower.host.name)
+    image = simulation.invariants.model.image
+    state = None if image is None else image.partition(name)
+    try:
+        if state is None:
+            return
+        others = [broker.id for broker in simulation.brokers if broker is not follower]
+        rest = [each for each in state.replicas if each != follower.id]
+        # Keep two replicas: with only one, the loss of its disk would be a permitted loss.
+        rest += [each for each in others if each not in rest][: max(0, 2 - len(rest))]
+        simulation.faults += 1
+        await simulation.cluster.reassign(*name, rest, timeout=_WITHIN_S)
+        network.partition(*pair)
+        with contextlib.suppress(TimeoutError):
+            await simulation.cluster.reassign(
+                *name, list(state.replicas), timeout=draws.uniform(2.0, 4.0)
+            )
+    except (KafkaError, TimeoutError):
+        return  # another fault interferes
+    finally:
+        simulation.alone.clear()
+        network.heal(*pair)
+
+
+async def late_answer(simulation: Simulation, draws: Random) -> None:
+    """Delay a leader's responses until another broker has led and the first one leads again.
+
+    The leader truncates the batches that only it had, but the delayed responses still have
+    them.
+    """
+    found = _begin(simulation, draws, "late_answer")
+    if found is None:
+        return
+    _, leader, follower, _ = found
+    simulation.faults += 1
+    network, pair = simulation.network, (leader.host.name, follower.host.name)
+    others = [each.host.name for each in simulation.brokers if each not in (leader, follower)]
+    try:
+        slowest = draws.uniform(4.0, 6.0)
+        network.set_link(*pair, latency=(slowest * 0.9, slowest), oneway=True)
+        network.partition(leader.host, others)
+        with contextlib.suppress(TimeoutError):
+            await simulation.until(lambda: is_fenced(simulation, leader), _WITHIN_S)
+        network.heal(leader.host, others)
+        with contextlib.suppress(TimeoutError):
+            await simulation.until(lambda: leads(simulation, leader), _WITHIN_S)
+        await asyncio.sleep(slowest / 2)
+    finally:
+        simulation.alone.clear()
+        network.heal(leader.host, others)
+        network.set_link(*pair, latency=network.default.latency, oneway=True)
+
+
+async def unclean_topic(simulation: Simulation, draws: Random) -> None:
+    """Create a topic that permits unclean elections, and make it lose committed records."""
+    if simulation.alone or not all(broker.running for broker in simulation.brokers):
+        return
+    simulation.alone["unclean_topic"] = None
+    cluster, name = simulation.cluster, f"{UNCLEAN}-{simulation.faults}"
+    config = {"unclean.leader.election.enable": True, "min.insync.replicas": 1}
+    simulation.faults += 1
+    leader: BrokerHost | None = None
+    try:
+        await cluster.create_topic(name, replication_factor=2, config=config)
+        state = cluster.describe(name, 0)
+        assert state.leader is not None
+        leader = simulation.broker(state.leader)
+        [other] = [simulation.broker(each) for each in state.replicas if each != leader.id]
+        simulation.network.partition(leader.host, other.host)
+        await simulation.until(lambda: cluster.describe(name, 0).isr == {leader.id}, _WITHIN_S)
+        await cluster.client().produce(name, 0, [b"x"] * draws.randint(1, 5))
+        leader.crash("kill")
+        simulation.network.heal(leader.host, other.host)
+        await simulation.until(lambda: cluster.leader(name, 0) == other.id, _WITHIN_S)
+    except (KafkaError, TimeoutError):
+        return  # another fault interferes
+    finally:
+        simulation.alone.clear()
+        if leader is not None and not leader.up:
+            leader.restart()
+
+
+async def busy_broker(simulation: Simulation, draws: Random) -> None:
+    """Slow one broker or all: 5% of their steps take up to 40 ms, or half take up to 20 ms."""
+    up = [broker for broker in simulation.brokers if broker.up]
+    if up:
+        simulation.faults += 1
+        chosen = up if draws.random() < 0.5 else [up[draws.randrange(len(up))]]
+        longest_s, part = draws.choice(((0.04, 0.05), (0.02, 0.5)))
+        for broker in chosen:
+            broker.host.busy(draws.uniform(0.001, longest_s), part)
+        await asyncio.sleep(draws.uniform(3, 15))
+        for broker in chosen:
+            broker.host.busy(0.0)
+
+
+async def late_marker(simulation: Simulation, draws: Random) -> None:
+    """Deliver a transaction's marker again while the producer's next transaction is open.
+
+    This happens if a coordinator has repeated its request on another connection. A leader can
+    recognize such a marker only if each transaction has its own epoch (KIP-890).
+    """
+    captured: list[Answer] = []
+
+    def capture(answer: Answer) -> None:
+        if answer.api_key != ApiKey.WRITE_TXN_MARKERS or captured:
+            return
+        if all(each.transaction_version >= V2 for each in answer.request.markers):
+            captured.append(answer)
+
+    simulation.invariants.on_answer.append(capture)
+    try:
+        await simulation.until(lambda: bool(captured), _WITHIN_S)
+        [marker] = captured[0].request.markers
+        place = TopicPartition(marker.topics[0].name, marker.topics[0].partition_indexes[0])
+        leader = captured[0].broker.node_id
+
+        def is_next_open() -> bool:
+            partition = simulation.invariants.model.brokers[leader].replicas.partition(place)
+            entries = {} if partition is None else partition.log.producers.entries
+            entry = entries.get(marker.producer_id)
+            return entry is not None and entry.transaction_start is not None
+
+        await simulation.until(is_next_open, _WITHIN_S)
+    except TimeoutError:
+        return  # no such transaction
+    finally:
+        simulation.invariants.on_answer.remove(capture)
+    others = [broker for broker in simulation.brokers if broker.running and broker.id != leader]
+    if others:
+        simulation.faults += 1
+        sender = others[draws.randrange(len(others))]
+        simulation.note(f"{sender.host.name} repeats a marker of {place}")
+        channels = simulation.invariants.model.brokers[sender.id].services.channels
+        ask = partial(channels.to(leader, "markers").request, ApiKey.WRITE_TXN_MARKERS, 2)
+        simulation.loop.call_soon(ask, captured[0].request, context=sender.host.context())
+
+
+Aim = tuple[TopicPartition, "BrokerHost", "BrokerHost", "BrokerHost"]
+"""A partition, its leader, one of its followers, and the controller on a third broker."""
+
+
+def _begin(simulation: Simulation, draws: Random, name: str) -> Aim | None:
+    """Choose the target of a fault, and block other exclusive faults.
+
+    Return None if a broker is not running, another exclusive fault is active, or no target
+    fits.
+    """
+    if simulation.alone or not all(broker.running for broker in simulation.brokers):
+        return None
+    found = list(_aims(simulation))
+    if not found:
+        return None
+    simulation.alone[name] = None
+    return found[draws.randrange(len(found))]
+
+
+def _aims(simulation: Simulation) -> Iterator[Aim]:
+    controller, image = controller_of(simulation), simulation.invariants.model.image
+    if controller is None or image is None:
+        return
+    hosts = {broker.id: broker for broker in simulation.brokers if broker is not controller}
+    for topic in image.topics.values():
+        for index, partition in enumerate(topic.partitions):
+            leader = hosts.get(partition.leader)
+            for replica in _followers(partition):
+                follower = hosts.get(replica)
+                if leader is not None and follower is not None:
+                    yield TopicPartition(topic.name, index), leader, follower, controller
+
+
+def _followers(partition: PartitionImage) -> list[int]:
+    return [each for each in partition.isr if each != partition.leader]
+
+
+AIMED_KINDS = (
+    fenced_follower,
+    late_leader,
+    returned_replica,
+    late_answer,
+    unclean_topic,
+    busy_broker,
+    late_marker,
+)
+"""Every kind of this file, in a fixed order."""

@@ -1,0 +1,145 @@
+"""Clients that send requests at awkward moments, for planted bugs that other clients miss.
+
+No profile draws them: this would change the runs of existing seeds. docs/simulation.md lists
+all kinds.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from random import Random
+from typing import TYPE_CHECKING
+
+from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.transactions.metadata import V2
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.clients.own_producer import OwnProducer
+
+if TYPE_CHECKING:
+    from minikafka.sim.simulation import Simulation
+
+__all__ = ["RARE_CLIENT_KINDS", "awkward_producer", "offset_reader"]
+
+_TOPIC = "awkward"
+_CONFIG: dict[str, ConfigInput] = {"max.message.bytes": 500}
+_ROUNDS = 6
+_NAMED = 9
+"""The last version of OffsetFetch with topic names."""
+
+
+async def awkward_producer(simulation: Simulation, draws: Random) -> None:
+    """End a transaction while one of its batches is in transit, or was refused as too large."""
+    if simulation.alone:
+        return
+    simulation.alone["awkward_producer"] = None
+    simulation.faults += 1
+    image = simulation.invariants.model.image
+    try:
+        if image is not None and _TOPIC not in image.topics:
+            await simulation.cluster.create_topic(_TOPIC, partitions=2, config=_CONFIG)
+        # Run the producer on a host that stays up. The task of a fault has no host.
+        host = simulation.host(_TOPIC)
+        await host.spawn(_write(simulation, draws, draws.choice((0, V2))), name=_TOPIC)
+    except (KafkaError, ConnectionLost, TimeoutError):
+        return  # another fault interferes
+    finally:
+        simulation.alone.clear()
+
+
+async def _write(simulation: Simulation, draws: Random, version: int) -> None:
+    producer = OwnProducer(
+        simulation.bootstrap,
+        f"{_TOPIC}-{version}",
+        [_TOPIC],
+        draws,
+        version,
+        now_ms=lambda: simulation.loop.wall_ns() // 1_000_000,
+    )
+    first, second = TopicPartition(_TOPIC, 0), TopicPartition(_TOPIC, 1)
+    try:
+        await producer.begin(10_000)
+        for _ in range(_ROUNDS):
+            await producer.send(producer.make(first, [b"x"]))
+            if version >= V2:
+                await _send_too_much(producer, second)
+                await producer.end(committed=True)
+                continue
+            await producer.add(second)
+            late = producer.make(second, [b"late"])
+            links = _answers(simulation, f"{_TOPIC}-{version}", second)
+            if links is not None:
+                simulation.network.set_link(*links, latency=(0.8, 0.9), oneway=True)
+            sending = asyncio.get_running_loop().create_task(producer.send_once(late))
+            await asyncio.sleep(draws.uniform(0.1, 0.3))
+            if links is not None:
+                default = simulation.network.default.latency
+                simulation.network.set_link(*links, latency=default, oneway=True)
+            await producer.end(committed=False)
+            try:
+                await sending
+                producer.was_taken(late)
+            except (KafkaError, ConnectionLost):
+                producer.take_back(late)
+    finally:
+        await producer.close()
+
+
+def _answers(
+    simulation: Simulation, transactional_id: str, place: TopicPartition
+) -> tuple[str, str] | None:
+    """Return the hosts of the transaction coordinator and of a partition's leader.
+
+    The coordinator confirms transactions to the leader on this link. Return None if one is
+    missing, or if both are the same broker.
+    """
+    living = next(iter(simulation.invariants.model.brokers.values()))
+    coordinator = living.transactions.coordinator_of(transactional_id)
+    leader = simulation.cluster.leader(*place)
+    if coordinator is None or leader is None or coordinator == leader:
+        return None
+    return f"b{coordinator}", f"b{leader}"
+
+
+async def _send_too_much(producer: OwnProducer, place: TopicPartition) -> None:
+    """Add a partition to the transaction with a batch that the leader refuses as too large."""
+    sent = producer.make(place, [b"x" * 1_000])
+    try:
+        await producer.send_once(sent)
+    except KafkaError:
+        producer.take_back(sent)
+
+
+async def offset_reader(simulation: Simulation, draws: Random) -> None:
+    """Read the committed offsets of all groups again and again, while members commit."""
+    simulation.faults += 1
+    until_s = simulation.now + draws.uniform(3, 8)
+    key = ApiKey.OFFSET_FETCH
+    while simulation.now < until_s:
+        await asyncio.sleep(draws.uniform(0.0, 0.1))
+        for broker, living in simulation.invariants.model.brokers.items():
+            for groups in living.groups.all():
+                names = (
+                    [] if groups.closed else [g.group_id for g in groups.coordinator.groups()]
+                )
+                place = TopicPartition(
+                    OFFSETS_TOPIC, groups.partition.topic_partition.partition
+                )
+                if not names or simulation.cluster.leader(*place) != broker:
+                    continue
+                asked = [{"group_id": name, "topics": None} for name in names]
+                shape = {"groups": asked, "require_stable": True}
+                request = build_request(key, _NAMED, shape)
+                try:
+                    async with asyncio.timeout(1.0):
+                        await simulation.cluster.client().call(broker, key, _NAMED, request)
+                except (KafkaError, TimeoutError):
+                    continue
+
+
+RARE_CLIENT_KINDS = (awkward_producer, offset_reader)
+"""Every kind of this file, in a fixed order."""

@@ -1,0 +1,109 @@
+"""Faults of transactions: of applications and of transaction coordinators.
+
+The prefix of a host's name shows whether it runs an application. docs/simulation.md lists all
+kinds.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from random import Random
+from typing import TYPE_CHECKING
+
+from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
+from minikafka.core.transactions.transaction_states import PREPARED
+from minikafka.selftest.faults.group import (
+    cut_until_deposed,
+    drawn_host,
+    drawn_leader,
+    kill_for_a_while,
+)
+
+if TYPE_CHECKING:
+    from minikafka.sim.simulation import BrokerHost, Simulation
+
+__all__ = [
+    "APPLICATION_HOST",
+    "TRANSACTION_KINDS",
+    "application_kill",
+    "application_pause",
+    "decider_cut",
+    "decider_kill",
+    "decider_pause",
+]
+
+_DECIDED_WITHIN_S = 5.0
+
+APPLICATION_HOST = "app-"
+"""The prefix of the names of applications' hosts."""
+
+
+async def application_kill(simulation: Simulation, draws: Random) -> None:
+    """Kill an application's process and restart it, before or after its transaction timeout."""
+    host = drawn_host(simulation, draws, APPLICATION_HOST)
+    if host is None:
+        return
+    simulation.faults += 1
+    host.crash()
+    await asyncio.sleep(draws.choice((0.2, draws.uniform(0.2, 9))))
+    if not host.up and host.program is not None:
+        host.restart()
+
+
+async def application_pause(simulation: Simulation, draws: Random) -> None:
+    """Pause an application, for less or more than its transaction timeout."""
+    host = drawn_host(simulation, draws, APPLICATION_HOST)
+    if host is not None:
+        simulation.faults += 1
+        host.pause(draws.uniform(1, 14))
+
+
+async def _decider(simulation: Simulation, draws: Random) -> BrokerHost | None:
+    """Return a broker that coordinates transactions and may be taken down.
+
+    In half of the calls, first wait until some transaction is prepared, so that its markers are
+    in flight.
+    """
+    if draws.random() < 0.5:
+        with contextlib.suppress(TimeoutError):
+            await simulation.until(lambda: _deciding(simulation), _DECIDED_WITHIN_S)
+    return drawn_leader(simulation, draws, TRANSACTIONS_TOPIC)
+
+
+def _deciding(simulation: Simulation) -> bool:
+    known = simulation.invariants.model.transactions.known.values()
+    return any(each.state in PREPARED for each in known)
+
+
+async def decider_kill(simulation: Simulation, draws: Random) -> None:
+    """Kill a transaction coordinator's broker and restart it within 5 seconds."""
+    broker = await _decider(simulation, draws)
+    if broker is not None:
+        await kill_for_a_while(simulation, draws, broker)
+
+
+async def decider_pause(simulation: Simulation, draws: Random) -> None:
+    """Pause a transaction coordinator's broker."""
+    broker = await _decider(simulation, draws)
+    if broker is not None:
+        simulation.faults += 1
+        broker.pause(draws.uniform(0.5, 8))
+
+
+async def decider_cut(simulation: Simulation, draws: Random) -> None:
+    """Cut a transaction coordinator off from its peers until it is deposed or time is up."""
+    broker = await _decider(simulation, draws)
+    if broker is not None:
+        simulation.faults += 1
+        await cut_until_deposed(simulation, draws, broker, TRANSACTIONS_TOPIC)
+
+
+TRANSACTION_KINDS = (
+    application_kill,
+    application_pause,
+    decider_kill,
+    decider_pause,
+    decider_cut,
+)
+"""Every kind that aims at transactions, in a fixed order."""

@@ -1,0 +1,114 @@
+"""All planted bugs by name. They test the rules: a rule is useful only if it detects a bug.
+
+A planted bug replaces one function of the broker during a run. Production code contains no
+hooks for planted bugs. docs/mutations.md lists which rule detects which bug.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+from typing import Any
+
+from minikafka.selftest.mutations import follower as follower_mutations
+from minikafka.selftest.mutations import leader as leader_mutations
+from minikafka.selftest.mutations import log as log_mutations
+from minikafka.selftest.mutations.compaction import COMPACTION_MUTATIONS
+from minikafka.selftest.mutations.consumer_group import CONSUMER_MUTATIONS
+from minikafka.selftest.mutations.controller import CONTROLLER_MUTATIONS
+from minikafka.selftest.mutations.damage import DAMAGE_MUTATIONS
+from minikafka.selftest.mutations.group import GROUP_MUTATIONS
+from minikafka.selftest.mutations.handler import HANDLER_MUTATIONS
+from minikafka.selftest.mutations.interleaving import INTERLEAVING_MUTATIONS
+from minikafka.selftest.mutations.loss import LOSS_MUTATIONS
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+from minikafka.selftest.mutations.producer import PRODUCER_MUTATIONS
+from minikafka.selftest.mutations.quorum import QUORUM_MUTATIONS
+from minikafka.selftest.mutations.reassignment import MOVING_MUTATIONS
+from minikafka.selftest.mutations.rule import RULE_MUTATIONS
+from minikafka.selftest.mutations.share import SHARE_MUTATIONS
+from minikafka.selftest.mutations.streams import STREAMS_MUTATIONS
+from minikafka.selftest.mutations.transaction_coordinator import TRANSACTION_MUTATIONS
+from minikafka.selftest.mutations.transaction_participant import TRANSACTED_MUTATIONS
+from minikafka.selftest.mutations.upkeep import UPKEEP_MUTATIONS
+from minikafka.selftest.mutations.voter import VOTER_MUTATIONS
+
+__all__ = ["MUTATIONS", "Mutation", "mutated", "planted_bug"]
+
+_INHERITED = object()
+
+
+def _answers_out_of_order() -> list[Patch]:
+    from minikafka.broker.net.connection import Slot
+
+    def answer(self: Any, buffers: Any) -> None:
+        connection = self._connection
+        if connection.closed or self not in connection._slots:
+            return
+        connection._slots.remove(self)
+        if buffers:
+            connection._transport.writelines(buffers)
+
+    return [(Slot, "answer", answer)]
+
+
+MUTATIONS: dict[str, Mutation] = {
+    **follower_mutations.MUTATIONS,
+    **log_mutations.MUTATIONS,
+    **leader_mutations.MUTATIONS,
+    "answers-out-of-order": Mutation(
+        "a broker sends each response as soon as it is ready", ("W1",), _answers_out_of_order
+    ),
+    **MOVING_MUTATIONS,
+    **COMPACTION_MUTATIONS,
+    **CONTROLLER_MUTATIONS,
+    **QUORUM_MUTATIONS,
+    **RULE_MUTATIONS,
+    **VOTER_MUTATIONS,
+    **GROUP_MUTATIONS,
+    **CONSUMER_MUTATIONS,
+    **SHARE_MUTATIONS,
+    **STREAMS_MUTATIONS,
+    **PRODUCER_MUTATIONS,
+    **TRANSACTION_MUTATIONS,
+    **TRANSACTED_MUTATIONS,
+    **HANDLER_MUTATIONS,
+    **UPKEEP_MUTATIONS,
+    **INTERLEAVING_MUTATIONS,
+    **LOSS_MUTATIONS,
+    **DAMAGE_MUTATIONS,
+}
+"""All planted bugs, by id."""
+
+
+def planted_bug(mutation_id: str) -> Mutation:
+    """Return a planted bug; raise ValueError for an unknown id."""
+    if mutation_id not in MUTATIONS:
+        message = f"there is no planted bug {mutation_id!r}: docs/mutations.md lists them"
+        raise ValueError(message)
+    return MUTATIONS[mutation_id]
+
+
+@contextlib.contextmanager
+def mutated(mutation_id: str | None) -> Iterator[None]:
+    """Run the block with a planted bug, or without one for None.
+
+    Raises:
+        ValueError: there is no such planted bug.
+    """
+    if mutation_id is None:
+        yield
+        return
+    undo = []
+    for owner, name, replacement in planted_bug(mutation_id).patches():
+        undo.append((owner, name, vars(owner).get(name, _INHERITED)))
+        setattr(owner, name, replacement)
+    try:
+        yield
+    finally:
+        for owner, name, original in reversed(undo):
+            if original is _INHERITED:
+                # A copy in the subclass would hide a bug planted later in the base class.
+                delattr(owner, name)
+            else:
+                setattr(owner, name, original)

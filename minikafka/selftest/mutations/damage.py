@@ -1,0 +1,82 @@
+"""Planted bugs in the handling of damaged files, and of the files of users."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+
+__all__ = ["DAMAGE_MUTATIONS"]
+
+
+def _cuts_damaged_logs() -> list[Patch]:
+    from minikafka.core.log.checking import mended_start
+
+    return [(mended_start, "set_damage_aside", lambda *arguments: False)]
+
+
+def _deletes_whole_directories() -> list[Patch]:
+    from minikafka.broker.replicas import replica_manager
+
+    def log_names(storage: Any) -> list[str]:
+        return list(dict.fromkeys(name.rpartition("/")[0] for name in storage.list("")))
+
+    def delete_log(storage: Any, log_name: str) -> None:
+        for name in storage.list(f"{log_name}/"):
+            storage.delete(name)
+
+    real = replica_manager.delete_strays
+
+    def delete_strays(storage: Any, hosted: Any, topic_names: Any) -> list[str]:
+        return real(storage, hosted, {})
+
+    return [
+        (replica_manager, "log_names", log_names),
+        (replica_manager, "delete_log", delete_log),
+        (replica_manager, "delete_strays", delete_strays),
+    ]
+
+
+def _verifies_nothing() -> list[Patch]:
+    from minikafka.broker.replicas import log_repair
+
+    def verification(log: Any) -> Iterator[int]:
+        log.unverified_below = 0
+        yield 0
+
+    def on_damage(self: Any, damage: Any) -> None:
+        """Leave the file as it is."""
+
+    return [
+        (log_repair, "verification", verification),
+        (log_repair.LogRepair, "on_damage", on_damage),
+    ]
+
+
+DAMAGE_MUTATIONS: dict[str, Mutation] = {
+    "damage-cut": Mutation(
+        "a starting broker cuts its log at a damaged batch",
+        ("S6", "R3"),
+        _cuts_damaged_logs,
+        ("damage_after_all_stop", "changed_log", "short_log"),
+        ancestor="Protocol-Aware Recovery for Consensus-Based Storage, FAST 2018",
+        profile="disks",
+        config={"min.insync.replicas": 1},
+    ),
+    "backup-deleted": Mutation(
+        "a starting broker deletes a user's copy of a log",
+        ("S7",),
+        _deletes_whole_directories,
+        ("copied_log",),
+        profile="disks",
+    ),
+    "damage-stays": Mutation(
+        "a running broker neither looks for damage nor repairs it",
+        ("L12", "L4"),
+        _verifies_nothing,
+        ("changed_log",),
+        profile="files",
+    ),
+}
+"""By id."""

@@ -1,0 +1,193 @@
+"""Planted bugs of followers and of responses to them: epochs, divergence, late responses."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.selftest.mutations.mutation import RESTLESS, Mutation, Patch
+
+__all__ = ["MUTATIONS"]
+
+
+def _truncates_to_watermark() -> list[Patch]:
+    from minikafka.broker.replicas.replica_manager import ReplicaManager
+
+    real = ReplicaManager._follow
+
+    def follow(self: Any, partition: Any, state: Any) -> None:
+        before = partition.follower
+        real(self, partition, state)
+        if partition.follower is not None and partition.follower is not before:
+            partition.log.truncate_to(partition.log.high_watermark)
+
+    return [(ReplicaManager, "_follow", follow)]
+
+
+def _looks_up_offsets_alone() -> list[Patch]:
+    from minikafka.core.log.epoch_cache import EpochCache
+
+    real = EpochCache.end_offset_for
+
+    def end_offset_for(self: Any, epoch: int, log_end_offset: int) -> tuple[int, int]:
+        known, end = real(self, epoch, log_end_offset)
+        return (epoch if known >= 0 else known), end
+
+    return [(EpochCache, "end_offset_for", end_offset_for)]
+
+
+def _serves_any_epoch() -> list[Patch]:
+    from minikafka.broker.replicas.replica_manager import ReplicaManager
+
+    real = ReplicaManager.leading
+
+    def leading(self: Any, topic: str, index: int, epoch: int = -1, **kw: Any) -> Any:
+        return real(self, topic, index, -1, **kw)
+
+    return [(ReplicaManager, "leading", leading)]
+
+
+def _serves_any_epoch_in_sessions() -> list[Patch]:
+    from minikafka.broker.apis import k01_fetch
+    from minikafka.broker.fetch import fetch_targets
+
+    real = fetch_targets.find_partition
+
+    def find_partition(replicas: Any, target: Any, *, from_replica: bool) -> Any:
+        known = target.partition
+        if known is not None and known.leader is not None and not known.deleted:
+            return known
+        return real(replicas, target, from_replica=from_replica)
+
+    return [
+        (fetch_targets, "find_partition", find_partition),
+        (k01_fetch, "find_partition", find_partition),
+    ]
+
+
+def _believes_before_truncating() -> list[Patch]:
+    from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher
+
+    real = ReplicaFetcher._on_partition
+
+    def on_partition(self: Any, followed: Any, result: Any) -> bool:
+        follower = followed.partition.follower
+        if (
+            follower is not None
+            and result.diverging_epoch is not None
+            and not result.error_code
+        ):
+            log = follower.log
+            log.advance_high_watermark(min(result.high_watermark, log.log_end_offset))
+        return real(self, followed, result)
+
+    return [(ReplicaFetcher, "_on_partition", on_partition)]
+
+
+def _takes_late_answers() -> list[Patch]:
+    from minikafka.broker.replicas.replica_fetcher import Followed
+
+    always = property(lambda self: 0, lambda self, number: None)
+    return [(Followed, "valid_from", always)]
+
+
+def _skips_a_batch() -> list[Patch]:
+    from minikafka.core.replication.follower import PartitionFollower
+
+    real = PartitionFollower.on_records
+
+    def on_records(self: Any, batches: Any, watermark: int, log_start: int) -> None:
+        if len(batches) > 1:
+            self.log.log_end_offset = batches[1].base_offset
+            batches = batches[1:]
+        real(self, batches, watermark, log_start)
+
+    return [(PartitionFollower, "on_records", on_records)]
+
+
+def _reads_past_watermark() -> list[Patch]:
+    from minikafka.broker.fetch import fetch_operation
+    from minikafka.broker.fetch.fetch_targets import read_target as real
+
+    def read_target(*args: Any, from_replica: bool, **kw: Any) -> Any:
+        return real(*args, from_replica=True, **kw)
+
+    return [(fetch_operation, "read_target", read_target)]
+
+
+MUTATIONS: dict[str, Mutation] = {
+    "M01": Mutation(
+        "a new follower truncates its log to its own high watermark",
+        ("R13", "R4", "lost-write"),
+        _truncates_to_watermark,
+        ("flap", "kill", "slow_link"),
+        ancestor="KIP-101",
+        tier=1,
+        config=RESTLESS,
+    ),
+    "M02": Mutation(
+        "a leader returns the end offset of an epoch without the epoch that it belongs to",
+        ("R1", "R14", "R16", "R17", "inconsistent-offsets"),
+        _looks_up_offsets_alone,
+        ("kill", "isolate", "clean_restart"),
+        ancestor="KIP-279",
+        tier=1,
+        # A follower truncates before it joins the ISR, so the bug needs an unclean election.
+        config={
+            **RESTLESS,
+            "min.insync.replicas": 1,
+            "default.replication.factor": 2,
+            "unclean.leader.election.enable": "true",
+            "unclean.leader.election.interval.ms": 500,
+        },
+        acks=1,
+    ),
+    "M04": Mutation(
+        "a leader serves fetches of any leader epoch",
+        ("R16", "R6", "R13"),
+        _serves_any_epoch,
+        ("late_follower",),
+        ancestor="KIP-320",
+        tier=1,
+        config=RESTLESS,
+    ),
+    "M05": Mutation(
+        "a leader checks the leader epoch only in the first request of a fetch session",
+        ("R16", "R6"),
+        _serves_any_epoch_in_sessions,
+        ("late_follower",),
+        ancestor="KAFKA-9338",
+        config={
+            **RESTLESS,
+            "replica.fetch.wait.max.ms": 5_000,
+            "replica.lag.time.max.ms": 10_000,
+        },
+    ),
+    "M14": Mutation(
+        "a follower takes over the high watermark before it truncates its log",
+        ("R2", "R7", "R19"),
+        _believes_before_truncating,
+        ("isolate", "flap", "pause"),
+        ancestor="KAFKA-14704",
+        acks=1,
+        config={**RESTLESS, "min.insync.replicas": 1},
+    ),
+    "M15": Mutation(
+        "a follower appends the response to an earlier fetch",
+        ("R17", "R1", "R13"),
+        _takes_late_answers,
+        ("late_answer",),
+        ancestor="KAFKA-7786, KAFKA-13207",
+        tier=1,
+        config={**RESTLESS, "min.insync.replicas": 1},
+        acks=1,
+    ),
+    "follower-skips-batch": Mutation(
+        "a follower skips the first of several batches", ("R14", "R1"), _skips_a_batch
+    ),
+    "read-past-watermark": Mutation(
+        "consumers receive records that are not committed",
+        ("R16", "R19"),
+        _reads_past_watermark,
+    ),
+}
+"""By id."""

@@ -1,0 +1,357 @@
+"""Planted bugs of group coordinators and of their log.
+
+`consumer_group_mutations` has those of the consumer protocol, such as M80: a partition is
+assigned before its previous owner has given it up. The coordinator of the classic protocol does
+not track what members give up, so `late-member-stays` is its counterpart here.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from msgspec.structs import replace
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+
+__all__ = ["GROUP_MUTATIONS", "answers_before_committing"]
+
+
+def _loads_generation_0() -> list[Patch]:
+    from minikafka.core.groups.group_coordinator import GroupCoordinator
+
+    real = GroupCoordinator._replay_group
+
+    def replay_group(self: Any, record: Any) -> None:
+        real(self, record)
+        group = self.group(record.group_id)
+        if group is not None:
+            group.generation_id = 0
+
+    return [(GroupCoordinator, "_replay_group", replay_group)]
+
+
+def _lets_any_generation_commit() -> list[Patch]:
+    from minikafka.core.groups import committed_offsets
+
+    real = committed_offsets.commit_offsets
+
+    def commit_offsets(table: Any, command: Any, now: Any) -> Any:
+        group = table.groups.get(command.group_id)
+        wanted = command
+        if group is not None and group.members and command.generation_id >= 0:
+            known = command.member_id in group.members
+            member_id = command.member_id if known else next(iter(group.members))
+            wanted = replace(
+                command,
+                member_id=member_id,
+                group_instance_id=None,
+                generation_id=group.generation_id,
+            )
+        return real(table, wanted, now)
+
+    return [(committed_offsets, "commit_offsets", commit_offsets)]
+
+
+def _loads_backwards() -> list[Patch]:
+    from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
+    from minikafka.core.log.partition_log import PartitionLog
+
+    real = GroupCoordinatorRunner._load
+
+    def load(self: Any) -> None:
+        forwards = PartitionLog.batches
+        backwards = lambda log: reversed(list(forwards(log)))  # noqa: E731 - a patch
+        PartitionLog.batches = backwards  # type: ignore[method-assign]
+        try:
+            real(self)
+        finally:
+            PartitionLog.batches = forwards  # type: ignore[method-assign]
+
+    return [(GroupCoordinatorRunner, "_load", load)]
+
+
+def _hands_out_former_assignments() -> list[Patch]:
+    from minikafka.core.base.decisions import NOTHING
+    from minikafka.core.groups.classic import rebalance, syncing
+    from minikafka.core.groups.group_commands import SyncAnswer
+    from minikafka.core.groups.state.classic_group import GroupState
+
+    real = syncing.sync_group
+
+    def sync_group(table: Any, command: Any, answer: Any, now: Any) -> Any:
+        group = table.groups.get(command.group_id)
+        leader = None if group is None else group.members.get(group.leader)
+        if (
+            leader is None
+            or group.state is not GroupState.COMPLETING_REBALANCE
+            or group.leader == command.member_id
+            or command.generation_id != group.generation_id
+            or not leader.assignment
+        ):
+            return real(table, command, answer, now)
+        group.pending_syncs.pop(command.member_id, None)
+        answer.set(
+            SyncAnswer(
+                ErrorCode.NONE, group.protocol_type, group.protocol_name, leader.assignment
+            )
+        )
+        return NOTHING
+
+    return [
+        (syncing, "sync_group", sync_group),
+        (rebalance, "reset_assignment", rebalance.send_assignment),
+    ]
+
+
+def _waits_for_assignments_for_ever() -> list[Patch]:
+    from minikafka.core.groups.classic import rebalance
+
+    return [(rebalance, "_schedule_sync", lambda table, group, now: None)]
+
+
+def _keeps_who_is_late() -> list[Patch]:
+    from minikafka.core.groups.classic import membership, rebalance
+
+    real = rebalance.complete_join_phase
+
+    def complete_join_phase(table: Any, group: Any, now: Any) -> Any:
+        late = [each for each in group.members.values() if each.awaiting_join is None]
+        decision = real(table, group, now)
+        for member in late:
+            group.members.setdefault(member.member_id, member)
+        return decision
+
+    return [
+        (rebalance, "complete_join_phase", complete_join_phase),
+        (membership, "complete_join_phase", complete_join_phase),
+    ]
+
+
+def _does_not_hear_heartbeats() -> list[Patch]:
+    from minikafka.core.groups import committed_offsets
+    from minikafka.core.groups.classic import syncing
+
+    def expect_heartbeat(
+        table: Any, group: Any, member: Any, now: Any, timeout_ms: int | None = None
+    ) -> None:
+        """Do not restart the member's session timeout."""
+
+    return [
+        (syncing, "expect_heartbeat", expect_heartbeat),
+        (committed_offsets, "expect_heartbeat", expect_heartbeat),
+    ]
+
+
+def _keeps_who_was_replaced() -> list[Patch]:
+    from minikafka.core.groups.state.classic_group import ClassicGroup
+
+    real = ClassicGroup.replace_static
+
+    def replace_static(self: Any, instance_id: str, old_id: str, new_id: str) -> Any:
+        old = self.members[old_id]
+        new = real(self, instance_id, old_id, new_id)
+        self.members[old_id] = old
+        return new
+
+    return [(ClassicGroup, "replace_static", replace_static)]
+
+
+def _lets_offsets_of_members_expire() -> list[Patch]:
+    from minikafka.core.groups import committed_offsets
+    from minikafka.core.groups.records.group_records import OffsetCommitted
+
+    def expired_offsets(table: Any, known: Any, group: Any, now: Any) -> Any:
+        mine = known.of_group(group.group_id)
+        gone = tuple(
+            OffsetCommitted(group.group_id, topic, partition, None)
+            for (topic, partition), value in mine.items()
+            if now.timestamp_ms - value.commit_timestamp_ms >= table.limits.offsets_retention_ms
+        )
+        return gone, len(gone) == len(mine)
+
+    return [(committed_offsets, "expired_offsets", expired_offsets)]
+
+
+def _tells_leaders_of_some() -> list[Patch]:
+    from minikafka.core.groups.classic import membership, rebalance
+
+    real = rebalance.generation_answer
+
+    def generation_answer(group: Any, member_id: str) -> Any:
+        answer = real(group, member_id)
+        return replace(answer, members=answer.members[:1])
+
+    return [
+        (rebalance, "generation_answer", generation_answer),
+        (membership, "generation_answer", generation_answer),
+    ]
+
+
+def _believes_before_writing() -> list[Patch]:
+    from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
+
+    real = GroupCoordinatorRunner._append_or_wait
+
+    def append_or_wait(self: Any, decision: Any, answer: Any) -> None:
+        if decision.settled is None:
+            self.coordinator.commit(decision.records)
+        real(self, decision, answer)
+
+    return [(GroupCoordinatorRunner, "_append_or_wait", append_or_wait)]
+
+
+def answers_before_committing() -> list[Patch]:
+    """Return patches that let a coordinator respond before its records are committed."""
+    from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
+    from minikafka.core.base.deferred import Deferred
+
+    real = GroupCoordinatorRunner._wait
+
+    def wait(self: Any, decision: Any, end_offset: int, answer: Any) -> None:
+        if decision.records:
+            answer.set(decision.result)
+            answer = Deferred()
+        real(self, decision, end_offset, answer)
+
+    return [(GroupCoordinatorRunner, "_wait", wait)]
+
+
+def _answers_what_writes_nothing() -> list[Patch]:
+    from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
+
+    real = GroupCoordinatorRunner._append_or_wait
+
+    def append_or_wait(self: Any, decision: Any, answer: Any) -> None:
+        if decision.records:
+            real(self, decision, answer)
+        else:
+            answer.set(decision.result)
+
+    return [(GroupCoordinatorRunner, "_append_or_wait", append_or_wait)]
+
+
+GROUP_MUTATIONS: dict[str, Mutation] = {
+    "M73": Mutation(
+        "a new coordinator starts with generation 0",
+        ("G1",),
+        _loads_generation_0,
+        ("coordinator_kill",),
+        ancestor="KIP-62",
+        tier=1,
+        profile="groups",
+        groups=True,
+    ),
+    "M74": Mutation(
+        "the coordinator accepts a commit with any generation",
+        ("G3",),
+        _lets_any_generation_commit,
+        ("member_pause",),
+        ancestor="KAFKA-9823",
+        tier=1,
+        profile="groups",
+        groups=True,
+    ),
+    "M76": Mutation(
+        "a coordinator keeps the first record of each key when it loads its log",
+        ("G4", "G1"),
+        _loads_backwards,
+        ("coordinator_kill",),
+        ancestor="KAFKA-5600, KAFKA-8069",
+        tier=1,
+        profile="groups",
+        groups=True,
+    ),
+    "M78": Mutation(
+        "a member that syncs late receives the previous assignment of the leader",
+        ("G2",),
+        _hands_out_former_assignments,
+        ("member_kill",),
+        ancestor="KIP-62",
+        profile="groups",
+        groups=True,
+    ),
+    "M79": Mutation(
+        "a member that never sends SyncGroup stays in the group",
+        ("L7",),
+        _waits_for_assignments_for_ever,
+        ("mute_leader",),
+        ancestor="KAFKA-12890",
+        profile="groups",
+        groups=True,
+    ),
+    "late-member-stays": Mutation(
+        "a member that does not rejoin in time stays in the group with its partitions",
+        ("G5",),
+        _keeps_who_is_late,
+        ("member_pause", "member_kill"),
+        ancestor="KIP-62",
+        profile="groups",
+        groups=True,
+    ),
+    "heartbeat-unheard": Mutation(
+        "heartbeats do not extend a session",
+        ("G6",),
+        _does_not_hear_heartbeats,
+        ("member_pause",),
+        ancestor="KIP-62",
+        profile="groups",
+        groups=True,
+    ),
+    "replaced-member-stays": Mutation(
+        "the previous member with an instance id stays in the group",
+        ("G7",),
+        _keeps_who_was_replaced,
+        ("member_kill",),
+        ancestor="KIP-345",
+        profile="groups",
+        groups=True,
+    ),
+    "offsets-expire": Mutation(
+        "offsets expire although members consume the topic",
+        ("G8",),
+        _lets_offsets_of_members_expire,
+        ("clock_skew",),
+        ancestor="KAFKA-13636, KIP-211",
+        config={
+            "offsets.retention.minutes": 1,
+            "offsets.retention.check.interval.ms": 1_000,
+        },
+        profile="groups",
+        groups=True,
+    ),
+    "leader-hears-of-one": Mutation(
+        "the leader of a group receives only one member",
+        ("G9",),
+        _tells_leaders_of_some,
+        ancestor="KIP-62",
+        profile="groups",
+        groups=True,
+    ),
+    "offset-before-log": Mutation(
+        "a coordinator returns an offset before it is in the log",
+        ("G4",),
+        _believes_before_writing,
+        ("coordinator_kill", "coordinator_cut"),
+        ancestor="KIP-848",
+        profile="groups",
+        groups=True,
+    ),
+    "commit-unawaited": Mutation(
+        "a coordinator responds to a commit when it has appended it",
+        ("G4",),
+        answers_before_committing,
+        ancestor="definition of acks=all",
+        profile="groups",
+        groups=True,
+    ),
+    "heartbeat-unawaited": Mutation(
+        "a coordinator responds at once if it has nothing to append, with uncommitted state",
+        ("G4",),
+        _answers_what_writes_nothing,
+        ancestor="KIP-848",
+        profile="groups",
+        groups=True,
+    ),
+}
+"""By id."""

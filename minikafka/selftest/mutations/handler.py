@@ -1,0 +1,88 @@
+"""Planted bugs of request handlers: exceptions that are not Kafka errors."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+
+__all__ = ["HANDLER_MUTATIONS"]
+
+_FETCHES_PER_ERROR = 20
+
+
+def _fails_some_fetches() -> list[Patch]:
+    from minikafka.broker.apis import k01_fetch
+
+    real, count = k01_fetch._targets, 0
+
+    def targets(request: Any, context: Any, session: Any) -> Any:
+        nonlocal count
+        count += 1
+        if count % _FETCHES_PER_ERROR == 0:
+            raise KeyError(request.session_id)
+        return real(request, context, session)
+
+    return [(k01_fetch, "_targets", targets)]
+
+
+def _looks_up_removed_members() -> list[Patch]:
+    from minikafka.core.groups.state.classic_group import ClassicGroup
+
+    real = ClassicGroup.check_member
+
+    def check_member(self: Any, member_id: str, instance_id: str | None) -> None:
+        if instance_id is not None:
+            real(self, member_id, instance_id)
+        self.members[member_id]
+
+    return [(ClassicGroup, "check_member", check_member)]
+
+
+def _looks_up_groups_without_offsets() -> list[Patch]:
+    from minikafka.core.groups.committed_offsets import OffsetTable
+
+    return [(OffsetTable, "of_group", lambda self, group_id: self._groups[group_id])]
+
+
+def _looks_up_silent_producers() -> list[Patch]:
+    from minikafka.broker.apis import k27_write_txn_markers
+
+    real = k27_write_txn_markers._check_late
+
+    def check_late(broker: Any, topic_partition: Any, producer: tuple[int, int]) -> None:
+        log = broker.replicas.leading(*topic_partition).log
+        log.producers.entries[producer[0]]
+        real(broker, topic_partition, producer)
+
+    return [(k27_write_txn_markers, "_check_late", check_late)]
+
+
+HANDLER_MUTATIONS: dict[str, Mutation] = {
+    "fetch-key-error": Mutation(
+        "one of twenty fetches fails with a KeyError", ("W4",), _fails_some_fetches
+    ),
+    "heartbeat-key-error": Mutation(
+        "a heartbeat of a removed member fails with a KeyError",
+        ("W4",),
+        _looks_up_removed_members,
+        profile="groups",
+        groups=True,
+    ),
+    "offsets-key-error": Mutation(
+        "a group without committed offsets causes a KeyError",
+        ("W4", "G4"),
+        _looks_up_groups_without_offsets,
+        profile="groups",
+        groups=True,
+    ),
+    "marker-key-error": Mutation(
+        "a marker causes a KeyError in a partition without records of its producer",
+        ("W4", "L6"),
+        _looks_up_silent_producers,
+        ("awkward_producer", "application_pause"),
+        profile="transactions",
+        transactions=True,
+    ),
+}
+"""By id."""

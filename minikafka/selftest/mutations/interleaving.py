@@ -1,0 +1,150 @@
+"""Planted bugs that show only if time passes between two steps of a broker, or if a marker is late."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+
+__all__ = ["INTERLEAVING_MUTATIONS"]
+
+
+def _replaces_what_is_there_now() -> list[Patch]:
+    from minikafka.core.log.partition_log import PartitionLog
+
+    def replaced(self: Any, sources: Any, batches: Any) -> bool:
+        """Replace the segments at the position of the sources, even if they have changed."""
+        segments = self._segments
+        first = segments.index_of(sources[0].base_offset)
+        count = min(len(sources), len(segments.items) - 1 - first)
+        if count <= 0:
+            return False
+        gaps_below = max(self.gaps_below, segments.items[first + count].base_offset)
+        segments.allow_gaps(gaps_below, self.epochs)
+        segments.replace(first, count, batches)
+        if self._observer is not None:
+            self._observer.compacted(self, sources, batches)
+        return True
+
+    return [(PartitionLog, "replace", replaced)]
+
+
+def _does_not_look_again() -> list[Patch]:
+    from minikafka.broker.coordinators.transaction_verification import Unverified
+
+    def check(self: Any) -> None:
+        """Accept the batch, even if its transaction has ended since the verification."""
+
+    return [(Unverified, "check", check)]
+
+
+def _reads_before_it_waits() -> list[Patch]:
+    from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
+
+    real = CoordinatorRunner.read_stable
+
+    def read_stable(self: Any, look: Any) -> Any:
+        self._check_active()
+        found = look(self.coordinator)
+        return real(self, lambda coordinator: found)
+
+    return [(CoordinatorRunner, "read_stable", read_stable)]
+
+
+def _stores_the_next_id_late() -> list[Patch]:
+    from minikafka.broker.coordinators.producer_ids import ProducerIds
+
+    real = ProducerIds.next
+
+    async def next_id(self: Any) -> int:
+        found = await real(self)
+        self._next = found
+        await asyncio.sleep(0)
+        self._next = found + 1
+        return found
+
+    return [(ProducerIds, "next", next_id)]
+
+
+def _takes_late_markers() -> list[Patch]:
+    from minikafka.broker.apis import k27_write_txn_markers
+
+    def check_late(broker: Any, topic_partition: Any, producer: tuple[int, int]) -> None:
+        """Accept the marker, even if a later transaction is open."""
+
+    return [(k27_write_txn_markers, "_check_late", check_late)]
+
+
+def _forgets_the_next_transaction() -> list[Patch]:
+    from minikafka.core.log.producer_state import ProducerStates
+
+    real = ProducerStates._take_marker
+
+    def take_marker(self: Any, batch: Any) -> None:
+        real(self, batch)
+        self.verifications.pop(batch.producer_id, None)
+
+    return [(ProducerStates, "_take_marker", take_marker)]
+
+
+INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
+    "compaction-replaces-blindly": Mutation(
+        "a compaction replaces segments that were truncated or deleted since it began",
+        ("S4", "R2", "R14", "R15", "R21", "P4"),
+        _replaces_what_is_there_now,
+        ("busy_broker",),
+        ancestor="KAFKA-6264",
+        profile="upkeep",
+    ),
+    "verified-once": Mutation(
+        "a leader appends a verified batch although its transaction has ended meanwhile",
+        ("T5", "T3", "L6"),
+        _does_not_look_again,
+        ("awkward_producer", "application_pause"),
+        ancestor="KIP-890",
+        profile="transactions",
+        transactions=True,
+    ),
+    "offsets-read-early": Mutation(
+        "a coordinator reads the offsets before it waits for commits, and responds after that",
+        ("G4",),
+        _reads_before_it_waits,
+        ("offset_reader", "member_pause"),
+        ancestor="KIP-447",
+        profile="groups",
+        groups=True,
+    ),
+    "producer-id-race": Mutation(
+        "two producers that ask at the same time get the same producer id",
+        ("P7", "C10"),
+        _stores_the_next_id_late,
+        ("busy_broker", "application_kill"),
+        ancestor="KIP-730",
+        profile="transactions",
+        transactions=True,
+    ),
+    "late-marker-ends-next": Mutation(
+        "a marker that arrives late ends the next transaction of its producer",
+        ("T2", "T3", "T5", "read-committed", "atomicity"),
+        _takes_late_markers,
+        ("late_marker",),
+        ancestor="KIP-890",
+        profile="transactions",
+        transactions=True,
+    ),
+    "marker-forgets-next": Mutation(
+        "a marker cancels the verification of the next transaction's first batch",
+        ("P1", "T5", "exactly-once", "atomicity"),
+        _forgets_the_next_transaction,
+        ("busy_broker", "slow_link"),
+        ancestor="KIP-890",
+        profile="transactions",
+        transactions=True,
+        survives=(
+            "it changes no response, because the marker also starts the epoch of the next "
+            "transaction, and the first batch of an epoch must have sequence 0 anyway"
+        ),
+    ),
+}
+"""By id."""

@@ -1,0 +1,66 @@
+"""Planted bugs that a permitted loss could hide, on the same replica or another partition."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+from minikafka.selftest.mutations.transaction_coordinator import accepts_late_ends
+
+__all__ = ["LOSS_MUTATIONS"]
+
+
+def _drops_torn_files() -> list[Patch]:
+    from minikafka.core.log import recovery, segments
+
+    real = recovery.load_segments
+
+    def load_segments(storage: Any, log_name: str, *more: Any) -> Any:
+        found, lost = real(storage, log_name, *more)
+        internal = log_name.startswith("__cluster_metadata")
+        if internal or not lost or not found or lost[0].file != found[-1].name:
+            return found, lost
+        torn, size = found.pop(), storage.size(lost[0].file)
+        whole = recovery.LostPart(torn.name, 0, size, torn.base_offset, is_torn=True)
+        return found, [whole, *lost[1:]]
+
+    return [(segments, "load_segments", load_segments)]
+
+
+def _counts_what_was_once_there() -> list[Patch]:
+    from minikafka.core.replication.progress import FollowerProgress
+
+    real = FollowerProgress.on_fetch
+
+    def on_fetch(self: Any, fetch_offset: int, *more: int) -> bool:
+        return real(self, max(fetch_offset, self.log_end_offset), *more)
+
+    return [(FollowerProgress, "on_fetch", on_fetch)]
+
+
+LOSS_MUTATIONS: dict[str, Mutation] = {
+    "torn-file-dropped": Mutation(
+        "recovery deletes a whole file whose last batch is torn",
+        ("S3", "R4"),
+        _drops_torn_files,
+        ("power_loss",),
+        ancestor="KAFKA-10471",
+    ),
+    "lost-tail-counts": Mutation(
+        "a leader counts what a follower had before it lost the end of its log",
+        ("R6", "R9", "R4"),
+        _counts_what_was_once_there,
+        ("power_loss",),
+        ancestor="KIP-903",
+    ),
+    "late-end-amid-losses": Mutation(
+        "a late EndTxn ends the next transaction, while another topic has lost records",
+        ("atomicity", "read-committed", "T2", "T3", "T5"),
+        accepts_late_ends,
+        ("application_pause", "unclean_topic"),
+        ancestor="KAFKA-17754, KIP-890",
+        profile="transactions",
+        transactions=True,
+    ),
+}
+"""By id."""

@@ -1,0 +1,81 @@
+"""The description of a planted bug: what it replaces, its origin, and the trials that expose
+it.
+
+The bugs are in the files `*_mutations.py`; `all_mutations` has them all by id.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Literal, TypeAlias
+
+from minikafka.core.base.config_keys import ConfigInput
+
+__all__ = ["ELECTING", "HASTY", "RESTLESS", "Acks", "Mutation", "Patch", "Protocol"]
+
+Patch: TypeAlias = tuple[Any, str, Any]
+"""An object, the name of its attribute, and the attribute's replacement during a run."""
+
+Acks: TypeAlias = Literal["all", 0, 1]
+
+Protocol: TypeAlias = Literal["classic", "consumer", "share", "streams"]
+"""The protocol of a group's members."""
+
+
+RESTLESS: Mapping[str, ConfigInput] = {
+    "leader.imbalance.check.interval.seconds": 1,
+    "broker.session.timeout.ms": 3_000,
+    "broker.heartbeat.interval.ms": 500,
+}
+"""Configs under which leaders change quickly, and the previous leader soon leads again."""
+
+HASTY: Mapping[str, ConfigInput] = {
+    "controller.quorum.election.timeout.ms": 150,
+    "controller.quorum.fetch.timeout.ms": 300,
+}
+"""Timeouts under which the quorum elects a leader every few seconds."""
+
+ELECTING = ("kill", "isolate", "pause")
+"""Kinds of faults that make the metadata quorum elect another leader."""
+
+
+@dataclass(frozen=True)
+class Mutation:
+    """One planted bug.
+
+    Args:
+        name: its effect in a few words.
+        caught_by: rules that may detect it: names of docs/invariants.md, or anomalies of
+            histories.
+        patches: returns (owner, attribute, replacement); called at the start of a run.
+        kinds: the only kinds of faults in a trial with this bug, as they expose it.
+        ancestor: the KIP, JIRA issue or paper that describes such a bug.
+        tier: 1 for a bug that must be detected, 2 for others.
+        config: broker configs that expose it; they override those that the trial draws.
+        acks: setting of every producer of the trial; None to draw it.
+        patience_s: virtual seconds in which the cluster must converge after the faults; None
+            for the default of trials.
+        profile: profile of the trial, unless the caller requests another one.
+        groups: trials need consumer groups to expose it; `kinds` may aim at groups.
+        protocol: protocol of the last of these groups.
+        compacted: the topic of committed offsets is compacted during the trial.
+        transactions: trials need transactions to expose it; `kinds` may aim at transactions.
+        survives: why no rule detects it yet; empty for a bug that must be detected.
+    """
+
+    name: str
+    caught_by: tuple[str, ...]
+    patches: Callable[[], list[Patch]]
+    kinds: tuple[str, ...] = ()
+    ancestor: str = ""
+    tier: int = 2
+    config: Mapping[str, ConfigInput] = field(default_factory=dict)
+    acks: Acks | None = None
+    patience_s: float | None = None
+    profile: str = "default"
+    groups: bool = False
+    protocol: Protocol = "classic"
+    compacted: bool = False
+    transactions: bool = False
+    survives: str = ""

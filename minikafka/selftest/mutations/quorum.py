@@ -1,0 +1,310 @@
+"""Planted bugs of the metadata quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from msgspec.structs import replace
+
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.selftest.mutations.mutation import ELECTING, HASTY, Mutation, Patch
+
+__all__ = ["QUORUM_MUTATIONS", "SNAPSHOTS"]
+
+SNAPSHOTS: Mapping[str, ConfigInput] = {
+    "metadata.log.max.record.bytes.between.snapshots": 200,
+    "metadata.max.retention.bytes": 1,
+}
+"""Configs that cause frequent snapshots, and delete the log below them early."""
+
+
+def _votes_without_storing_it() -> list[Patch]:
+    from minikafka.core.quorum.epochs import EpochKeeper
+
+    real = EpochKeeper._save
+
+    def save(self: Any, state: Any) -> None:
+        if state.voted_id >= 0 > state.leader_id and state.voted_id != self.node_id:
+            self.state = state
+        else:
+            real(self, state)
+
+    return [(EpochKeeper, "_save", save)]
+
+
+def _votes_for_logs_behind_its_own() -> list[Patch]:
+    from minikafka.core.quorum import election
+
+    return [(election, "is_up_to_date", lambda candidate, own: True)]
+
+
+def _commits_records_of_older_epochs() -> list[Patch]:
+    from minikafka.core.quorum.commit import CommitTracker, majority_end_offset
+
+    def high_watermark(self: Any, current: int) -> int:
+        return max(current, majority_end_offset(self._durable_end_offsets, self.voters))
+
+    return [(CommitTracker, "high_watermark", high_watermark)]
+
+
+def _fetches_on_before_it_is_durable() -> list[Patch]:
+    from minikafka.core.quorum.machine import QuorumMachine
+
+    real = QuorumMachine.on_fetch_response
+
+    class _Lazy:
+        """A log that is not flushed."""
+
+        def __init__(self, log: Any) -> None:
+            self._log = log
+
+        def flush(self) -> None:
+            """Make nothing durable."""
+
+        def __getattr__(self, name: str) -> Any:
+            return getattr(self._log, name)
+
+    def on_fetch_response(self: Any, **fields: Any) -> Any:
+        log, self.log = self.log, _Lazy(self.log)
+        try:
+            return real(self, **fields)
+        finally:
+            self.log = log
+
+    return [(QuorumMachine, "on_fetch_response", on_fetch_response)]
+
+
+def _leads_without_being_heard() -> list[Patch]:
+    from minikafka.core.quorum.machine import QuorumMachine
+
+    real = QuorumMachine._resign
+
+    def resign(self: Any, now_ms: int) -> None:
+        until_ms = self.leadership.quorum_deadline_ms()
+        if until_ms is None or now_ms < until_ms:
+            real(self, now_ms)  # a shutdown or removal, not a quorum timeout
+
+    return [(QuorumMachine, "_resign", resign)]
+
+
+def _would_vote_against_a_heard_leader() -> list[Patch]:
+    from minikafka.core.quorum import machine
+    from minikafka.core.quorum.election import may_grant as real
+
+    def may_grant(request: Any, **known: Any) -> bool:
+        return real(request, **{**known, "heard_leader": False})
+
+    return [(machine, "may_grant", may_grant)]
+
+
+def _applies_what_is_not_committed() -> list[Patch]:
+    from minikafka.broker.quorum.applied_metadata import AppliedMetadata
+
+    real = AppliedMetadata.apply_committed
+
+    class _Eager:
+        """A log whose high watermark is its log end offset."""
+
+        def __init__(self, log: Any) -> None:
+            self._log = log
+            self.high_watermark = log.log_end_offset
+
+        def __getattr__(self, name: str) -> Any:
+            return getattr(self._log, name)
+
+    def apply_committed(self: Any) -> None:
+        log, self._log = self._log, _Eager(self._log)
+        try:
+            real(self)
+        finally:
+            self._log = log
+
+    return [(AppliedMetadata, "apply_committed", apply_committed)]
+
+
+def _leads_on_after_a_restart() -> list[Patch]:
+    from minikafka.core.quorum.machine import QuorumMachine
+    from minikafka.core.quorum.roles import Role
+
+    real = QuorumMachine.start
+
+    def start(self: Any, now_ms: int, now_timestamp_ms: int = -1) -> Any:
+        if self.state.leader_id != self.node_id or len(self.voters) == 1:
+            return real(self, now_ms, now_timestamp_ms)
+        self.role = Role.LEADER
+        self._lead([self.node_id], now_ms, now_timestamp_ms)
+        return self.take_effects()
+
+    return [(QuorumMachine, "start", start)]
+
+
+def _knows_voters_by_id_only() -> list[Patch]:
+    from minikafka.core.quorum.voters import Voter
+
+    def is_same(self: Any, node_id: int, directory_id: Any) -> bool:
+        same: bool = self.voter_id == node_id
+        return same
+
+    return [(Voter, "is_same", is_same)]
+
+
+def _truncates_what_is_committed() -> list[Patch]:
+    from minikafka.core.quorum import log_keeper
+
+    def truncation_target(log: Any, epoch: int, end_offset: int) -> int:
+        own_epoch, own_end = log.epochs.end_offset_for(epoch, log.log_end_offset)
+        target: int = min(own_end, end_offset) if own_epoch == epoch else max(own_end, 0)
+        return target
+
+    return [
+        # Only a voter that has lost its log can lead without all committed records.
+        *_knows_voters_by_id_only(),
+        (log_keeper, "truncation_target", truncation_target),
+    ]
+
+
+def _changes_voters_too_early() -> list[Patch]:
+    from minikafka.core.quorum import duties
+
+    def unchecked(*args: Any) -> None:
+        """Accept every change of the voters."""
+
+    return [(duties, "check_ready", unchecked), (duties, "check_change", unchecked)]
+
+
+def _snapshots_what_is_not_committed() -> list[Patch]:
+    from minikafka.broker.quorum.applied_metadata import SnapshotKeeper
+
+    real = SnapshotKeeper._write
+
+    def write(self: Any, image: Any, timestamp_ms: int) -> None:
+        real(self, replace(image, offset=image.offset + 1), timestamp_ms)
+
+    return [(SnapshotKeeper, "_write", write)]
+
+
+def _deletes_the_snapshot_its_log_begins_with() -> list[Patch]:
+    from minikafka.core.quorum.log_keeper import LogKeeper
+
+    real = LogKeeper.clean
+
+    def clean(self: Any, max_bytes: int, max_age_ms: int, now_timestamp_ms: int) -> None:
+        before = self.log.log_start_offset
+        real(self, max_bytes, max_age_ms, now_timestamp_ms)
+        if self.log.log_start_offset > before:
+            self.snapshots.delete(self.snapshots.earliest)
+
+    return [(LogKeeper, "clean", clean)]
+
+
+QUORUM_MUTATIONS: dict[str, Mutation] = {
+    "M81": Mutation(
+        "a node sends its vote before it stores it",
+        ("K7", "K1"),
+        _votes_without_storing_it,
+        ELECTING,
+        ancestor="Raft, 5.2",
+        tier=1,
+        config=HASTY,
+    ),
+    "M82": Mutation(
+        "a node votes for a candidate whose log is behind",
+        ("K8", "R3"),
+        _votes_for_logs_behind_its_own,
+        ELECTING,
+        ancestor="Raft, 5.4.1",
+        tier=1,
+        config=HASTY,
+    ),
+    "M83": Mutation(
+        "a leader commits a record of an older epoch by counting replicas",
+        ("K6", "R3"),
+        _commits_records_of_older_epochs,
+        ELECTING,
+        ancestor="KAFKA-12619",
+        tier=1,
+        config=HASTY,
+    ),
+    "M85": Mutation(
+        "a voter fetches the next records before the last ones are durable",
+        ("K6", "R3"),
+        _fetches_on_before_it_is_durable,
+        ("power_loss",),
+        ancestor="KAFKA-13884, KAFKA-17332",
+        tier=1,
+    ),
+    "M89": Mutation(
+        "a leader continues without fetches from a majority",
+        ("K15",),
+        _leads_without_being_heard,
+        ("isolate",),
+        ancestor="KAFKA-15489",
+    ),
+    "M90": Mutation(
+        "a follower with a live leader grants a pre-vote",
+        ("K12",),
+        _would_vote_against_a_heard_leader,
+        ("isolate", "partition", "slow_link"),
+        ancestor="KIP-996, KAFKA-17641",
+        config=HASTY,
+    ),
+    "M92": Mutation(
+        "a broker applies metadata that is not committed",
+        ("C8",),
+        _applies_what_is_not_committed,
+        ("isolate", "kill"),
+        ancestor="KIP-500",
+    ),
+    "restarted-leader": Mutation(
+        "a restarted leader continues to lead in the same epoch",
+        ("K10", "R1"),
+        _leads_on_after_a_restart,
+        ("kill", "power_loss"),
+        ancestor="KAFKA-10527",
+        config=HASTY,
+    ),
+    "M86": Mutation(
+        "a follower truncates committed records for a leader that lacks them after a disk replacement",
+        ("R13", "R3", "R2", "K7"),
+        _truncates_what_is_committed,
+        ("replaced_disk", "kill", "isolate"),
+        ancestor="KAFKA-12460",
+        config=HASTY,
+    ),
+    "M88": Mutation(
+        "a voter change starts before the last change, or any record of the epoch, is committed",
+        ("K13",),
+        _changes_voters_too_early,
+        ("changed_voters", "isolate", "kill"),
+        ancestor="KIP-853; Raft, single-server changes",
+        tier=1,
+        config=HASTY,
+        profile="swarm",
+    ),
+    "M93": Mutation(
+        "a voter is identified by its id alone, whatever its disk",
+        ("K7", "K6", "K1", "R3", "R2"),
+        _knows_voters_by_id_only,
+        ("replaced_disk", "kill", "isolate"),
+        ancestor="KIP-853",
+        config=HASTY,
+    ),
+    "snapshot-offset": Mutation(
+        "the name of a snapshot has an offset that is too high by one",
+        ("K14", "R1", "R14"),
+        _snapshots_what_is_not_committed,
+        ("kill",),
+        ancestor="KAFKA-14618",
+        config=SNAPSHOTS,
+    ),
+    "snapshot-start": Mutation(
+        "a node deletes the snapshot that its log starts with",
+        ("K14",),
+        _deletes_the_snapshot_its_log_begins_with,
+        ("kill",),
+        ancestor="KIP-630",
+        config=SNAPSHOTS,
+    ),
+}
+"""Planted bugs of this kind, by id."""

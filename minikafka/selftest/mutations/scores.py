@@ -1,0 +1,244 @@
+"""Measures how many seeds it takes to find each planted bug, and which rule finds it.
+
+The results are stored beside docs/mutations.md, which is generated from them. So a test can
+check the document without running any seed.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from contextlib import closing
+from dataclasses import asdict, dataclass, replace
+from typing import Any, Literal, NamedTuple, TypeAlias, cast
+
+from minikafka.selftest.mutations.mutation import Mutation
+from minikafka.sim.runner.job import Job, Report
+from minikafka.sim.runner.seed_runner import run_seeds
+
+__all__ = [
+    "SECONDS",
+    "Found",
+    "Oracle",
+    "RecordedSeed",
+    "oracle_of",
+    "score",
+    "score_document",
+    "scored",
+    "soonest",
+]
+
+Oracle: TypeAlias = Literal["rule", "liveness", "history", ""]
+"""The kind of check that found a bug: a broker invariant, a time limit, or client history."""
+
+SECONDS = 30.0
+"""Virtual seconds of each trial."""
+
+_LIVENESS = re.compile(r"L\d+|wall-clock|error:(TimeLimit|Livelock|Deadlock)")
+_RULE = re.compile(r"[A-Z]\d+")
+
+
+_NOT_FOUND = "not found"
+
+SOONER_SEEDS = 12
+"""The number of seeds that are tried for an earlier violation. Each runs only until the virtual
+time at which the first seed found the bug.
+"""
+
+
+class RecordedSeed(NamedTuple):
+    """The seed that finds a planted bug earliest in virtual time, for a replay.
+
+    `virtual_s` is the virtual time of the violation since the start of the run.
+    """
+
+    seed: int
+    rule: str
+    virtual_s: float
+
+
+@dataclass(frozen=True)
+class Found:
+    """The result of the search for one planted bug.
+
+    Args:
+        seeds: number of seeds that ran; the last one found the bug, if any did.
+        rule: the expected rule that the last seed violated; empty if the bug was not found.
+        oracle: the kind of that rule.
+        others: other rules that earlier seeds violated.
+        replay: the seed that finds the bug earliest; None if none does.
+        before: the result of the trials before they were changed to find this bug; empty if the
+            bug was not planted first.
+    """
+
+    seeds: int
+    rule: str = ""
+    oracle: Oracle = ""
+    others: tuple[str, ...] = ()
+    replay: RecordedSeed | None = None
+    before: str = ""
+
+    @property
+    def caught(self) -> bool:
+        """True if an expected rule found the bug."""
+        return bool(self.rule)
+
+    def as_dict(self) -> dict[str, object]:
+        """Return the result as a dict for JSON."""
+        replay = None if self.replay is None else self.replay._asdict()
+        found = {**asdict(self), "replay": replay}
+        if not self.before:
+            del found["before"]
+        return found
+
+    @classmethod
+    def from_dict(cls, data: Mapping[str, object]) -> Found:
+        """Return the result from the output of `as_dict`."""
+        others = tuple(str(name) for name in cast("Iterable[object]", data.get("others", ())))
+        rule = str(data["rule"])
+        stored = cast("dict[str, Any] | None", data.get("replay"))
+        replay = None if stored is None else RecordedSeed(**stored)
+        before = str(data.get("before", ""))
+        return cls(
+            int(cast("int", data["seeds"])), rule, oracle_of(rule), others, replay, before
+        )
+
+
+def oracle_of(rule: str) -> Oracle:
+    """Return the kind of a rule."""
+    if not rule:
+        return ""
+    if _LIVENESS.fullmatch(rule):
+        return "liveness"
+    return "rule" if _RULE.fullmatch(rule) else "history"
+
+
+def scored(reports: Iterable[Report], expected: Iterable[str]) -> Found:
+    """Read reports until one violates an expected rule."""
+    wanted = tuple(expected)
+    count = 0
+    others: dict[str, None] = {}
+    for report in reports:
+        count += 1
+        for name in report.violations:
+            if name in wanted:
+                replay = RecordedSeed(report.seed, name, round(report.virtual_s, 2))
+                return Found(count, name, oracle_of(name), tuple(others), replay)
+            others[name] = None
+    return Found(count, "", "", tuple(others))
+
+
+def soonest(
+    reports: Iterable[Report], expected: Iterable[str], known: RecordedSeed
+) -> RecordedSeed:
+    """Return the seed with the earliest violation in virtual time: `known`, or a report's."""
+    best = known
+    for report in reports:
+        rule = next((name for name in report.violations if name in expected), None)
+        if rule is not None and report.virtual_s < best.virtual_s:
+            best = RecordedSeed(report.seed, rule, round(report.virtual_s, 2))
+    return best
+
+
+def score(
+    mutation_id: str, mutation: Mutation, *, seeds_max: int, jobs: int | None = 1
+) -> Found:
+    """Run seeds from 0 until a rule finds the bug, then search for an earlier violation."""
+    options: dict[str, Any] = {"seconds": SECONDS, "mutate": mutation_id}
+    with closing(run_seeds(_job(options), range(seeds_max), jobs=jobs)) as reports:
+        found = scored(reports, mutation.caught_by)
+    first = found.replay
+    if first is None or found.oracle == "liveness":
+        return found  # every seed detects a liveness bug only when the time limit expires
+    options["until_s"] = first.virtual_s
+    with closing(run_seeds(_job(options), range(SOONER_SEEDS), jobs=jobs)) as reports:
+        return replace(found, replay=soonest(reports, mutation.caught_by, first))
+
+
+def _job(options: dict[str, Any]) -> Job:
+    return Job("minikafka.selftest.trial:run_trial", options, imports=("aiokafka",))
+
+
+_HEAD = """\
+# Planted bugs
+
+`tools/gen_docs.py` generates this page from `minikafka/selftest/mutations/` and `docs/mutations.json`. Do not edit it.
+
+A planted bug replaces one decision of a broker during a run, to test that an [invariant](invariants.md) detects it. `python tools/score_mutations.py`
+runs each bug in trials of {seconds:g} virtual seconds on the seeds 0, 1, 2 and so on, until an expected rule is violated, and writes the JSON file. The trials
+have the configs and faults that expose the bug. `tests/ablations/` repeats the seed with the earliest violation, with and without the bug.
+
+To run a bug yourself: `minikafka trials --seeds 0:200 --seconds {seconds:g} --mutate ID --stop-at-first`.
+
+**{caught} of {total} bugs are detected**{tier}. It takes {median} seed in the median and {most} at most. Invariants of the brokers detect {rule} bugs, time limits
+{liveness}, and the history of the clients {history}. A bug of tier 1 must be detected.
+
+| id | tier | effect | origin | faults | detected by | seeds |
+|---|--:|---|---|---|---|--:|
+"""
+
+
+def score_document(mutations: Mapping[str, Mutation], found: Mapping[str, Found]) -> str:
+    """Return the text of docs/mutations.md."""
+    results = {name: found.get(name, Found(0)) for name in sorted(mutations)}
+    caught = {name: result for name, result in results.items() if result.caught}
+    seeds = sorted(result.seeds for result in caught.values()) or [0]
+    first = [name for name in results if mutations[name].tier == 1]
+    first_caught = sum(name in caught for name in first)
+    kinds = [result.oracle for result in caught.values()]
+    text = _HEAD.format(
+        seconds=SECONDS,
+        caught=len(caught),
+        total=len(results),
+        tier=f", {first_caught} of {len(first)} of tier 1",
+        median=seeds[len(seeds) // 2],
+        most=seeds[-1],
+        **{kind: kinds.count(kind) for kind in ("rule", "liveness", "history")},
+    )
+    for name, result in results.items():
+        text += _row(name, mutations[name], result)
+    text += _planted_first(mutations, results)
+    survivors = [name for name in results if name not in caught]
+    if survivors:
+        text += "\n## Not detected\n\n"
+        for name in survivors:
+            why = mutations[name].survives or "the reason is unknown"
+            text += f"- `{name}`, in {results[name].seeds} seeds: {why}.\n"
+    return text
+
+
+_PLANTED_FIRST = """
+## Planted first
+
+These bugs were planted before the trials were changed to find their kinds. The faults, clients and rules of that time found {before} of {total} in six
+seeds each. The present ones, some of which were written for one of these bugs, find {after}.
+
+| id | effect | before | now |
+|---|---|---|---|
+"""
+
+
+def _planted_first(mutations: Mapping[str, Mutation], results: Mapping[str, Found]) -> str:
+    """Return the table of the bugs that are older than the rules which find them."""
+    chosen = {name: found for name, found in results.items() if found.before}
+    if not chosen:
+        return ""
+    text = _PLANTED_FIRST.format(
+        total=len(chosen),
+        before=sum(found.before != _NOT_FOUND for found in chosen.values()),
+        after=sum(found.caught for found in chosen.values()),
+    )
+    for name, found in chosen.items():
+        now = f"{found.rule}, {found.seeds} seeds" if found.caught else _NOT_FOUND
+        text += f"| `{name}` | {mutations[name].name} | {found.before} | {now} |\n"
+    return text
+
+
+def _row(name: str, mutation: Mutation, result: Found) -> str:
+    faults = ", ".join(f"`{kind}`" for kind in mutation.kinds) or "any"
+    rule = f"{result.rule} ({result.oracle})" if result.caught else "–"
+    seeds = str(result.seeds) if result.caught else f"> {result.seeds}"
+    return (
+        f"| `{name}` | {mutation.tier} | {mutation.name} | {mutation.ancestor or '–'} | {faults} "
+        f"| {rule} | {seeds} |\n"
+    )

@@ -1,0 +1,193 @@
+"""Planted bugs of share groups (KIP-932): leaders of share-partitions and share
+coordinators.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from msgspec.structs import replace
+
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+
+__all__ = ["SHARE_MUTATIONS"]
+
+
+def _answers_before_writing() -> list[Patch]:
+    from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
+    from minikafka.core.base.deferred import Deferred
+
+    real = SharePartitionRunner._settle
+
+    def settle(self: Any, transition: Any) -> Any:
+        real(self, transition)
+        answer: Deferred[None] = Deferred()
+        answer.set(None)
+        return answer
+
+    return [(SharePartitionRunner, "_settle", settle)]
+
+
+def _does_not_fence_leaders() -> list[Patch]:
+    from minikafka.core.base.decisions import Decision
+    from minikafka.core.shares.share_coordinator import ShareCoordinator
+
+    real = ShareCoordinator.write
+
+    def write(self: Any, command: Any, now: Any) -> Any:
+        share = self._shares.get(command.key)
+        if share is None or command.leader_epoch >= self._leader_epochs[command.key]:
+            return real(self, command, now)
+        record = self._record(share, command, now, command.leader_epoch)
+        return Decision((record,), None)
+
+    return [(ShareCoordinator, "write", write)]
+
+
+def _goes_back_with_the_start() -> list[Patch]:
+    from minikafka.core.shares.share_coordinator import ShareCoordinator
+
+    real = ShareCoordinator.write
+
+    def write(self: Any, command: Any, now: Any) -> Any:
+        decision = real(self, command, now)
+        [record] = decision.records
+        value = replace(record.value, start_offset=command.start_offset)
+        return replace(decision, records=(replace(record, value=value),))
+
+    # The start offset moves back only if a former leader retries a write.
+    return [(ShareCoordinator, "write", write), *_does_not_wait_for_what_is_on_its_way()]
+
+
+def _does_not_wait_for_what_is_on_its_way() -> list[Patch]:
+    from minikafka.broker.shares.persister import Persister
+    from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
+
+    real = Persister.write
+
+    async def write(self: Any, *arguments: Any) -> None:
+        await real(self, *arguments[:6])
+
+    return [(SharePartitionRunner, "is_writing", False), (Persister, "write", write)]
+
+
+def _keeps_locks_of_who_has_gone() -> list[Patch]:
+    from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
+
+    return [(SharePartitionRegistry, "_release", lambda self, session: None)]
+
+
+def _forgets_counts() -> list[Patch]:
+    from minikafka.core.shares.share_partition import SharePartition
+
+    real = SharePartition.__init__
+
+    def init(self: Any, start_offset: int, batches: Any = (), limits: Any = None) -> None:
+        real(self, start_offset, [each._replace(delivery_count=0) for each in batches], limits)
+
+    return [(SharePartition, "__init__", init)]
+
+
+def _ends_locks_early() -> list[Patch]:
+    from minikafka.core.shares.share_partition import SharePartition
+
+    real = SharePartition.expire
+
+    def expire(self: Any, now_ms: int) -> Any:
+        return real(self, now_ms + 2_000)
+
+    return [(SharePartition, "expire", expire)]
+
+
+def _ignores_renewals() -> list[Patch]:
+    from minikafka.core.shares.share_partition import RENEW, SharePartition
+
+    real = SharePartition._apply
+
+    def apply(self: Any, each: Any, kind: int, *arguments: Any) -> None:
+        if kind != RENEW:
+            real(self, each, kind, *arguments)
+
+    return [(SharePartition, "_apply", apply)]
+
+
+def _never_ends_locks() -> list[Patch]:
+    from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
+
+    return [(SharePartitionRunner, "arm", lambda self: None)]
+
+
+def _shares(
+    name: str,
+    caught_by: tuple[str, ...],
+    patches: Callable[[], list[Patch]],
+    kinds: tuple[str, ...] = (),
+    ancestor: str = "KIP-932",
+) -> Mutation:
+    return Mutation(
+        name,
+        caught_by,
+        patches,
+        kinds,
+        ancestor,
+        profile="groups",
+        groups=True,
+        protocol="share",
+    )
+
+
+SHARE_MUTATIONS: dict[str, Mutation] = {
+    "share-answer-early": _shares(
+        "a leader responds to an acknowledgement before it has stored it",
+        ("G14", "G11"),
+        _answers_before_writing,
+    ),
+    "share-leader-unfenced": _shares(
+        "a former leader of a partition can still write share state",
+        ("G14",),
+        _does_not_fence_leaders,
+        ("flap", "isolate", "pause"),
+    ),
+    "share-start-back": _shares(
+        "a late write moves the start offset of a share-partition back",
+        ("G14",),
+        _goes_back_with_the_start,
+        ("reset", "slow_link"),
+    ),
+    "share-former-unheard": _shares(
+        "a leader reads its share state while a write of its own is in transit",
+        ("G11", "G13"),
+        _does_not_wait_for_what_is_on_its_way,
+        ("reset", "slow_link"),
+    ),
+    "share-lock-kept": _shares(
+        "records of a member that ends its session stay locked until the lock times out",
+        ("G12",),
+        _keeps_locks_of_who_has_gone,
+    ),
+    "share-lock-early": _shares(
+        "a lock that times out releases the locks of the next two seconds too",
+        ("G12",),
+        _ends_locks_early,
+    ),
+    "share-renewal-ignored": _shares(
+        "a renewed lock ends when the original lock would have ended",
+        ("G12",),
+        _ignores_renewals,
+        ancestor="KIP-1222",
+    ),
+    "share-count-forgotten": _shares(
+        "a new leader starts to count deliveries from zero",
+        ("G13",),
+        _forgets_counts,
+        ("kill", "flap"),
+    ),
+    "share-lock-for-ever": _shares(
+        "acquisition locks never time out",
+        ("L10",),
+        _never_ends_locks,
+        ("member_kill",),
+    ),
+}
+"""By id."""

@@ -1,0 +1,80 @@
+"""Planted bugs of streams groups (KIP-1071)."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.selftest.mutations.group import answers_before_committing
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+
+__all__ = ["STREAMS_MUTATIONS"]
+
+
+def _takes_tasks_away() -> list[Patch]:
+    from minikafka.core.groups.streams import task_reconciliation
+
+    return [(task_reconciliation._TaskStep, "still_owns", lambda self, tasks: False)]
+
+
+def _lets_any_epoch_commit() -> list[Patch]:
+    from minikafka.core.groups.state.streams_group import StreamsGroup
+
+    return [(StreamsGroup, "check_commit", lambda self, *given, **more: None)]
+
+
+def _does_not_hear_heartbeats() -> list[Patch]:
+    from minikafka.core.groups.streams import streams_heartbeat
+    from minikafka.core.groups.streams.streams_leaving import expect_streams_member as real
+
+    def expect_streams_member(table: Any, group_id: str, member_id: str, now: Any) -> None:
+        if not table.timers.is_set(("session", group_id, member_id)):
+            real(table, group_id, member_id, now)
+
+    return [(streams_heartbeat, "expect_streams_member", expect_streams_member)]
+
+
+def _streams(
+    name: str,
+    caught_by: tuple[str, ...],
+    patches: Any,
+    kinds: tuple[str, ...] = (),
+    **more: Any,
+) -> Mutation:
+    return Mutation(
+        name,
+        caught_by,
+        patches,
+        kinds,
+        profile="streams",
+        groups=True,
+        protocol="streams",
+        **{"ancestor": "KIP-1071", **more},
+    )
+
+
+STREAMS_MUTATIONS: dict[str, Mutation] = {
+    "task-revocation-unawaited": _streams(
+        "tasks to revoke count as revoked at once",
+        ("G5",),
+        _takes_tasks_away,
+        ("member_kill", "member_pause"),
+    ),
+    "streams-stale-epoch-commits": _streams(
+        "a member of a streams group can commit in any epoch, and after its removal",
+        ("G3",),
+        _lets_any_epoch_commit,
+        ("member_pause", "member_kill"),
+    ),
+    "streams-unheard": _streams(
+        "heartbeats of streams groups do not extend a session",
+        ("G6",),
+        _does_not_hear_heartbeats,
+    ),
+    "tasks-told-early": _streams(
+        "a member receives its tasks when the coordinator has appended them",
+        ("G10", "G4"),
+        answers_before_committing,
+        ancestor="definition of acks=all",
+    ),
+}
+"""By id."""

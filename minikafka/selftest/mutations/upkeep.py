@@ -1,0 +1,179 @@
+"""Planted bugs of the periodic work of brokers: retention, compaction and expiry."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from msgspec.structs import replace
+
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+
+__all__ = ["UPKEEP_MUTATIONS"]
+
+
+def _expires_offsets_since_their_commit() -> list[Patch]:
+    from minikafka.core.groups import committed_offsets
+
+    def is_expired(group: Any, value: Any, timestamp_ms: int, retention_ms: int) -> bool:
+        return bool(timestamp_ms - value.commit_timestamp_ms >= retention_ms)
+
+    return [(committed_offsets, "_is_expired", is_expired)]
+
+
+def _measures_age_from_the_first_record() -> list[Patch]:
+    from minikafka.core.log import retention
+
+    def expired(segment: Any, config: Any, now_timestamp_ms: int, lead_ms: Any) -> bool:
+        if config.retention_ms < 0 or not segment.batches:
+            return False
+        first_ms = segment.batches[0].max_timestamp_ms
+        return bool(0 <= first_ms < now_timestamp_ms - config.retention_ms)
+
+    return [(retention, "_expired", expired)]
+
+
+def _deletes_one_segment_more() -> list[Patch]:
+    from minikafka.core.log import retention
+
+    real = retention.retained_from
+
+    def retained_from(segments: Any, config: Any, high_watermark: int, *more: Any) -> int:
+        count = real(segments, config, high_watermark, *more)
+        size = sum(segment.size for segment in segments[count:])
+        if 0 <= config.retention_bytes < size and segments[count].next_offset <= high_watermark:
+            return count + 1
+        return count
+
+    return [(retention, "retained_from", retained_from)]
+
+
+def _expires_producers_in_transactions() -> list[Patch]:
+    from minikafka.core.log.producer_state import ProducerStates
+
+    def remove_expired(self: Any, now_timestamp_ms: int, expiration_ms: int) -> None:
+        last_ms = now_timestamp_ms - expiration_ms
+        for producer_id, entry in tuple(self.entries.items()):
+            if entry.last_timestamp_ms <= last_ms:
+                del self.entries[producer_id]
+
+    return [(ProducerStates, "remove_expired", remove_expired)]
+
+
+def _counts_only_the_first_use() -> list[Patch]:
+    from minikafka.core.transactions.metadata import TransactionMetadata
+    from minikafka.core.transactions.transaction_states import TransactionState
+
+    real = TransactionMetadata._transit
+
+    def transit(self: Any, after: Any) -> Any:
+        if after.state is not TransactionState.EMPTY:
+            after = replace(after, last_update_timestamp_ms=self.last_update_timestamp_ms)
+        return real(self, after)
+
+    return [(TransactionMetadata, "_transit", transit)]
+
+
+def _drops_tombstones_at_once() -> list[Patch]:
+    from minikafka.core.log import compaction
+
+    real = compaction.compacted_batch
+
+    def compacted_batch(
+        batch: Any, newest: Any, now_timestamp_ms: int, delete_retention_ms: int
+    ) -> Any:
+        return real(batch, newest, now_timestamp_ms, 0)
+
+    return [(compaction, "compacted_batch", compacted_batch)]
+
+
+def _stores_only_the_last_change() -> list[Patch]:
+    from minikafka.core.shares.share_coordinator import ShareCoordinator
+    from minikafka.core.shares.share_state_records import ShareSnapshot
+    from minikafka.core.shares.state_batches import combine
+
+    real = ShareCoordinator._record
+
+    def record(self: Any, share: Any, command: Any, now: Any, leader_epoch: int) -> Any:
+        found = real(self, share, command, now, leader_epoch)
+        if not isinstance(found, ShareSnapshot) or found.value is None:
+            return found
+        last = combine((), command.batches, found.value.start_offset)
+        return replace(found, value=replace(found.value, batches=last))
+
+    return [(ShareCoordinator, "_record", record)]
+
+
+def _expires_producers_once() -> list[Patch]:
+    from minikafka.broker.replicas.log_cleaner import LogCleaner
+
+    real = LogCleaner.expire_producers
+
+    def expire_producers(self: Any) -> None:
+        if self not in done:
+            done.append(self)
+            real(self)
+
+    done: list[Any] = []
+    return [(LogCleaner, "expire_producers", expire_producers)]
+
+
+UPKEEP_MUTATIONS: dict[str, Mutation] = {
+    "offsets-expire-early": Mutation(
+        "the offsets of an empty group expire from their commit on, not from its end on",
+        ("G8",),
+        _expires_offsets_since_their_commit,
+        ancestor="KIP-211",
+        profile="upkeep",
+    ),
+    "retention-by-first-record": Mutation(
+        "retention.ms counts from the first record of a segment",
+        ("S5",),
+        _measures_age_from_the_first_record,
+        ancestor="KIP-32",
+        profile="upkeep",
+    ),
+    "retention-one-more": Mutation(
+        "retention.bytes deletes one segment too many",
+        ("S5",),
+        _deletes_one_segment_more,
+        ancestor="definition of retention.bytes",
+        profile="upkeep",
+    ),
+    "producer-expires-in-transaction": Mutation(
+        "the state of a producer expires although it has an open transaction",
+        ("P8", "T6", "T7", "L6"),
+        _expires_producers_in_transactions,
+        ancestor="KAFKA-14402",
+        profile="upkeep",
+    ),
+    "transactional-id-expires-in-use": Mutation(
+        "only InitProducerId counts as a use of a transactional id",
+        ("T14",),
+        _counts_only_the_first_use,
+        ancestor="definition of transactional.id.expiration.ms",
+        profile="upkeep",
+    ),
+    "tombstones-go-early": Mutation(
+        "compaction removes tombstones before delete.retention.ms is over",
+        ("S4",),
+        _drops_tombstones_at_once,
+        ancestor="KAFKA-8522",
+        profile="upkeep",
+    ),
+    "upkeep-once": Mutation(
+        "a broker looks for silent producers only once",
+        ("L11",),
+        _expires_producers_once,
+        profile="upkeep",
+    ),
+    "share-snapshot-partial": Mutation(
+        "a snapshot of share state contains only the latest change",
+        ("G11", "G13", "G14"),
+        _stores_only_the_last_change,
+        ancestor="KIP-932",
+        profile="groups",
+        groups=True,
+        protocol="share",
+    ),
+}
+"""By id."""

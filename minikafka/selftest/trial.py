@@ -1,0 +1,501 @@
+"""A trial: a random cluster with random clients and faults, and all checks.
+
+The seed determines the whole trial. The profile sets the ranges to draw from (`profiles`).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from random import Random
+from typing import Any, NamedTuple
+
+from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.broker.replicas import log_cleaner
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.histories.anomalies import Anomaly, Rules, find_anomalies
+from minikafka.core.histories.history import History
+from minikafka.selftest.faults.group import GROUP_KINDS
+from minikafka.selftest.faults.quorum import QUORUM_KINDS, no_node_can_lead, restore_voters
+from minikafka.selftest.faults.transaction import TRANSACTION_KINDS
+from minikafka.selftest.mutations.all_mutations import planted_bug
+from minikafka.selftest.profiles import (
+    PROFILES,
+    Profile,
+    Shape,
+    drawn_groups,
+    drawn_kinds,
+    drawn_memory,
+    drawn_shape,
+    drawn_transactions,
+)
+from minikafka.selftest.workloads.client_workload import ClientWorkload
+from minikafka.selftest.workloads.group_workload import GroupWorkload
+from minikafka.selftest.workloads.transaction_workload import TransactionWorkload
+from minikafka.selftest.workloads.upkeep_watch import overdue, watch_upkeep
+from minikafka.selftest.workloads.upkeep_workload import UpkeepWorkload
+from minikafka.sim.checks import no_acked_lost, offsets_monotonic
+from minikafka.sim.engine.sim_network import Link
+from minikafka.sim.rules.convergence import storm, unrepaired, wrong_replicas
+from minikafka.sim.rules.invariants import Violation
+from minikafka.sim.rules.subjects import Subject
+from minikafka.sim.runner.job import Report
+from minikafka.sim.scenario import prepare, run_scenario
+from minikafka.sim.simulation import BrokerHost, Simulation
+
+__all__ = [
+    "CONVERGE_S",
+    "DrawnTrial",
+    "Trial",
+    "check_options",
+    "drawn_trial",
+    "run_trial",
+    "silence_logs",
+]
+
+CONVERGE_S = 240.0
+"""Virtual seconds after the last fault within which the cluster must converge."""
+ASKED_S = 10.0
+"""Virtual seconds after which a requested change of voters has begun, or never will."""
+SMALL_SEGMENTS = {"internal.segment.bytes": 2_000, "min.cleanable.dirty.ratio": 0.01}
+EXPIRES_S = 120.0
+"""Virtual seconds within which all expirable data must be gone, with the profile `upkeep`."""
+SMALL_TURN_BYTES = 1
+"""Bytes that a compaction reads in one turn, with the profile `upkeep`."""
+IDLE_S = 2.0
+"""Virtual seconds without client requests at the end of a trial."""
+
+
+def check_options(profile: str, mutate: str | None) -> None:
+    """Raise ValueError for an unknown profile or planted bug."""
+    if profile not in PROFILES:
+        raise ValueError(f"no profile {profile!r}; there are: {', '.join(PROFILES)}")
+    if mutate is not None:
+        planted_bug(mutate)
+
+
+def run_trial(
+    seed: int,
+    trace_file: str | None = None,
+    *,
+    seconds: float = 60.0,
+    profile: str = "default",
+    mutate: str | None = None,
+    planted: bool = True,
+    until_s: float | None = None,
+    picture_file: str | None = None,
+) -> Report:
+    """Run the trial of one seed.
+
+    Args:
+        seconds: virtual seconds of clients and faults. The cluster then takes more time to
+            converge.
+        planted: False runs the trial of `mutate`, with its faults and configs, without the bug.
+        picture_file: file for the HTML page of the run.
+        until_s: virtual time at which to stop with `error:TimeLimit`.
+
+    Raises:
+        ValueError: see `check_options`.
+    """
+    drawn = drawn_trial(seed, profile=profile, mutate=mutate)
+    _import_clients()
+    silence_logs()
+    shape = drawn.shape
+
+    async def scenario(simulation: Simulation) -> None:
+        trial = Trial(simulation, drawn.profile, shape, drawn.patience_s)
+        await trial.run(
+            partial(trial.strike, drawn.kinds), seconds, changes_voters=drawn.changes_voters
+        )
+
+    turn_bytes = SMALL_TURN_BYTES if drawn.profile.upkeep else log_cleaner.TURN_BYTES
+    with _turns(turn_bytes):
+        return run_scenario(
+            scenario,
+            seed=seed,
+            trace_file=trace_file,
+            picture_file=picture_file,
+            brokers=shape.brokers,
+            topics=shape.all_topics,
+            config=shape.config,
+            racks=shape.racks,
+            replication_factor=shape.replication_factor,
+            mutate=mutate if planted else None,
+            time_limit_s=seconds + 3 * CONVERGE_S if until_s is None else until_s,
+        )
+
+
+@contextlib.contextmanager
+def _turns(turn_bytes: int) -> Iterator[None]:
+    """Make a compaction pause after this many bytes, because the logs of a trial are small."""
+    before, log_cleaner.TURN_BYTES = log_cleaner.TURN_BYTES, turn_bytes
+    try:
+        yield
+    finally:
+        log_cleaner.TURN_BYTES = before
+
+
+def silence_logs() -> None:
+    """Hide the log messages of brokers and clients, which report each fault of a trial."""
+    for name in ("aiokafka", "minikafka"):
+        logging.getLogger(name).setLevel(logging.CRITICAL)
+
+
+class DrawnTrial(NamedTuple):
+    """The settings of a trial that its seed determines before the run.
+
+    Args:
+        kinds: the kinds of faults.
+        patience_s: virtual seconds in which the cluster must converge after the faults.
+    """
+
+    profile: Profile
+    kinds: tuple[Callable[..., Any], ...]
+    shape: Shape
+    patience_s: float
+
+    @property
+    def changes_voters(self) -> bool:
+        """True if the faults change the voters of the metadata quorum."""
+        return any(kind in self.kinds for kind in QUORUM_KINDS)
+
+
+def drawn_trial(
+    seed: int, *, profile: str = "default", mutate: str | None = None
+) -> DrawnTrial:
+    """Return the cluster, the clients and the kinds of faults of a seed.
+
+    Raises:
+        ValueError: see `check_options`.
+    """
+    check_options(profile, mutate)
+    mutation = planted_bug(mutate) if mutate is not None else None
+    if mutation is not None and profile == "default":
+        profile = mutation.profile
+    chosen = PROFILES[profile]
+    draws = Random(f"{seed}:trial")  # noqa: S311 - reproducible
+    kinds = drawn_kinds(chosen, draws, mutation)
+    shape = drawn_groups(chosen, seed, mutation, drawn_shape(chosen, draws, mutation))
+    shape = drawn_transactions(chosen, seed, mutation, shape)
+    shape = drawn_memory(chosen, seed, shape)
+    patience_s = CONVERGE_S if mutation is None else mutation.patience_s or CONVERGE_S
+    return DrawnTrial(chosen, kinds, shape, patience_s)
+
+
+def _warm_up() -> None:
+    """Run a short trial, so that each child process inherits loaded and specialised code."""
+    silence_logs()
+    run_trial(0, seconds=5.0, profile="calm")
+
+
+run_trial.prepare = _warm_up  # type: ignore[attr-defined]  # for workers
+
+
+def _aimed(
+    kinds: tuple[Callable[..., Any], ...],
+    all_aimed: tuple[Callable[..., Any], ...],
+    *,
+    has_clients: bool,
+) -> tuple[Callable[..., Any], ...]:
+    """Return those of `kinds` that aim at one type of client.
+
+    Return `all_aimed` instead if there are such clients and `kinds` has no fault for them.
+    """
+    found = tuple(kind for kind in kinds if kind in all_aimed)
+    return all_aimed if has_clients and not found else found
+
+
+def _import_clients() -> None:
+    # Import before the run, which replaces clocks and random numbers only in loaded modules.
+    import aiokafka  # noqa: F401
+
+    prepare()
+
+
+class Trial:
+    """One running trial."""
+
+    def __init__(
+        self, simulation: Simulation, profile: Profile, shape: Shape, patience_s: float
+    ) -> None:
+        self._simulation = simulation
+        self._profile = profile
+        self._shape = shape
+        self._patience_s = patience_s
+        self._history = History()
+
+    async def run(
+        self,
+        strike: Callable[[float], Awaitable[object]],
+        seconds: float,
+        *,
+        changes_voters: bool,
+    ) -> None:
+        """Run clients and faults, wait until the cluster has recovered, and check everything.
+
+        Args:
+            strike: causes the faults until a virtual time, and repairs them.
+            changes_voters: the faults change the voters of the metadata quorum.
+        """
+        simulation = self._simulation
+        simulation.down_at_once = self._shape.down_at_once
+        slowest = simulation.rng.choice((0.02, 0.05, 0.1))
+        simulation.network.default = Link(latency=(0.0005, slowest))
+        if self._shape.compacted:
+            await self._compact_offsets()
+        end_s = simulation.now + seconds
+        workload = self._start_clients(end_s)
+        groups = GroupWorkload(simulation, self._shape.topics, self._shape.groups, end_s)
+        groups.start()
+        transactions = TransactionWorkload(
+            simulation, self._shape.topics, self._shape.transactions, end_s
+        )
+        transactions.start()
+        upkeep = await self._start_upkeep(end_s) if self._profile.upkeep else None
+        await strike(end_s)
+        for broker in simulation.brokers:
+            broker.host.on_crash.append(partial(self._restart_if_halted, broker))
+        if changes_voters and not await self._restored_voters():
+            await workload.stop()
+            await transactions.stop()
+            groups.stop()
+            return
+        if self._shape.core:
+            await self._check_core()
+        try:
+            async with asyncio.timeout(self._patience_s):
+                await workload.finish()
+        except TimeoutError:
+            simulation.violated("L5", f"sends that never end, after {self._patience_s:g} s")
+        await self._settle(workload, groups, transactions)
+        await self._idle()
+        # Sessions of stopped members may expire just now, which makes coordinators write.
+        await simulation.converged(self._patience_s)
+        await self._wait_repaired()
+        skipped = groups.skipped()
+        for wrong in (
+            wrong_replicas(simulation),
+            None if skipped is None else ("group-skip", skipped),
+            transactions.wrong(),
+        ):
+            if wrong is not None:
+                raise Violation(*wrong)
+        await self._judge(upkeep)
+
+    def _restart_if_halted(self, broker: BrokerHost) -> None:
+        """Restart a broker that halts on disk damage from an earlier fault."""
+        simulation = self._simulation
+        if broker.id in simulation.hosting.halts and broker.disk.losses:
+            simulation.at(simulation.now + IDLE_S, broker.restart)
+
+    async def _wait_repaired(self) -> None:
+        """Wait until the brokers have found and repaired all damage on their disks (L12)."""
+        simulation = self._simulation
+        until_s = simulation.now + self._patience_s
+        while (problem := unrepaired(simulation)) is not None:
+            if simulation.now > until_s:
+                raise Violation("L12", f"{problem}, after {self._patience_s:g} s")
+            await simulation.sleep(IDLE_S)
+
+    async def _start_upkeep(self, end_s: float) -> UpkeepWorkload:
+        """Start the clients whose data expires, and the checks of retention and expiry."""
+        upkeep = UpkeepWorkload(self._simulation, end_s)
+        await upkeep.start()
+        self._watch = self._simulation.loop.create_task(watch_upkeep(self._simulation))
+        return upkeep
+
+    async def _wait_expired(self, upkeep: UpkeepWorkload) -> None:
+        """Wait until the brokers have removed all data that can expire (L11)."""
+        simulation = self._simulation
+        try:
+            async with asyncio.timeout(EXPIRES_S):
+                await upkeep.finish()
+                while overdue(simulation) is not None:
+                    await simulation.sleep(IDLE_S)
+        except TimeoutError:
+            simulation.violated("L11", f"{overdue(simulation)}, after {EXPIRES_S:g} idle s")
+        self._watch.cancel()
+
+    async def _settle(
+        self, workload: ClientWorkload, groups: GroupWorkload, transactions: TransactionWorkload
+    ) -> None:
+        """Wait until the cluster, groups and transactions converge, then stop the clients."""
+        await self._simulation.converged(self._patience_s)
+        await groups.settled(self._patience_s)
+        await transactions.settled(self._patience_s)
+        await transactions.stop()
+        await workload.stop()
+        if self._shape.groups:
+            groups.stop()
+            await self._simulation.converged(self._patience_s)
+
+    async def _compact_offsets(self) -> None:
+        """Create `__consumer_offsets` with small segments, before a broker creates it."""
+        count = int(str(self._shape.config["offsets.topic.num.partitions"]))
+        config: dict[str, ConfigInput] = {"cleanup.policy": "compact", **SMALL_SEGMENTS}
+        await self._simulation.cluster.create_topic(
+            OFFSETS_TOPIC, partitions=count, config=config
+        )
+
+    def _idempotent(self, number: int) -> bool:
+        """Return True if a producer is idempotent.
+
+        Only the first producer is, and only with acks=all. With the profile `upkeep` no
+        producer is idempotent, because brokers expire the state of producers.
+        """
+        return not (number or self._profile.upkeep) and self._shape.acks[number] == "all"
+
+    def _start_clients(self, end_s: float) -> ClientWorkload:
+        """Start the producers and consumers."""
+        simulation, profile = self._simulation, self._profile
+        workload = ClientWorkload(simulation, self._shape.topics, self._history, end_s)
+        for number, acks in enumerate(self._shape.acks):
+            workload.add_producer(
+                f"p{number}",
+                acks=acks,
+                idempotent=self._idempotent(number),
+                gap_s=profile.gap_s,
+            )
+        for number in range(profile.consumers):
+            workload.add_consumer(f"c{number}")
+        workload.add_watcher("w0")
+        if self._shape.racks:
+            workload.add_rack_reader(self._shape.racks[-1])
+        return workload
+
+    async def strike(self, kinds: tuple[Callable[..., Any], ...], end_s: float) -> None:
+        """Cause faults until `end_s`, including some that aim at groups and transactions."""
+        simulation, profile, shape = self._simulation, self._profile, self._shape
+        others = tuple(kind for kind in kinds if kind not in (*GROUP_KINDS, *TRANSACTION_KINDS))
+        groups = _aimed(kinds, GROUP_KINDS, has_clients=bool(shape.groups))
+        transactions = _aimed(
+            kinds, TRANSACTION_KINDS, has_clients=shape.transactions is not None
+        )
+        struck = [
+            simulation.chaos(*each, every=profile.every_s, until=end_s)
+            for each in (others, groups, transactions)
+            if each
+        ]
+        for chaos in struck:
+            await chaos
+        if not struck:
+            await simulation.sleep(end_s - simulation.now)
+
+    async def _restored_voters(self) -> bool:
+        """Restore the initial voters. A live quorum must be able to do that (L1).
+
+        Returns False if no node can be elected, as would be the case in Kafka. The trial then
+        has nothing to wait for.
+        """
+        simulation = self._simulation
+        await simulation.until(lambda: all(broker.running for broker in simulation.brokers))
+        # A change of voters may still be in transit, although its fault has ended.
+        await simulation.sleep(ASKED_S)
+        if await restore_voters(simulation, CONVERGE_S):
+            return True
+        brokers = simulation.invariants.model.brokers
+        machines = [brokers[broker.id].quorum.machine for broker in simulation.brokers]
+        if not no_node_can_lead(machines):
+            simulation.violated("L1", f"the voters stay {simulation.cluster.voter_set}")
+        simulation.note("nobody can be elected: who has the latest voters has no vote")
+        return False
+
+    async def _check_core(self) -> None:
+        """Kill one broker, and check that the others converge and accept writes without it."""
+        simulation = self._simulation
+        await simulation.until(lambda: all(broker.running for broker in simulation.brokers))
+        # The first broker may be the only voter.
+        gone = simulation.brokers[simulation.rng.randrange(1, len(simulation.brokers))]
+        core = [broker.id for broker in simulation.brokers if broker is not gone]
+        simulation.note(f"broker {gone.id} stays down; the core is {core}")
+        gone.crash("kill")
+        await simulation.converged(CONVERGE_S, core)
+        for topic, count in self._shape.topics.items():
+            for index in range(count):
+                await self._write(topic, index, core)
+        gone.restart()
+
+    async def _write(self, topic: str, index: int, core: Sequence[int]) -> None:
+        """Write a record with acks=all, if the core has enough in-sync replicas (L5)."""
+        simulation = self._simulation
+        state = simulation.cluster.describe(topic, index)
+        config = self._shape.config["min.insync.replicas"]
+        needed = min(int(config), len(state.replicas))
+        if state.leader is None or len(state.isr & set(core)) < needed:
+            return
+        value = f"core-{topic}-{index}".encode()
+        now_ms = int(simulation.now * 1000)
+        send = self._history.invoke_send("core", topic, index, value, -1, now_ms)
+        until_s = simulation.now + CONVERGE_S
+        while True:
+            try:
+                result = await simulation.cluster.client().produce(topic, index, [value])
+            except KafkaError as error:
+                # The leader may change at this moment, so retry as a client would.
+                if not error.retriable or simulation.now > until_s:
+                    simulation.violated("L5", f"{state} does not take a record: {error}")
+                    return
+                await simulation.sleep(0.1)
+                continue
+            self._history.ok(send, result.base_offset, int(simulation.now * 1000))
+            return
+
+    async def _idle(self) -> None:
+        """Send no requests for a while, and check that the brokers do little work (L9)."""
+        loop = self._simulation.loop
+        before = loop.steps
+        await self._simulation.sleep(IDLE_S)
+        wrong = storm(self._simulation, loop.steps - before, IDLE_S)
+        if wrong is not None:
+            raise Violation("L9", wrong)
+
+    async def _judge(self, upkeep: UpkeepWorkload | None) -> None:
+        """Check the logs, then the history of the clients, then the expiry of old data."""
+        self._simulation.check(no_acked_lost, offsets_monotonic)
+        self._check_history()
+        if upkeep is not None:
+            await self._wait_expired(upkeep)
+
+    def _check_history(self) -> None:
+        simulation, history = self._simulation, self._history
+        for topic, count in self._shape.topics.items():
+            for partition in range(count):
+                found = simulation.cluster.records(topic, partition)
+                pairs = [(record.offset, record.value or b"") for record in found]
+                history.final[topic, partition] = pairs
+        # The other producers retry without sequence numbers, with several requests in flight.
+        idempotent = frozenset(
+            f"p{number}" for number in range(len(self._shape.acks)) if self._idempotent(number)
+        )
+        rules = Rules(
+            duplicates_allowed=True,
+            reorder_allowed=True,
+            idempotent=idempotent,
+        )
+        anomalies = find_anomalies(history, rules)
+        if anomalies and simulation.invariants.model.may_have_lost:
+            anomalies = self._not_permitted(anomalies, rules)
+        if anomalies:
+            first = anomalies[0]
+            place = None if first.place is None else TopicPartition(*first.place)
+            raise Violation(first.name, first.text, Subject(place, first.offset))
+
+    def _not_permitted(self, anomalies: Sequence[Anomaly], rules: Rules) -> list[Anomaly]:
+        """Return the anomalies that no permitted loss in their own partition explains."""
+        model = self._simulation.invariants.model
+        lossy = {
+            partition.name for partition in model.partitions.values() if partition.may_have_lost
+        }
+        always = find_anomalies(self._history, replace(rules, loss_allowed=True))
+        return [
+            each
+            for each in anomalies
+            if each in always
+            or (each.place is not None and f"{each.place[0]}-{each.place[1]}" not in lossy)
+        ]

@@ -1,0 +1,165 @@
+"""A trial as a written test, and the edits that simplify the test."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from inspect import signature
+from typing import Any
+
+from minikafka.selftest.profiles import APPLIED, LEDGER
+from minikafka.selftest.trial import drawn_trial
+from minikafka.selftest.trial_clients import run_clients
+from minikafka.sim.reduction.recorded_faults import Fault
+from minikafka.sim.reduction.shrunk_run import shrunk_text
+from minikafka.sim.reduction.written_test import Edit, WrittenTest
+from minikafka.sim.runner.job import Job, Report
+
+__all__ = ["EDITS", "shrunk_trial", "trial_test"]
+
+_BROKERS_MIN = 3
+
+
+def shrunk_trial(
+    job: Job, failed: Report, *, seconds: float, write_to: str | None = None
+) -> str:
+    """Return the text about the few faults that a failed trial needs.
+
+    Args:
+        job: a job with the options of `run_trial`.
+        seconds: real time for the search.
+        write_to: file for the shrunk run as a test; None to write none.
+    """
+    frame = trial_test(failed.seed, **job.options)
+    return shrunk_text(job, failed, frame, EDITS, seconds=seconds, write_to=write_to)
+
+
+def trial_test(
+    seed: int, *, seconds: float, profile: str = "default", mutate: str | None = None
+) -> WrittenTest:
+    """Return the test with the cluster and the clients of a trial, without faults."""
+    drawn = drawn_trial(seed, profile=profile, mutate=mutate)
+    shape = drawn.shape
+    cluster = {
+        "brokers": shape.brokers,
+        "topics": shape.all_topics,
+        "config": shape.config,
+        "racks": None if shape.racks is None else list(shape.racks),
+        "replication_factor": shape.replication_factor,
+        "mutate": mutate,
+    }
+    clients = {
+        "seconds": seconds,
+        "acks": list(shape.acks),
+        "consumers": drawn.profile.consumers,
+        "gap_s": drawn.profile.gap_s,
+        "rack": None if shape.racks is None else shape.racks[-1],
+        "groups": list(shape.groups),
+        "transactions": shape.transactions,
+        "compacted": shape.compacted,
+        "core": shape.core,
+        "changes_voters": drawn.changes_voters,
+        "patience_s": drawn.patience_s,
+    }
+    return _changed(WrittenTest(seed, {}, ()), cluster, clients)
+
+
+def _changed(
+    test: WrittenTest, cluster: Mapping[str, Any], clients: Mapping[str, Any]
+) -> WrittenTest:
+    """Return the test with other arguments; those with the default value are left out."""
+    defaults = {name: each.default for name, each in signature(run_clients).parameters.items()}
+    defaults.update(acks=[], groups=[])
+    return replace(
+        test,
+        cluster={
+            name: value
+            for name, value in {**test.cluster, **cluster}.items()
+            if value is not None and value != {}
+        },
+        clients={
+            name: value
+            for name, value in {**test.clients, **clients}.items()
+            if value != defaults[name]
+        },
+    )
+
+
+def _clients(**changes: Any) -> Edit:
+    """Return the edit that changes arguments of `run_clients`."""
+    return lambda test: _changed(test, {}, changes)
+
+
+def _without_transactions(test: WrittenTest) -> WrittenTest:
+    topics = {
+        name: count
+        for name, count in test.cluster["topics"].items()
+        if name not in (LEDGER, APPLIED)
+    }
+    return _changed(test, {"topics": topics}, {"transactions": None})
+
+
+def _with_one_group(test: WrittenTest) -> WrittenTest:
+    return _changed(test, {}, {"groups": test.clients.get("groups", [])[-1:]})
+
+
+def _with_consumers(count: int) -> Edit:
+    def edit(test: WrittenTest) -> WrittenTest | None:
+        has_more = test.clients.get("consumers", 0) > count
+        return _changed(test, {}, {"consumers": count}) if has_more else None
+
+    return edit
+
+
+def _with_acks(start: int, end: int) -> Edit:
+    return lambda test: _changed(test, {}, {"acks": test.clients.get("acks", [])[start:end]})
+
+
+def _without_last_broker(test: WrittenTest) -> WrittenTest | None:
+    """Remove the last broker, with the faults that name it."""
+    count = test.cluster["brokers"]
+    if count <= _BROKERS_MIN:
+        return None
+    racks = test.cluster.get("racks")
+    fewer = _changed(
+        test, {"brokers": count - 1, "racks": None if racks is None else racks[:-1]}, {}
+    )
+    return replace(fewer, faults=tuple(each for each in test.faults if not _names(each, count)))
+
+
+def _names(fault: Fault, broker: int) -> bool:
+    return any(
+        f"broker({broker})" in step.place or f"'b{broker}'" in repr(step.args)
+        for step in fault.steps
+    )
+
+
+def _with_one_topic(test: WrittenTest) -> WrittenTest:
+    topics = dict(test.cluster["topics"])
+    topics.pop("events", None)
+    return _changed(test, {"topics": topics}, {})
+
+
+def _with_one_partition(test: WrittenTest) -> WrittenTest:
+    return _changed(test, {"topics": dict.fromkeys(test.cluster["topics"], 1)}, {})
+
+
+EDITS: tuple[Edit, ...] = (
+    _without_transactions,
+    _clients(groups=[], compacted=False),
+    _with_one_group,
+    _clients(compacted=False),
+    _clients(core=False),
+    lambda test: _changed(test, {"racks": None}, {"rack": None}),
+    _with_consumers(0),
+    _with_consumers(1),
+    _with_acks(0, 0),
+    _with_acks(0, 1),
+    _with_acks(1, 2),
+    _without_last_broker,
+    _with_one_topic,
+    _with_one_partition,
+    lambda test: _changed(test, {"replication_factor": None}, {}),
+    _clients(changes_voters=False),
+)
+"""Edits in the order in which they are tried."""

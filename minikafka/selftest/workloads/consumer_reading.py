@@ -1,0 +1,169 @@
+"""The partitions that a trial's own consumer reads, with their positions and leaders."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from random import Random
+
+from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.cluster.fetched_records import consumer_records, whole_batches
+from minikafka.cluster.partition_state import Record
+from minikafka.cluster.remote.remote_cluster import (
+    RemoteCluster,
+    check,
+    parse_bootstrap_servers,
+)
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.fetch import (
+    FetchPartition,
+    FetchPartitionResponse,
+    FetchRequest,
+    FetchResponse,
+    FetchTopic,
+)
+from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.clients.coordinator_link import TIMEOUT_S
+from minikafka.sim.clients.topic_leaders import TopicLeaders
+
+__all__ = ["ConsumerReading"]
+
+WAIT_MS = 700
+BYTES_MAX = 1 << 20
+_VERSION_MAX = 12
+_EARLIEST = -2
+_IDLE_FETCHES = 4
+"""The number of fetches without a record after which a member commits its positions again."""
+
+
+class ConsumerReading:
+    """The positions of one consumer, and its connections. It fetches from one leader at a time.
+
+    Attributes:
+        leaders: the leaders of all topics that the consumer may read.
+        has_to_commit: there are new positions to commit, or no records have come for a while.
+    """
+
+    def __init__(self, bootstrap: str, topics: Iterable[str], draws: Random) -> None:
+        self._cluster = RemoteCluster(parse_bootstrap_servers(bootstrap), TIMEOUT_S)
+        self.leaders = TopicLeaders(self._cluster, topics)
+        self._draws = draws
+        self._positions: dict[TopicPartition, int] = {}
+        self._paused: dict[TopicPartition, None] = {}
+        self._next = 0
+        self._idle = 0
+        self.has_to_commit = False
+
+    async def close(self) -> None:
+        """Close all connections."""
+        await self._cluster.close()
+
+    # --- positions -------------------------------------------------------------------------
+
+    def keep(self, places: Iterable[TopicPartition]) -> None:
+        """Read exactly these partitions, and drop the positions of all others."""
+        kept = tuple(places)
+        self._positions = {each: at for each, at in self._positions.items() if each in kept}
+        self._paused = {}
+
+    def pause(self, places: Iterable[TopicPartition]) -> None:
+        """Stop reading these partitions until `keep`."""
+        self._paused.update(dict.fromkeys(places))
+
+    def without_position(self, places: Iterable[TopicPartition]) -> tuple[TopicPartition, ...]:
+        """Return the partitions that have no position yet."""
+        return tuple(place for place in places if place not in self._positions)
+
+    def begin(self, place: TopicPartition, offset: int) -> None:
+        """Read a partition from an offset on."""
+        self._positions[place] = offset
+
+    def processed(self, place: TopicPartition, records: list[Record]) -> None:
+        """Move the position of a partition past these records."""
+        if records:
+            self._positions[place] = records[-1].offset + 1
+            self.has_to_commit = True
+
+    def positions(self, places: Iterable[TopicPartition]) -> dict[TopicPartition, int]:
+        """Return the positions of these partitions. Leave out partitions without a position."""
+        return {place: self._positions[place] for place in places if place in self._positions}
+
+    def committed(self, taken: bool) -> None:
+        """Store the result of a commit."""
+        self.has_to_commit = not taken
+
+    # --- records ---------------------------------------------------------------------------
+
+    async def fetch(
+        self, reset: Callable[[TopicPartition], None]
+    ) -> dict[TopicPartition, list[Record]]:
+        """Return records from the next leader in turn. This does not move the positions.
+
+        Args:
+            reset: called with a partition whose position is out of range and is reset.
+
+        Raises:
+            ConnectionLost: the leader does not answer.
+            KafkaError: the broker is no longer leader, or there is no leader.
+        """
+        leaders: dict[int, list[TopicPartition]] = {}
+        for place in self._positions:
+            if place not in self._paused:
+                leaders.setdefault(self.leaders.leader(place), []).append(place)
+        if not leaders:
+            return {}
+        self._next += 1
+        leader = sorted(leaders)[self._next % len(leaders)]
+        found: dict[TopicPartition, list[Record]] = {}
+        for topic, result in await self._ask(leader, leaders[leader], shared=len(leaders) > 1):
+            place = TopicPartition(topic, result.index)
+            if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
+                await self._reset_to_earliest(leader, place, reset)
+                continue
+            check(result.error_code)
+            position = self._positions.get(place, 0)
+            found[place] = [
+                record
+                for batch in whole_batches(result.records)
+                for record in consumer_records(place, batch, position)
+            ]
+        self._idle = 0 if any(found.values()) else self._idle + 1
+        if self._idle and self._idle % _IDLE_FETCHES == 0:
+            self.has_to_commit = True
+        return found
+
+    async def _ask(
+        self, leader: int, places: list[TopicPartition], *, shared: bool
+    ) -> list[tuple[str, FetchPartitionResponse]]:
+        wanted: dict[str, list[FetchPartition]] = {}
+        for topic, number in places:
+            position = self._positions[TopicPartition(topic, number)]
+            each = FetchPartition(number, fetch_offset=position, max_bytes=BYTES_MAX)
+            wanted.setdefault(topic, []).append(each)
+        request = FetchRequest(
+            max_wait_ms=WAIT_MS if shared else 2 * WAIT_MS,
+            min_bytes=1,
+            max_bytes=BYTES_MAX,
+            topics=[FetchTopic(topic, None, parts) for topic, parts in wanted.items()],
+        )
+        try:
+            connection = await self._cluster.connection(leader)
+            version = connection.version(ApiKey.FETCH, _VERSION_MAX)
+            answer: FetchResponse = await connection.request(ApiKey.FETCH, version, request)
+        except ConnectionLost:
+            await self._cluster.forget(leader)
+            raise
+        check(answer.error_code)
+        return [
+            (topic.name or "", each) for topic in answer.topics for each in topic.partitions
+        ]
+
+    async def _reset_to_earliest(
+        self, leader: int, place: TopicPartition, reset: Callable[[TopicPartition], None]
+    ) -> None:
+        earliest = await self._cluster.list_offsets(
+            place.topic, leader, [place.partition], _EARLIEST, 0
+        )
+        if place in self._positions:
+            self._positions[place] = earliest[place.partition]
+            reset(place)

@@ -1,0 +1,435 @@
+"""Consumer groups of a trial, with unmodified aiokafka members.
+
+Each member runs on its own host, which faults may kill or pause. Members leave and come back
+after a while. A record counts as processed when it is read, and groups that commit manually
+commit after that. So such a group may read an acknowledged record twice, but must not skip one.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from random import Random
+from typing import TYPE_CHECKING, Any
+
+from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
+from minikafka.core.base.errors import KafkaError as MinikafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.state.classic_group import ClassicGroup, GroupState
+from minikafka.selftest.faults.group import MEMBER_HOST
+from minikafka.selftest.profiles import GroupPlan
+from minikafka.selftest.workloads.member_views import MemberViews
+from minikafka.selftest.workloads.own_member import (
+    OwnMember,
+    unmet_consumers,
+    unmet_shares,
+    unmet_streams,
+)
+from minikafka.sim.engine.sim_errors import SimError
+from minikafka.sim.rules.offset_rules import assigned_partitions
+from minikafka.sim.rules.subjects import Problem, Subject
+
+if TYPE_CHECKING:
+    from minikafka.broker.broker import Broker
+    from minikafka.sim.engine.hosts import Host
+    from minikafka.sim.simulation import Simulation
+
+__all__ = ["GroupWorkload"]
+
+_DAY_MS = 86_400_000
+REQUEST_TIMEOUT_MS = 8_000
+METADATA_AGE_MS = 5_000
+"""aiokafka 0.14 requests start offsets from a former leader until its metadata is this old."""
+RETRY_S = 0.5
+STOP_S = 10.0
+"""How long a member may take to leave."""
+IDLE_POLLS = 2
+"""The number of polls without a record after which a member commits its positions again."""
+LEAVES = 0.01
+"""The probability that a member leaves after a poll."""
+
+
+class GroupWorkload:
+    """Some consumer groups for all topics of a trial.
+
+    Args:
+        topics: topics with their numbers of partitions.
+        end_s: virtual time, in seconds of the run, after which no member leaves.
+
+    Attributes:
+        processed: the records that each group has read, as (topic, partition, value).
+    """
+
+    def __init__(
+        self,
+        simulation: Simulation,
+        topics: Mapping[str, int],
+        plans: tuple[GroupPlan, ...],
+        end_s: float,
+    ) -> None:
+        self._simulation = simulation
+        self._places = [TopicPartition(name, p) for name, n in topics.items() for p in range(n)]
+        self._plans = plans
+        self._end_s = end_s
+        self._tasks: list[asyncio.Task[Any]] = []
+        self._owners: dict[tuple[int, str, int, TopicPartition], str] = {}
+        self._views: dict[str, MemberViews] = {}
+        self.processed: dict[str, dict[tuple[str, int, bytes], None]] = {
+            plan.name: {} for plan in plans
+        }
+
+    def start(self) -> None:
+        """Start every member."""
+        self._simulation.invariants.model.groups.busy = bool(self._plans)
+        for plan in self._plans:
+            for number in range(plan.members):
+                name = f"{MEMBER_HOST}{plan.name}-{number}"
+                member = self._member(plan, name)
+                self._tasks.append(self._simulation.host(name).start(member.live))
+
+    def _member(self, plan: GroupPlan, name: str) -> _Member | OwnMember:
+        if plan.protocol == "classic":
+            return _Member(self, plan, name)
+        views = self._views.setdefault(plan.name, MemberViews(self._simulation, plan.name))
+        return OwnMember(self, plan, views, name)
+
+    def stop(self) -> None:
+        """Stop every member."""
+        self._simulation.invariants.model.groups.busy = False
+        for plan in self._plans:
+            for number in range(plan.members):
+                host = self._simulation.host(f"{MEMBER_HOST}{plan.name}-{number}")
+                host.program = None
+                host.crash()
+
+    # --- interface for members -------------------------------------------------------------
+
+    @property
+    def simulation(self) -> Simulation:
+        """The run."""
+        return self._simulation
+
+    @property
+    def topics(self) -> list[str]:
+        """The topics that every member subscribes to."""
+        return list(dict.fromkeys(place.topic for place in self._places))
+
+    @property
+    def ending(self) -> bool:
+        """True if members only process the remaining records."""
+        return self._simulation.now >= self._end_s
+
+    def read(self, group: str, partition: Any, records: list[Any]) -> None:
+        """Store records that a group has processed."""
+        self._simulation.operations += 1
+        processed = self.processed[group]
+        for record in records:
+            processed[partition.topic, partition.partition, bytes(record.value)] = None
+
+    def owns(self, group: str, generation: int, member: str, partitions: Any) -> None:
+        """Store a member's partitions. No other member of the generation may own them (G2).
+
+        After a permitted loss of its records, a group starts again with generation 1.
+        """
+        losses = self._losses()
+        for each in sorted(partitions):
+            place = TopicPartition(each.topic, each.partition)
+            owner = self._owners.setdefault((losses, group, generation, place), member)
+            if owner != member:
+                self._simulation.violated(
+                    "G2",
+                    (
+                        f"{owner} and {member} of group {group} both own {place} in generation "
+                        f"{generation}"
+                    ),
+                    Subject(place, group=group),
+                )
+
+    def _losses(self) -> int:
+        """Count the permitted losses and unclean elections in `__consumer_offsets`."""
+        model = self._simulation.invariants.model
+        topic = None if model.image is None else model.image.topics.get(OFFSETS_TOPIC)
+        return sum(
+            partition.permitted_losses + partition.unclean_count
+            for (topic_id, _), partition in model.partitions.items()
+            if topic is not None and topic_id == topic.topic_id
+        )
+
+    # --- checks ----------------------------------------------------------------------------
+
+    async def settled(self, timeout: float) -> None:
+        """Wait until every group is stable and has committed the end of all partitions.
+
+        Raises:
+            Violation: L7, or L10 for a share group, after `timeout` virtual seconds.
+        """
+        try:
+            await self._simulation.until(lambda: self.unmet() is None, timeout)
+        except TimeoutError:
+            late = next((plan for plan in self._plans if self._unmet(plan)), None)
+            rule = "L10" if late is not None and late.protocol == "share" else "L7"
+            missing = None if late is None else self._unmet(late)
+            subject = Subject(group=None if late is None else late.name)
+            if isinstance(missing, Problem):
+                subject = missing.subject
+            text = f"{self.unmet() or 'met at last'}, after {timeout:g} s of waiting"
+            self._simulation.violated(rule, text, subject)
+            raise
+
+    def unmet(self) -> str | None:
+        """Return the first group that has not converged, with the reason, or None."""
+        for plan in self._plans:
+            missing = self._unmet(plan)
+            if missing is not None:
+                return f"group {plan.name}: {missing}"
+        return None
+
+    def _unmet(self, plan: GroupPlan) -> str | None:
+        coordinator = self._coordinator(plan.name)
+        if coordinator is None or coordinator.loading:
+            return "no coordinator"
+        if self._waits_for_the_clock(plan.name):
+            return None
+        if plan.protocol == "consumer":
+            missing = unmet_consumers(coordinator.coordinator, plan, self._places)
+            return missing or self._lag(coordinator, plan.name)
+        if plan.protocol == "streams":
+            missing = unmet_streams(coordinator.coordinator, plan)
+            return missing or self._lag(coordinator, plan.name)
+        if plan.protocol == "share":
+            model = self._simulation.invariants.model
+            return unmet_shares(coordinator.coordinator, plan, model, self._places)
+        group = coordinator.coordinator.group(plan.name)
+        if group is None or group.state is not GroupState.STABLE:
+            return "unknown" if group is None else group.state.value
+        if len(group.members) != plan.members:
+            return f"it has the members {list(group.members)}, not {plan.members}"
+        return self._not_shared(group) or self._lag(coordinator, plan.name)
+
+    def _waits_for_the_clock(self, group_id: str) -> bool:
+        """Return True if a group needs an assignment, and its last one is dated after the trial.
+
+        A coordinator whose clock was ahead has stored that time. As in Kafka, the assignment
+        interval counts from it.
+        """
+        coordinator = self._coordinator(group_id)
+        if coordinator is None:
+            return False
+        table = coordinator.coordinator.table
+        group = (
+            table.consumers.get(group_id)
+            or table.shares.get(group_id)
+            or table.streams.get(group_id)
+        )
+        if group is None or group.assignment_epoch >= group.epoch:
+            return False
+        return group.assigned_at_ms > self._simulation.loop.wall_ns() // 1_000_000 + _DAY_MS
+
+    def _not_shared(self, group: ClassicGroup) -> str | None:
+        owned = [
+            each
+            for member in group.members.values()
+            for each in assigned_partitions(member.assignment)
+        ]
+        if sorted(owned) == sorted(tuple(place) for place in self._places):
+            return None
+        return f"of {len(self._places)} partitions only these are assigned: {sorted(owned)}"
+
+    def _lag(self, coordinator: GroupCoordinatorRunner, group_id: str) -> str | None:
+        committed = coordinator.coordinator.committed(group_id)
+        for place in self._places:
+            found = self._broker_of(place)
+            partition = None if found is None else found.replicas.partition(place)
+            if partition is None:
+                return f"{place} has no leader"
+            end, value = partition.log.high_watermark, committed.get(place)
+            if end and (value is None or value.offset != end):
+                return f"{place} ends at {end}, but the committed offset is {value}"
+        return None
+
+    def _coordinator(self, group_id: str) -> GroupCoordinatorRunner | None:
+        image = self._simulation.invariants.model.image
+        if image is None or OFFSETS_TOPIC not in image.topics:
+            return None
+        for broker in self._simulation.invariants.model.brokers.values():
+            index = broker.groups.partition_for(group_id)
+            leader = self._broker_of(TopicPartition(OFFSETS_TOPIC, index))
+            if leader is broker:
+                try:
+                    return broker.groups.of(group_id)
+                except MinikafkaError:
+                    return None
+        return None
+
+    def _broker_of(self, place: TopicPartition) -> Broker | None:
+        model = self._simulation.invariants.model
+        state = None if model.image is None else model.image.partition(place)
+        return None if state is None else model.brokers.get(state.leader)
+
+    def skipped(self) -> str | None:
+        """Return a problem if a group that commits manually has skipped a record, or None.
+
+        Only records that were acknowledged with acks=all count.
+        """
+        model = self._simulation.invariants.model
+        image = model.image
+        assert image is not None
+        for plan in self._plans:
+            if not plan.by_hand or self._waits_for_the_clock(plan.name):
+                continue
+            processed = self.processed[plan.name]
+            for topic in self.topics:
+                topic_id = image.topics[topic].topic_id
+                for record in self._simulation.acked(topic):
+                    partition = model.find(topic_id, record.partition)
+                    if partition is None or partition.may_have_lost:
+                        continue
+                    if (topic, record.partition, record.value) not in processed:
+                        text = f"group {plan.name} has skipped a record of {topic}: {record}"
+                        place = TopicPartition(topic, record.partition)
+                        return Problem(text, place, record.offset, group=plan.name)
+        return None
+
+
+class _Member:
+    """One aiokafka member, across all restarts of its process."""
+
+    def __init__(self, groups: GroupWorkload, plan: GroupPlan, name: str) -> None:
+        self._groups = groups
+        self._plan = plan
+        self._name = name
+        self._lives = 0
+        self._commits = 0
+
+    async def live(self) -> None:
+        """Read and commit until cancelled. An unexpected error ends the run."""
+        try:
+            await self._live()
+        except Exception as error:  # noqa: BLE001 - the run ends with it
+            # No task awaits a host's program, so the group would lose a member silently.
+            ended = SimError(f"{self._name} has ended: {error!r}")
+            ended.__cause__ = error
+            self._groups.simulation.loop.fail(ended)
+
+    async def _live(self) -> None:
+        """Read and commit in a loop, with a new consumer after each error or leave."""
+        from aiokafka.errors import KafkaError
+
+        self._lives += 1
+        seed = self._groups.simulation.seed
+        draws = Random(f"{seed}:{self._name}:{self._lives}")  # noqa: S311 - reproducible
+        while True:
+            consumer = self._consumer(draws)
+            try:
+                await consumer.start()
+                await self._work(consumer, draws)
+            except (KafkaError, OSError, KeyError):
+                # aiokafka 0.14 raises KeyError if a request times out on a closed connection.
+                await asyncio.sleep(RETRY_S)
+            await self._leave(consumer)
+            await asyncio.sleep(draws.uniform(0.0, 4.0))
+
+    async def _leave(self, consumer: Any) -> None:
+        """Close a consumer. Restart the process if closing fails or times out.
+
+        aiokafka 0.14 retries its last commit without end if it has lost its coordinator,
+        because a closing consumer does not look for a new one. `stop` also raises the
+        CancelledError of a fetcher that is waiting to retry, and any error that ended the
+        fetcher or the coordination task. `stop` then leaves the remaining parts of the consumer
+        open.
+        """
+        from aiokafka.errors import KafkaError
+
+        try:
+            async with asyncio.timeout(STOP_S):
+                await consumer.stop()
+        except (TimeoutError, asyncio.CancelledError, KafkaError, KeyError):
+            self._groups.simulation.note(f"{self._name} does not close")
+            loop, host = self._groups.simulation.loop, self._groups.simulation.host(self._name)
+            loop.at_ns(loop.now_ns, lambda: _end(host))
+            await asyncio.sleep(STOP_S)
+
+    def _consumer(self, draws: Random) -> Any:
+        from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener
+
+        groups, plan, name = self._groups, self._plan, self._name
+
+        class Listener(ConsumerRebalanceListener):  # type: ignore[misc]
+            async def on_partitions_revoked(self, revoked: Any) -> None:
+                """Do nothing: the member keeps no state for its partitions."""
+
+            async def on_partitions_assigned(self, assigned: Any) -> None:
+                generation = consumer._coordinator.generation
+                groups.owns(plan.name, generation, name, assigned)
+
+        consumer = AIOKafkaConsumer(
+            bootstrap_servers=groups.simulation.bootstrap,
+            client_id=name,
+            group_id=plan.name,
+            group_instance_id=name if plan.static else None,
+            partition_assignment_strategy=(_assignor(plan.assignor),),
+            enable_auto_commit=not plan.by_hand,
+            auto_commit_interval_ms=2_000,
+            auto_offset_reset="earliest",
+            session_timeout_ms=6_000,
+            rebalance_timeout_ms=plan.rebalance_ms,
+            heartbeat_interval_ms=draws.choice((1_000, 2_000)),
+            fetch_max_wait_ms=3_000,
+            request_timeout_ms=REQUEST_TIMEOUT_MS,
+            metadata_max_age_ms=METADATA_AGE_MS,
+        )
+        consumer.subscribe(groups.topics, listener=Listener())
+        return consumer
+
+    async def _work(self, consumer: Any, draws: Random) -> None:
+        """Process records until the member leaves."""
+        idle = 0
+        while self._groups.ending or draws.random() >= LEAVES:
+            found = await consumer.getmany(timeout_ms=1_500, max_records=50)
+            for partition, records in found.items():
+                self._groups.read(self._plan.name, partition, records)
+            if consumer._fetcher.error_future.done():
+                # A KeyError as in `_live` ends the fetcher, and aiokafka 0.14 hides that.
+                self._groups.simulation.note(f"{self._name} does not fetch any more")
+                return
+            idle = 0 if found else idle + 1
+            if self._plan.by_hand and (found or idle % IDLE_POLLS == 0):
+                await self._commit(consumer, found)
+
+    async def _commit(self, consumer: Any, found: Mapping[Any, list[Any]]) -> None:
+        """Commit the offsets after these records, or the current positions without records."""
+        from aiokafka.errors import CommitFailedError, IllegalStateError
+        from aiokafka.structs import OffsetAndMetadata
+
+        self._commits += 1
+        metadata = f"{self._name}:{self._lives}:{self._commits}"
+        offsets = {
+            partition: OffsetAndMetadata(records[-1].offset + 1, metadata)
+            for partition, records in found.items()
+        }
+        try:
+            await consumer.commit(offsets or None)
+        except (CommitFailedError, IllegalStateError):
+            return  # the group has rebalanced without this member; the records are read again
+
+
+def _end(host: Host) -> None:
+    """End a member's process, and start the next."""
+    if host.up and host.program is not None:
+        host.crash()
+        host.restart()
+
+
+def _assignor(name: str) -> Any:
+    """Return a new subclass of an assignor, because the sticky one keeps state in its class."""
+    from aiokafka.coordinator.assignors.range import RangePartitionAssignor
+    from aiokafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor
+    from aiokafka.coordinator.assignors.sticky.sticky_assignor import StickyPartitionAssignor
+
+    known = {
+        "range": RangePartitionAssignor,
+        "roundrobin": RoundRobinPartitionAssignor,
+        "sticky": StickyPartitionAssignor,
+    }
+    return type(name, (known[name],), {})

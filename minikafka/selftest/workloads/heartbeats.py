@@ -1,0 +1,108 @@
+"""Heartbeats of a trial's own group members: when to send them, and how to handle errors.
+
+Counterpart: AbstractHeartbeatRequestManager of the Java client. KIP-848, KIP-932.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from random import Random
+from typing import Any
+
+from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, Backoff, CoordinatorLink
+
+__all__ = ["Heartbeats", "over"]
+
+_GONE = (
+    ErrorCode.FENCED_MEMBER_EPOCH,
+    ErrorCode.UNKNOWN_MEMBER_ID,
+    ErrorCode.GROUP_ID_NOT_FOUND,
+)
+
+
+class Heartbeats:
+    """Sends heartbeats until the membership ends.
+
+    Args:
+        shape: returns the fields of the request; with True all fields, as after an error.
+        on_response: called with each successful response.
+        gone: called if the member is fenced, or the member or its group is unknown.
+        refused: called with the error code of each failed heartbeat, before any other handling.
+    """
+
+    def __init__(
+        self,
+        link: CoordinatorLink,
+        key: ApiKey,
+        draws: Random,
+        *,
+        shape: Callable[[bool], Shape],
+        on_response: Callable[[Any], None],
+        gone: Callable[[], None],
+        refused: Callable[[ErrorCode], None] | None = None,
+    ) -> None:
+        self._link = link
+        self._key = key
+        self._draws = draws
+        self._shape = shape
+        self._on_response = on_response
+        self._gone = gone
+        self._refused = refused
+        self._due = asyncio.Event()
+
+    def hurry(self) -> None:
+        """Send the next heartbeat at once."""
+        self._due.set()
+
+    async def run(self) -> None:
+        """Send heartbeats until another member has taken over the instance id."""
+        backoff = Backoff(self._draws)
+        sends_all_fields = True
+        while True:
+            self._due.clear()
+            try:
+                answer = await self._link.ask(self._key, self._shape(sends_all_fields))
+                code = ErrorCode(answer.error_code)
+            except (ConnectionLost, KafkaError):
+                code = ErrorCode.COORDINATOR_NOT_AVAILABLE
+            if code is ErrorCode.NONE:
+                sends_all_fields = False
+                backoff.over()
+                self._on_response(answer)
+                await self._until_due(answer.heartbeat_interval.total_seconds())
+                continue
+            if self._refused is not None:
+                self._refused(code)
+            if code is ErrorCode.FENCED_INSTANCE_ID:
+                return
+            sends_all_fields = True
+            if code in _GONE:
+                self._gone()
+            elif code in LOOK_ELSEWHERE:
+                await self._link.forget()
+            await backoff.wait()
+
+    async def _until_due(self, interval_s: float) -> None:
+        try:
+            async with asyncio.timeout(interval_s):
+                await self._due.wait()
+        except TimeoutError:
+            return
+
+
+async def over(beating: asyncio.Task[None]) -> bool:
+    """Wait for the end of cancelled heartbeats; return True if they had ended before.
+
+    Raises:
+        Exception: the error that ended them.
+    """
+    try:
+        await beating
+    except asyncio.CancelledError:
+        return False
+    return True

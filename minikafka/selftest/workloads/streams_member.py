@@ -1,0 +1,293 @@
+"""A member of a streams group (KIP-1071): one thread of a Kafka Streams application.
+
+The application counts words. It reads the topics of the trial, and has a repartition topic and a
+changelog topic, which the coordinator creates. The member reads and commits like a member of the
+consumer protocol, but gets tasks instead of partitions. It writes nothing, so both internal topics
+stay empty. Some members have an older or a newer release of the application, and so another
+topology epoch.
+Counterpart: StreamsMembershipManager, StreamsGroupHeartbeatRequestManager of the Java client.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any
+
+from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
+from minikafka.core.groups.records.streams_group_records import (
+    TargetTasks,
+    TaskId,
+    by_subtopology,
+)
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.workloads.consumer_member import ConsumerProtocolClient
+from minikafka.sim.engine.sim_errors import SimError
+
+if TYPE_CHECKING:
+    from random import Random
+
+    from minikafka.selftest.profiles import GroupPlan
+    from minikafka.selftest.workloads.consumer_member import MemberContext
+    from minikafka.selftest.workloads.member_views import MemberViews
+
+__all__ = ["StreamsGroupClient"]
+
+_READING, _COUNTING = "0", "1"
+"""The subtopologies: before and after the repartition topic."""
+_WORDS = 4
+"""Number of partitions of the repartition topic."""
+_KINDS = ("active", "standby", "warmup")
+_THREADS = 2
+"""Number of threads of a process."""
+_RELEASES = (1, 1, 1, 1, 0, 2)
+"""Topology epochs from which a member draws."""
+_REPORTS = 0.2
+"""The probability that a heartbeat reports the offsets of tasks."""
+_STATE_MAX = 10_000
+_DESCRIBES = 0.05
+"""The probability that a member describes its group before it reads."""
+_DIFFERS_MAX = 2
+"""The number of consecutive descriptions with different tasks after which a member rejoins."""
+
+_UNCHANGED: Shape = dict.fromkeys(
+    (
+        "topology",
+        "active_tasks",
+        "standby_tasks",
+        "warmup_tasks",
+        "process_id",
+        "user_endpoint",
+        "client_tags",
+        "task_offsets",
+        "task_end_offsets",
+    )
+)
+_SURVIVED = (
+    ErrorCode.NOT_COORDINATOR,
+    ErrorCode.COORDINATOR_NOT_AVAILABLE,
+    ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+    ErrorCode.FENCED_MEMBER_EPOCH,
+    ErrorCode.UNKNOWN_MEMBER_ID,
+)
+"""The errors after which the Java client continues."""
+_REPLACED = (ErrorCode.FENCED_INSTANCE_ID, ErrorCode.UNRELEASED_INSTANCE_ID)
+
+
+class StreamsGroupClient(ConsumerProtocolClient):
+    """One thread of an application, from joining to leaving."""
+
+    _HEARTBEAT = ApiKey.STREAMS_GROUP_HEARTBEAT
+
+    def __init__(
+        self,
+        groups: MemberContext,
+        plan: GroupPlan,
+        views: MemberViews,
+        name: str,
+        draws: Random,
+    ) -> None:
+        self._repartition_topic = f"{plan.name}-words-repartition"
+        self._changelog_topic = f"{plan.name}-words-changelog"
+        super().__init__(groups, plan, views, name, draws)
+        self._release = draws.choice(_RELEASES)
+        self._endpoint_epoch = -1
+        self._goal: TargetTasks | None = None
+        self._tasks = TargetTasks()
+        self._differs = 0
+
+    def _read_topics(self) -> list[str]:
+        return [*self._groups.topics, self._repartition_topic]
+
+    async def _prepare(self) -> None:
+        """Do not wait: the coordinator creates the internal topics on the first heartbeat."""
+
+    # --- heartbeats ------------------------------------------------------------------------
+
+    def _shape(self, sends_all_fields: bool) -> dict[str, object]:
+        shape: dict[str, object] = {
+            "group_id": self._plan.name,
+            "member_id": self._member_id,
+            "member_epoch": self._epoch,
+            "endpoint_information_epoch": self._endpoint_epoch,
+            "instance_id": self._name if self._plan.static else None,
+            "rebalance_timeout": -1,
+            **_UNCHANGED,
+        }
+        if self._epoch == JOIN_EPOCH:
+            shape |= self._application()
+        elif self._draws.random() < _REPORTS:
+            shape |= self._offsets()
+        if sends_all_fields or self._sends_owned or self._epoch == JOIN_EPOCH:
+            shape |= _shown(self._tasks)
+        self._sends_owned = False
+        return shape
+
+    def _application(self) -> Shape:
+        """Return the fields that only the first heartbeat contains."""
+        process = int(self._name.rpartition("-")[2]) // _THREADS
+        nothing: Shape = {
+            "source_topics": [],
+            "source_topic_regex": [],
+            "state_changelog_topics": [],
+            "repartition_sink_topics": [],
+            "repartition_source_topics": [],
+            "copartition_groups": [],
+        }
+        subtopologies = [
+            {
+                **nothing,
+                "subtopology_id": _READING,
+                "source_topics": sorted(self._groups.topics),
+                "repartition_sink_topics": [self._repartition_topic],
+            },
+            {
+                **nothing,
+                "subtopology_id": _COUNTING,
+                "state_changelog_topics": [_internal(self._changelog_topic)],
+                "repartition_source_topics": [_internal(self._repartition_topic, _WORDS)],
+            },
+        ]
+        return {
+            "rebalance_timeout": self._plan.rebalance_ms,
+            "topology": {"epoch": self._release, "subtopologies": subtopologies},
+            "process_id": f"{self._plan.name}-{process}",
+            "user_endpoint": {"host": self._name, "port": 7_000 + process},
+            "client_tags": [],
+        }
+
+    def _offsets(self) -> Shape:
+        """Return random offsets that report how much state the member has for its tasks."""
+        tasks = sorted(
+            task
+            for task in self._tasks.active | self._tasks.standby
+            if task.subtopology_id == _COUNTING
+        )
+        found = [
+            {**task._asdict(), "offset": self._draws.randrange(_STATE_MAX)} for task in tasks
+        ]
+        return {
+            "task_offsets": found,
+            "task_end_offsets": [{**each, "offset": _STATE_MAX} for each in found],
+        }
+
+    def _on_response(self, answer: Any) -> None:
+        self._epoch = answer.member_epoch
+        self._endpoint_epoch = answer.endpoint_information_epoch
+        if answer.active_tasks is not None:
+            self._goal = TargetTasks(
+                *(_tasks(getattr(answer, f"{kind}_tasks")) for kind in _KINDS)
+            )
+
+    def _refused(self, code: ErrorCode) -> None:
+        """Fall back to the application's previous release if the group rejects this one.
+
+        Raises:
+            SimError: the Java client would stop the application.
+        """
+        joins = self._epoch == JOIN_EPOCH
+        if code is ErrorCode.INVALID_REQUEST and joins and self._release:
+            self._release -= 1
+        elif code in _SURVIVED or (self._plan.static and code in _REPLACED):
+            return
+        elif not self._groups.simulation.invariants.model.may_have_lost_group(self._plan.name):
+            raise SimError(f"{self._name} receives the error {code.name}, which is fatal")
+
+    def _give_up_all(self) -> None:
+        super()._give_up_all()
+        self._goal = None
+        self._tasks = TargetTasks()
+        self._differs = 0
+
+    async def _leave(self) -> None:
+        """Leave the group.
+
+        Like the Java client, a static member may instead leave temporarily or send nothing.
+        """
+        epochs = (
+            (LEAVE_EPOCH, LEAVE_STATIC_EPOCH, None) if self._plan.static else (LEAVE_EPOCH,)
+        )
+        epoch = self._draws.choice(epochs)
+        if epoch is None or self._epoch == JOIN_EPOCH:
+            return
+        self._sends_owned = False
+        try:
+            await self._link.ask(self._HEARTBEAT, {**self._shape(False), "member_epoch": epoch})
+        except (ConnectionLost, KafkaError):
+            return
+
+    async def _read(self) -> None:
+        """Read records; sometimes compare the tasks with the description of the group."""
+        if self._draws.random() < _DESCRIBES:
+            await self._compare()
+        await super()._read()
+
+    async def _compare(self) -> None:
+        """Join again if the coordinator has assigned other tasks for a while.
+
+        As in Kafka, the coordinator does not repeat an assignment whose response was lost.
+        """
+        shape = {"group_ids": [self._plan.name], "include_authorized_operations": False}
+        answer = await self._link.ask(ApiKey.STREAMS_GROUP_DESCRIBE, shape)
+        assigned = [
+            _tasks(each.assignment.active_tasks)
+            for each in answer.groups[0].members
+            if each.member_id == self._member_id and each.member_epoch == self._epoch
+        ]
+        self._differs = self._differs + 1 if assigned not in ([], [self._tasks.active]) else 0
+        if self._differs >= _DIFFERS_MAX:
+            self._give_up_all()
+            self._heartbeats.hurry()
+
+    # --- tasks -----------------------------------------------------------------------------
+
+    async def _reconcile(self) -> None:
+        """Commit and give up the revoked tasks, then take the tasks of the last response."""
+        goal, lives = self._goal, self._lives
+        if goal is None or goal == self._tasks:
+            return
+        self._target = self._places(goal.active)
+        await super()._reconcile()
+        if lives == self._lives:
+            self._tasks = goal
+            self._sends_owned = True
+            self._heartbeats.hurry()
+
+    def _places(self, tasks: Iterable[TaskId]) -> tuple[TopicPartition, ...]:
+        """Return the partitions that active tasks read."""
+        leaders = self._reading.leaders
+        sources = {_READING: self._groups.topics, _COUNTING: [self._repartition_topic]}
+        return tuple(
+            TopicPartition(topic, task.partition)
+            for task in sorted(tasks)
+            for topic in sources[task.subtopology_id]
+            if task.partition < leaders.partition_count(topic)
+        )
+
+
+def _internal(name: str, partitions: int = 0) -> Shape:
+    return {
+        "name": name,
+        "partitions": partitions,
+        "replication_factor": 0,
+        "topic_configs": [],
+    }
+
+
+def _tasks(shapes: Iterable[Any]) -> frozenset[TaskId]:
+    return frozenset(
+        TaskId(each.subtopology_id, number) for each in shapes for number in each.partitions
+    )
+
+
+def _shown(tasks: TargetTasks) -> Shape:
+    return {
+        f"{kind}_tasks": [
+            {"subtopology_id": subtopology_id, "partitions": list(numbers)}
+            for subtopology_id, numbers in by_subtopology(getattr(tasks, kind)).items()
+        ]
+        for kind in _KINDS
+    }

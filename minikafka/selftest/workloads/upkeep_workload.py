@@ -1,0 +1,170 @@
+"""Clients of a trial whose data expires, to test retention, compaction and expiry.
+
+They write to topics of their own with short retention times, leave a group, keep a transaction
+open for long, and delete records while a topic is compacted.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from random import Random
+from typing import TYPE_CHECKING, Any
+
+from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.transactions.metadata import V2
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.clients.own_producer import OwnProducer
+
+if TYPE_CHECKING:
+    from minikafka.sim.simulation import Simulation
+
+__all__ = ["UPKEEP_TOPICS", "UpkeepWorkload"]
+
+AGED, SIZED, STATES, LONG = "aged", "sized", "states", "long"
+_SMALL: dict[str, ConfigInput] = {"internal.segment.bytes": 500}
+UPKEEP_TOPICS: dict[str, dict[str, ConfigInput]] = {
+    AGED: {"retention.ms": 4_000, "segment.ms": 1_500},
+    SIZED: {**_SMALL, "retention.bytes": 1_500},
+    # DeleteRecords needs the policy `delete`.
+    STATES: {
+        **_SMALL,
+        "cleanup.policy": "compact,delete",
+        "retention.ms": -1,
+        "min.cleanable.dirty.ratio": 0.01,
+    },
+    LONG: {},
+}
+"""The topics of these clients, with their configs."""
+_GROUP = "leavers"
+_KEYS = 20
+_DELETED_MAX = 4
+_ALL = 0.2
+"""The probability that a DeleteRecords request deletes all records."""
+_HOST = "upkeep"
+_AGAIN_S = 1.0
+
+
+class UpkeepWorkload:
+    """The clients of a trial that write data for retention, compaction and expiry.
+
+    Args:
+        end_s: virtual time, in seconds of the run, after which they write nothing new.
+    """
+
+    def __init__(self, simulation: Simulation, end_s: float) -> None:
+        self._simulation = simulation
+        self._end_s = end_s
+        self._draws = Random(f"{simulation.seed}:upkeep")  # noqa: S311 - reproducible
+        self._tasks: list[asyncio.Task[None]] = []
+
+    async def start(self) -> None:
+        """Create the topics and start every client."""
+        for name, config in UPKEEP_TOPICS.items():
+            await self._simulation.cluster.create_topic(name, config=config)
+        host = self._simulation.host(_HOST)
+        for client in (
+            self._repeated(self._write),
+            self._repeated(self._delete),
+            self._repeated(lambda: self._transact("upkeep-often", 0.5, 2.0)),
+            self._repeated(lambda: self._transact("upkeep-long", 8.0, 14.0)),
+            self._consume(),
+        ):
+            self._tasks.append(host.spawn(client, name=_HOST))
+
+    async def finish(self) -> None:
+        """Wait until every client has ended."""
+        for task in self._tasks:
+            await task
+
+    @property
+    def _ending(self) -> bool:
+        return self._simulation.now >= self._end_s
+
+    async def _repeated(self, step: Callable[[], Awaitable[None]]) -> None:
+        """Repeat a step until `end_s`, also after failed requests."""
+        while not self._ending:
+            try:
+                await step()
+            except (KafkaError, ConnectionLost, TimeoutError) as error:
+                self._simulation.note(f"{_HOST} tries again: {error!r}")
+                await asyncio.sleep(_AGAIN_S)
+
+    async def _write(self) -> None:
+        """Write some records to the topics with short retention and to the compacted topic."""
+        draws, client = self._draws, self._simulation.cluster.client()
+        await asyncio.sleep(draws.uniform(0.1, 0.6))
+        for topic in (AGED, SIZED):
+            await client.produce(topic, 0, [b"x" * draws.randint(20, 120)], timeout_ms=2_000)
+        states = [
+            (b"key-%d" % draws.randrange(_KEYS), None if draws.random() < 0.2 else b"v" * 40)
+            for _ in range(draws.randint(1, 4))
+        ]
+        await client.produce(STATES, 0, states, timeout_ms=2_000)
+
+    async def _delete(self) -> None:
+        """Delete the first records of the compacted topic, as an administrator may do."""
+        await asyncio.sleep(self._draws.uniform(0.05, 0.6))
+        cluster = self._simulation.cluster
+        state = cluster.describe(STATES, 0)
+        leader = state.leader
+        if leader is None or leader not in state.replica_states:
+            return
+        replica = state.replica_states[leader]
+        offset = replica.log_start_offset + self._draws.randint(0, _DELETED_MAX)
+        if self._draws.random() < _ALL:
+            offset = replica.high_watermark
+        partition = {"partition_index": 0, "offset": min(offset, replica.high_watermark)}
+        shape = {"topics": [{"name": STATES, "partitions": [partition]}], "timeout": 2_000}
+        request = build_request(ApiKey.DELETE_RECORDS, 2, shape)
+        await cluster.client().call(leader, ApiKey.DELETE_RECORDS, 2, request)
+
+    async def _transact(self, name: str, least_s: float, most_s: float) -> None:
+        """Write transactions that stay open for some seconds."""
+        simulation, draws = self._simulation, self._draws
+        producer = OwnProducer(
+            simulation.bootstrap,
+            name,
+            [LONG],
+            draws,
+            V2,
+            now_ms=lambda: simulation.loop.wall_ns() // 1_000_000,
+        )
+        try:
+            await producer.begin(60_000)
+            while not self._ending:
+                await producer.send(producer.make(TopicPartition(LONG, 0), [name.encode()]))
+                await asyncio.sleep(draws.uniform(least_s, most_s))
+                await producer.end(committed=draws.random() < 0.7)
+        finally:
+            await producer.close()
+
+    async def _consume(self) -> None:
+        """Join a group as its only member, commit offset 0 at once, and leave later."""
+        from aiokafka import AIOKafkaConsumer
+        from aiokafka import TopicPartition as Place
+        from aiokafka.errors import KafkaError as ClientError
+
+        left_s = self._draws.uniform(0.4, 0.9) * self._end_s
+        consumer: Any = AIOKafkaConsumer(
+            LONG,
+            bootstrap_servers=self._simulation.bootstrap,
+            client_id=_GROUP,
+            group_id=_GROUP,
+            enable_auto_commit=False,
+            session_timeout_ms=6_000,
+            heartbeat_interval_ms=2_000,
+            fetch_max_wait_ms=3_000,
+        )
+        try:
+            await consumer.start()
+            await consumer.getmany(timeout_ms=1_000)
+            await consumer.commit({Place(LONG, 0): 0})
+            await asyncio.sleep(max(0.0, left_s - self._simulation.now))
+            await consumer.stop()
+        except (ClientError, OSError, KeyError) as error:
+            self._simulation.note(f"{_GROUP} ends: {error!r}")

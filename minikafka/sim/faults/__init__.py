@@ -1,1 +1,0 @@
-"""The kinds of faults for `Simulation.chaos`."""

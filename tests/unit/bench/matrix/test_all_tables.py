@@ -1,0 +1,53 @@
+"""The tables of the matrix, and the cells that a command line chooses."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.bench.matrix.all_tables import TABLES, all_cells, cell_of, chosen_cells
+from minikafka.bench.matrix.table import LETTERS
+
+
+def test_every_cell_has_expected_letters() -> None:
+    """Each row names the letters of each column of its table."""
+    for table in TABLES:
+        for row in table.rows:
+            groups = row.expected.split()
+            assert len(groups) == len(table.columns), row.title
+            assert set("".join(groups).upper()) <= {*LETTERS, "."}
+
+
+def test_every_loss_has_a_reason() -> None:
+    """The page explains each loss that must or may appear."""
+    for cell in all_cells():
+        expected = cell.expected
+        if "L" in expected.must + expected.may:
+            assert cell.table.reason(cell.row, cell.column.name), cell.key
+
+
+def test_keys_find_their_cells_again() -> None:
+    """Workers get the names of a row and a column."""
+    for cell in all_cells():
+        assert cell_of(cell.key) is cell
+
+
+def test_settings_choose_rows() -> None:
+    """A row is chosen if it has all the settings."""
+    cells = chosen_cells(["acks=all, min.insync.replicas=2"], ["leader-killed"])
+    assert cells
+    assert all("acks=all, min.insync.replicas=2" in cell.row.title for cell in cells)
+
+
+@pytest.mark.parametrize(
+    ("rows", "faults", "message"),
+    [
+        (["acks=2"], [], "acks is 0 or 1 or all"),
+        (["ack=1"], [], "choose from acks, min.insync.replicas"),
+        (["acks=0,enable.idempotence=true"], [], "leave out one"),
+        ([], ["leader-kiled"], "choose from leader-killed"),
+    ],
+)
+def test_unknown_names_are_refused(rows: list[str], faults: list[str], message: str) -> None:
+    """The message names what there is."""
+    with pytest.raises(ValueError, match=message):
+        chosen_cells(rows, faults)

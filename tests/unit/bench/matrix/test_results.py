@@ -1,0 +1,77 @@
+"""The results of cells, their verdicts and their texts."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable
+
+import pytest
+
+from minikafka.bench.matrix.all_tables import chosen_cells
+from minikafka.bench.matrix.results import (
+    CellResult,
+    letters_with_seeds,
+    run_text,
+    sentence,
+)
+from minikafka.sim.runner.job import Report
+
+
+def result(settings: str, fault: str, runs: Iterable[str]) -> CellResult:
+    """Return the result of a cell whose runs have these letters; `!` is a run that failed."""
+    made = CellResult(chosen_cells([settings], [fault])[0])
+    for seed, letters in enumerate(runs):
+        if letters == "!":
+            made.add(
+                seed, Report(seed, violations=["error"], text="no\nTimeoutError: too late")
+            )
+        else:
+            text = json.dumps({"examples": dict.fromkeys(letters, "order-1")})
+            made.add(seed, Report(seed, text=text))
+    return made
+
+
+@pytest.mark.parametrize(
+    ("settings", "runs", "problem"),
+    [
+        ("acks=1", ["L", ""], None),
+        ("acks=1", ["", "D"], "no run shows that records are lost, and some must (2 runs)"),
+        ("acks=all", ["", "L"], "records are lost with seed 1, which Kafka rules out"),
+        ("acks=all", ["", "!"], "1 run failed, first seed 1: TimeoutError: too late"),
+    ],
+)
+def test_verdict_compares_with_the_expected_letters(
+    settings: str, runs: list[str], problem: str | None
+) -> None:
+    """A missing letter, a wrong one and a failed run are problems."""
+    found = result(settings, "leader-killed", runs).problems()
+    assert [text.partition("; leader-killed: ")[2] for text in found] == (
+        [] if problem is None else [problem]
+    )
+
+
+def test_cell_shows_first_seed_of_each_letter() -> None:
+    """Worst outcome first; a dash if there is none."""
+    assert letters_with_seeds(result("acks=1", "leader-killed", ["", "R", "LR"])) == "L₂ R₁"
+    assert letters_with_seeds(result("acks=all", "leader-killed", ["", ""])) == "–"
+
+
+def test_sentence_counts_the_runs() -> None:
+    """A person reads it without the legend."""
+    assert sentence(result("acks=1", "leader-killed", ["L", "LR"])) == (
+        "acks=1, min.insync.replicas=1. The leader's process is killed: records are lost "
+        "(in 2 of 2 runs) and records are reordered (in 1 of 2 runs)."
+    )
+
+
+def test_text_of_a_run_has_its_story_and_the_reason() -> None:
+    """Its first line names the cell."""
+    [cell, *_] = chosen_cells(["acks=1"], ["leader-killed"])
+    outcome = {"story": [(0.5, "it is killed"), (1.25, "it is gone")], "counts": {"L": 2}}
+    assert run_text(cell, outcome) == [
+        "acks=1, min.insync.replicas=1. The leader's process is killed.",
+        "   0.500 s  it is killed",
+        "   1.250 s  it is gone",
+        "Result: 2 records lost",
+        "Why: Only the leader had the record when it was reported as written.",
+    ]

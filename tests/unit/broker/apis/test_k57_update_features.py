@@ -1,0 +1,88 @@
+"""UpdateFeatures: levels go up and down, all or none."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from minikafka.core.base.errors import ErrorCode
+from tests.support.broker_stub import BrokerStub, code
+
+UPGRADE, DOWNGRADE, LOSSY = 1, 2, 3
+GROUP, METADATA = "group.version", "metadata.version"
+
+
+def _update(name: str, level: int, kind: int = UPGRADE) -> dict[str, Any]:
+    return {"feature": name, "max_version_level": level, "upgrade_type": kind}
+
+
+async def test_levels_change_until_the_next_update() -> None:
+    """Level 0 switches the feature off."""
+    stub = BrokerStub()
+    down = await stub.ask(57, 2, feature_updates=[_update(GROUP, 0, DOWNGRADE)])
+    lower = stub.image.feature_level(GROUP)
+    up = await stub.ask(57, 2, feature_updates=[_update(GROUP, 1)])
+    stub.close()
+    assert (code(down), lower) == (ErrorCode.NONE, 0)
+    assert (code(up), stub.image.feature_level(GROUP)) == (ErrorCode.NONE, 1)
+
+
+async def test_dry_run_changes_nothing() -> None:
+    """It finds errors."""
+    stub = BrokerStub()
+    updates = [_update(GROUP, 0, DOWNGRADE)]
+    fine = await stub.ask(57, 1, feature_updates=updates, validate_only=True)
+    bad = await stub.ask(57, 1, feature_updates=[_update(GROUP, 7)], validate_only=True)
+    stub.close()
+    assert (code(fine), code(bad)) == (ErrorCode.NONE, ErrorCode.INVALID_UPDATE_VERSION)
+    assert stub.image.feature_level(GROUP) == 1
+
+
+@pytest.mark.parametrize(
+    ("name", "level", "kind", "reason"),
+    [
+        ("no.feature", 1, UPGRADE, "Local controller 1 does not support this feature."),
+        ("no.feature", 0, UPGRADE, "Feature no.feature not found."),
+        (GROUP, 2, UPGRADE, "Local controller 1 only supports versions 0-1"),
+        (GROUP, -1, UPGRADE, "A feature version cannot be less than 0."),
+        (GROUP, 0, UPGRADE, "Can't downgrade the version of this feature without setting "),
+        (GROUP, 1, 9, "The controller does not support the given upgrade type."),
+        ("kraft.version", 0, DOWNGRADE, "Can't downgrade the version of this feature."),
+        (
+            METADATA,
+            30,
+            DOWNGRADE,
+            "Refusing to perform the requested downgrade because it might ",
+        ),
+        (METADATA, 30, LOSSY, "Unsafe metadata downgrade is not supported in this version."),
+    ],
+)
+async def test_invalid_update_changes_no_feature(
+    name: str, level: int, kind: int, reason: str
+) -> None:
+    """Not even the valid ones of the request."""
+    stub = BrokerStub()
+    updates = [_update("transaction.version", 1, DOWNGRADE), _update(name, level, kind)]
+    answer = await stub.ask(57, 2, feature_updates=updates)
+    stub.close()
+    assert code(answer) is ErrorCode.INVALID_UPDATE_VERSION
+    assert reason in answer.error_message
+    assert stub.image.feature_level("transaction.version") == 2
+
+
+async def test_feature_that_was_switched_off_is_not_downgraded_to_a_higher_level() -> None:
+    """The kind of the update must fit."""
+    stub = BrokerStub()
+    await stub.ask(57, 2, feature_updates=[_update(GROUP, 0, DOWNGRADE)])
+    answer = await stub.ask(57, 2, feature_updates=[_update(GROUP, 1, DOWNGRADE)])
+    stub.close()
+    assert answer.error_message.endswith("Can't downgrade to a newer version.")
+
+
+async def test_older_release_has_its_own_levels() -> None:
+    """Kafka 3.9 does not know the feature that switches the consumer protocol on."""
+    stub = BrokerStub(release="3.9")
+    answer = await stub.ask(57, 1, feature_updates=[_update(GROUP, 1)])
+    stub.close()
+    assert "does not support this feature" in answer.error_message

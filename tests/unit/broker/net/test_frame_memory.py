@@ -1,0 +1,34 @@
+"""Memory for frames has their exact size, wherever it comes from."""
+
+from __future__ import annotations
+
+import mmap
+
+import pytest
+
+from minikafka.broker.net import frame_memory
+from minikafka.broker.net.frame_memory import MAPPED_BYTES_MIN, new_memory
+
+
+@pytest.mark.parametrize("size", [5, MAPPED_BYTES_MIN - 1, MAPPED_BYTES_MIN, 1_000_001])
+def test_memory_is_writable_and_has_the_size(size: int) -> None:
+    """A part of it keeps all of it, as the log does with a batch."""
+    memory = new_memory(size)
+    assert (memory.nbytes, memory.readonly, memory.itemsize) == (size, False, 1)
+    memory[-3:] = b"end"
+    part = memory[-3:]
+    del memory
+    assert part == b"end"
+
+
+def test_large_frame_has_memory_if_the_kernel_maps_none(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Its limit of mappings is no reason to close a connection."""
+
+    def refuse(*_: object, **__: object) -> None:
+        raise OSError("Cannot allocate memory")
+
+    monkeypatch.setattr(frame_memory, "_FLAGS", 1)
+    monkeypatch.setattr(mmap, "mmap", refuse)
+    assert isinstance(new_memory(MAPPED_BYTES_MIN).obj, bytearray)

@@ -1,0 +1,128 @@
+"""Which requests a fault rule changes, and how many."""
+
+from __future__ import annotations
+
+import random
+from typing import Any
+
+import pytest
+
+from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.broker.requests.fault_rules import FaultRules
+from minikafka.broker.requests.request_parts import Part
+from minikafka.core.wire.versions import ApiKey
+
+ORDERS = (Part(topic="orders", partition=0), Part(topic="orders", partition=1))
+
+
+def rules() -> FaultRules:
+    """Return an empty table whose random numbers are the same in each run."""
+    return FaultRules(lambda name: random.Random(name).random)
+
+
+def met(table: FaultRules, count: int, **request: Any) -> str:
+    """Send the same request some times; return `x` for each that met a fault, else `-`."""
+    api = request.get("api", ApiKey.PRODUCE)
+    broker, client = request.get("broker", 1), request.get("client_id", "app")
+    decided = [table.decide(api, broker, client, lambda: ORDERS) for _ in range(count)]
+    return "".join("-" if injection is None else "x" for injection in decided)
+
+
+@pytest.mark.parametrize(
+    ("trigger", "pattern"),
+    [
+        ({}, "xxxxxx"),
+        ({"times": 1}, "x-----"),
+        ({"times": 3}, "xxx---"),
+        ({"nth": 3}, "--x---"),
+        ({"nth": 3, "times": 2}, "--xx--"),
+    ],
+)
+def test_rule_fires_as_often_as_asked(trigger: dict[str, int], pattern: str) -> None:
+    """Always, N times, or from the nth time on."""
+    table = rules()
+    fault = table.add(FaultRule("Produce", drop=True, **trigger))
+    assert met(table, 6) == pattern
+    assert fault.fired == pattern.count("x")
+
+
+def test_rule_rests_while_its_condition_is_false() -> None:
+    """The requests meanwhile do not count."""
+    table, on = rules(), [False]
+    table.add(FaultRule(drop=True, nth=2, when=lambda: on[0]))
+    assert met(table, 3) == "---"
+    on[0] = True
+    assert met(table, 3) == "-x-"
+
+
+def test_chance_follows_the_seed() -> None:
+    """Equal seeds choose the same requests; about a third of them here."""
+    first, second = rules(), rules()
+    for table in (first, second):
+        table.add(FaultRule(drop=True, chance=0.3))
+    pattern = met(first, 200)
+    assert pattern == met(second, 200)
+    assert 40 < pattern.count("x") < 80
+
+
+@pytest.mark.parametrize(
+    ("filters", "matches"),
+    [
+        ({"api": "Produce"}, True),
+        ({"api": "Fetch"}, False),
+        ({"broker": 1}, True),
+        ({"broker": 2}, False),
+        ({"client_id": "app"}, True),
+        ({"client_id": "other"}, False),
+        ({"topic": "orders", "partition": 1}, True),
+        ({"topic": "orders", "partition": 2}, False),
+        ({"topic": "other"}, False),
+        ({"group": "g"}, False),
+        ({"transactional_id": "t"}, False),
+    ],
+)
+def test_rule_leaves_other_requests_alone(filters: dict[str, Any], matches: bool) -> None:
+    """Each filter that is given must match."""
+    table = rules()
+    table.add(FaultRule(drop=True, **filters))
+    assert (met(table, 1) == "x") is matches
+
+
+def test_request_gets_the_error_of_one_rule() -> None:
+    """So two rules that fire once fail two requests, one after the other."""
+    table = rules()
+    faults = [table.add(FaultRule(error=code, times=1)) for code in (6, 7)]
+    assert met(table, 1) == "x"
+    assert [fault.fired for fault in faults] == [1, 0]
+    assert met(table, 2) == "x-"
+    assert table.active == ()
+
+
+def test_rules_count_the_requests_of_other_rules() -> None:
+    """So the second and the third request fail, not the second and the fourth."""
+    table = rules()
+    for nth in (2, 3):
+        table.add(FaultRule(drop=True, nth=nth))
+    assert met(table, 5) == "-xx--"
+
+
+def test_rules_for_different_partitions_share_a_request() -> None:
+    """Each partition gets the error of its own rule."""
+    table = rules()
+    for partition in (0, 1):
+        table.add(FaultRule(error=6 + partition, partition=partition, times=1))
+    injection = table.decide(ApiKey.PRODUCE, 1, None, lambda: ORDERS)
+    assert injection is not None
+    assert [(error.code, error.parts) for error in injection.errors] == [
+        (6, ORDERS[:1]),
+        (7, ORDERS[1:]),
+    ]
+
+
+def test_removed_rule_lets_its_requests_go() -> None:
+    """The end of a `with` block does the same."""
+    table, woken = rules(), []
+    with table.add(FaultRule(hold=True)) as fault:
+        fault.on_release.append(lambda: woken.append(True))
+        assert met(table, 1) == "x"
+    assert (woken, fault.released, met(table, 1)) == ([True], True, "-")

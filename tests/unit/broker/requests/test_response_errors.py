@@ -1,0 +1,138 @@
+"""Errors of single parts find their place in the responses of all APIs and versions."""
+
+from __future__ import annotations
+
+from typing import Any
+from uuid import UUID
+
+import pytest
+
+from minikafka.broker.requests.request_parts import parts_of, without
+from minikafka.broker.requests.response_errors import errors_for, has_place_for, merged
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.codec import (
+    decode_request,
+    decode_response,
+    encode_request,
+    encode_response,
+)
+from minikafka.core.wire.message_fields import field_names
+from minikafka.core.wire.schemas import EntityClass, default_value, request_class, schema_fields
+from minikafka.core.wire.struct_writer import struct_writer
+from minikafka.core.wire.versions import ApiKey
+
+TOPIC_IDS = (UUID(int=7), UUID(int=8))
+NAMES = ("a", "b")
+# Requests whose response has an error for each partition, topic or group.
+IN_PARTS = (
+    ApiKey.PRODUCE,
+    ApiKey.FETCH,
+    ApiKey.LIST_OFFSETS,
+    ApiKey.METADATA,
+    ApiKey.OFFSET_COMMIT,
+    ApiKey.OFFSET_FETCH,
+    ApiKey.DESCRIBE_GROUPS,
+    ApiKey.CREATE_TOPICS,
+    ApiKey.DELETE_TOPICS,
+    ApiKey.DELETE_RECORDS,
+    ApiKey.OFFSET_FOR_LEADER_EPOCH,
+    ApiKey.ADD_PARTITIONS_TO_TXN,
+    ApiKey.TXN_OFFSET_COMMIT,
+    ApiKey.DESCRIBE_CONFIGS,
+    ApiKey.CREATE_PARTITIONS,
+    ApiKey.DELETE_GROUPS,
+    ApiKey.ELECT_LEADERS,
+    ApiKey.INCREMENTAL_ALTER_CONFIGS,
+    ApiKey.ALTER_PARTITION_REASSIGNMENTS,
+    ApiKey.OFFSET_DELETE,
+    ApiKey.DESCRIBE_PRODUCERS,
+    ApiKey.DESCRIBE_TRANSACTIONS,
+    ApiKey.CONSUMER_GROUP_DESCRIBE,
+    ApiKey.DESCRIBE_TOPIC_PARTITIONS,
+    ApiKey.SHARE_GROUP_DESCRIBE,
+    ApiKey.SHARE_FETCH,
+    ApiKey.SHARE_ACKNOWLEDGE,
+    ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS,
+    ApiKey.ALTER_SHARE_GROUP_OFFSETS,
+    ApiKey.DELETE_SHARE_GROUP_OFFSETS,
+)
+VERSIONS = [
+    pytest.param(
+        key,
+        version,
+        marks=() if version in (key.min, key.flexible_from, key.max) else pytest.mark.nightly,
+    )
+    for key in IN_PARTS
+    for version in range(key.min, key.max + 1)
+]
+
+
+def sample(struct: EntityClass, number: int = 0) -> Any:
+    """Return a struct with two elements in each array, and different names and numbers."""
+    values: dict[str, Any] = {}
+    for item in schema_fields(struct):
+        if item.struct is not None and item.is_array:
+            values[item.name] = tuple(sample(item.struct, each) for each in (0, 1))
+        elif item.name == "resource_type":
+            values[item.name] = 2
+        elif item.name == "key_type":
+            values[item.name] = 0
+        elif item.kafka_type == "uuid":
+            values[item.name] = TOPIC_IDS[number]
+        elif item.kafka_type == "string":
+            values[item.name] = NAMES if item.is_array else NAMES[number]
+        elif item.kafka_type in ("int32", "int8", "int16", "int64"):
+            values[item.name] = (0, 1) if item.is_array else number
+        else:
+            values[item.name] = default_value(item)
+    return struct(**values)
+
+
+def sent(key: ApiKey, version: int) -> Any:
+    """Return a request as the broker decodes it, with two topics of two partitions."""
+    struct = request_class(key, version)
+    out = bytearray()
+    struct_writer(struct)(out, sample(struct))
+    return decode_request(key, version, memoryview(out), 0)
+
+
+@pytest.mark.parametrize(("key", "version"), VERSIONS)
+def test_error_of_one_part_is_in_the_response_alone(key: ApiKey, version: int) -> None:
+    """The response has the error for that part, and the broker's own answer for the others."""
+    parts = list(parts_of(sent(key, version)))
+    assert len(parts) >= 2
+    wrong, code = parts[1], ErrorCode.NOT_LEADER_OR_FOLLOWER
+    assert has_place_for(key, version, [wrong])
+    fine = errors_for(key, version, parts, ErrorCode.NONE)
+    response = merged(fine, errors_for(key, version, [wrong], code))
+    frame = memoryview(b"".join(encode_response(key, version, 1, response)))[4:]
+    decoded = decode_response(key, version, frame)[1]
+    assert codes_in(decoded).count(code) == 1
+    assert len(codes_in(decoded)) == len(codes_in(fine))
+
+
+def codes_in(value: Any) -> list[int]:
+    """Return all error codes of a response."""
+    if isinstance(value, (tuple, list)):
+        return [code for item in value for code in codes_in(item)]
+    names = field_names(type(value))
+    found = []
+    for name in names:
+        item = getattr(value, name)
+        if name.endswith("error_code"):
+            found.append(int(getattr(item, "value", item)))
+        else:
+            found += codes_in(item)
+    return found
+
+
+@pytest.mark.parametrize(("key", "version"), VERSIONS)
+def test_request_without_a_part_keeps_the_others(key: ApiKey, version: int) -> None:
+    """What fails is not in the request that runs."""
+    request = sent(key, version)
+    parts = list(parts_of(request))
+    rest, left = without(request, lambda part: part == parts[0])
+    assert left
+    assert list(parts_of(rest)) == parts[1:]
+    assert without(request, lambda part: True)[1] is False
+    assert encode_request(key, version, 1, "c", rest)

@@ -1,0 +1,109 @@
+"""The listeners of all brokers, from the configs of one and from arguments."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka import Cluster
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners, listeners_of
+from minikafka.core.base.addresses import ClientListener
+from minikafka.core.base.config import BrokerConfig
+
+LISTENERS = {"listeners": "PLAINTEXT://10.0.0.1:9092"}
+ADVERTISED = {"advertised.listeners": "PLAINTEXT://proxy:19092"}
+PROTOCOLS = {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,EXTERNAL:PLAINTEXT"}
+
+
+def told(config: dict[str, str], *arguments: object, brokers: int = 1) -> list[list[str]]:
+    """Return where each broker listens, and the address that clients get."""
+    found = listeners_of(BrokerConfig.parse(1, config), brokers, *arguments)  # type: ignore[arg-type]
+    return [
+        [
+            f"{each.host}:{each.port} {each.advertised.host}:{each.advertised.port}"
+            for each in found.of(broker)
+        ]
+        for broker in range(1, brokers + 1)
+    ]
+
+
+@pytest.mark.parametrize(
+    ("config", "arguments", "expected"),
+    [
+        ({}, (None, None, None), "127.0.0.1:0 127.0.0.1:0"),
+        ({}, ("::", 5, None), ":::5 localhost:5"),
+        ({}, ("::1", None, "kafka"), "::1:0 kafka:0"),
+        (LISTENERS, (None, None, None), "10.0.0.1:9092 10.0.0.1:9092"),
+        (LISTENERS, (None, 0, None), "127.0.0.1:0 127.0.0.1:0"),
+        (ADVERTISED, (None, None, None), "127.0.0.1:0 proxy:19092"),
+        (LISTENERS | ADVERTISED, (None, None, None), "10.0.0.1:9092 proxy:19092"),
+        (LISTENERS | ADVERTISED, ("", 7, "other"), ":7 other:19092"),
+    ],
+)
+def test_addresses(
+    config: dict[str, str], arguments: tuple[str | None, int | None, str | None], expected: str
+) -> None:
+    """`host` and `port` replace `listeners`; `advertised.listeners` applies in any case."""
+    assert told(config, *arguments) == [[expected]]
+
+
+def test_ports_count_up_for_every_listener() -> None:
+    """A proxy has one port for each broker, too."""
+    config = {
+        "listeners": "PLAINTEXT://10.0.0.1:9092,EXTERNAL://10.0.0.1:0",
+        "advertised.listeners": "PLAINTEXT://kafka:9092,EXTERNAL://localhost:19092",
+    }
+    assert told(config | PROTOCOLS, brokers=2) == [
+        ["10.0.0.1:9092 kafka:9092", "10.0.0.1:0 localhost:19092"],
+        ["10.0.0.1:9093 kafka:9093", "10.0.0.1:0 localhost:19093"],
+    ]
+
+
+@pytest.mark.parametrize(
+    ("second", "brokers", "step"), [(9093, 1, 1), (9093, 2, 2), (9094, 3, 3)]
+)
+def test_ports_of_close_listeners_do_not_collide(second: int, brokers: int, step: int) -> None:
+    """Ports 9092 and 9094 are common, with 9093 for controllers."""
+    config = {"listeners": f"PLAINTEXT://:9092,EXTERNAL://:{second}"} | PROTOCOLS
+    found = listeners_of(BrokerConfig.parse(1, config), brokers)
+    assert found.step == step
+    ports = [each.port for broker in range(1, brokers + 1) for each in found.of(broker)]
+    assert len(ports) == len(set(ports)) == 2 * brokers
+
+
+def test_ports_must_exist_for_every_broker() -> None:
+    """The error has the highest port of the first broker."""
+    expected = r"^port must be between 0 and 65533 for 3 brokers, not 65534$"
+    with pytest.raises(ValueError, match=expected):
+        Cluster(port=65534)
+    config = {"advertised.listeners": "PLAINTEXT://proxy:65535"}
+    with pytest.raises(ValueError, match=r"^the advertised port must be"):
+        Cluster(config=config)
+
+
+def test_security_is_the_protocol_and_the_name_of_the_only_listener() -> None:
+    """Case does not matter."""
+    found = listeners_of(BrokerConfig.parse(1, {}), 1, security="sasl_SSL").first[0]
+    assert (found.name, found.protocol) == ("SASL_SSL", "SASL_SSL")
+
+
+@pytest.mark.parametrize(
+    ("config", "security", "message"),
+    [
+        (
+            {},
+            "tls",
+            "security must be 'plaintext', 'ssl', 'sasl_plaintext' or 'sasl_ssl', not 'tls'",
+        ),
+        (LISTENERS, "ssl", "give security or the config `listeners`, not both"),
+    ],
+)
+def test_security_that_cannot_be(config: dict[str, str], security: str, message: str) -> None:
+    """The error has what to give instead."""
+    with pytest.raises(ValueError, match=message):
+        listeners_of(BrokerConfig.parse(1, config), 1, security=security)
+
+
+def test_listener_of_a_single_argument_has_the_usual_name() -> None:
+    """Clients and brokers call it PLAINTEXT, as Kafka does without `listeners`."""
+    found = listeners_of(BrokerConfig.parse(1, {}), 1, "127.0.0.1", 9092)
+    assert found == ClusterListeners((ClientListener("127.0.0.1", 9092, name="PLAINTEXT"),))

@@ -1,0 +1,118 @@
+"""The keys of an OAuth provider: from a file or a URL, at the start and later."""
+
+from __future__ import annotations
+
+import ssl
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+
+import pytest
+
+from minikafka import Cluster, ConfigError
+from minikafka.core.security.sasl.bearer_tokens import unsecured_token
+from minikafka.core.security.sasl.login_modules import OAUTH_MODULE
+from tests.support.patience import until
+from tests.support.signed_tokens import EXPECTED, Provider, accepts_password, accepts_token
+from tests.support.tls_files import TlsFiles
+
+URL = "sasl.oauthbearer.jwks.endpoint.url"
+OWN = "listener.name.sasl_plaintext.oauthbearer."
+
+
+@contextmanager
+def serving(pages: dict[str, str], keystore: str | None = None) -> Iterator[str]:
+    """Serve pages by path on a free port, and yield the URL."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.send_response_only(200 if self.path in pages else 404)
+            self.end_headers()
+            self.wfile.write(pages.get(self.path, "").encode())
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        if keystore is not None:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(keystore)
+            server.socket = context.wrap_socket(server.socket, server_side=True)
+        thread = threading.Thread(target=server.serve_forever, args=(0.01,))
+        thread.start()
+        try:
+            yield f"http{'s' if keystore else ''}://127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
+            thread.join()
+
+
+@pytest.mark.parametrize("prefix", ["", "listener.name.sasl_plaintext.", OWN])
+def test_each_spelling_demands_signed_tokens(tmp_path: Path, prefix: str) -> None:
+    """The default user is no way around them."""
+    provider, path = Provider(), tmp_path / "the keys.json"
+    path.write_text(provider.key_set, "utf-8-sig")
+    config = {prefix + name: text for name, text in (EXPECTED | {URL: path.as_uri()}).items()}
+    with Cluster(1, config, security="sasl_plaintext") as cluster:
+        servers = cluster.bootstrap_servers
+        assert accepts_token(servers, provider.token())
+        assert not accepts_token(servers, provider.token(aud="other"))
+        assert not accepts_token(servers, provider.token(iss="other"))
+        assert not accepts_token(servers, unsecured_token("shop", 2**42))
+        assert not accepts_password(servers, "app", "secret")
+
+
+def test_audience_and_issuer_can_be_unverified(tmp_path: Path) -> None:
+    """Releases before 4.4 need no config for that, and reject tokens with an audience."""
+    provider, path = Provider(), tmp_path / "keys.json"
+    path.write_text(provider.key_set)
+    config = {URL: path.as_uri()}
+    allowed = {
+        f"sasl.oauthbearer.allow.unverified.{each}": "true" for each in ("audience", "issuer")
+    }
+    with Cluster(1, config | allowed, security="sasl_plaintext") as cluster:
+        assert accepts_token(cluster.bootstrap_servers, provider.token(aud="a", iss="b"))
+    with Cluster(1, config, security="sasl_plaintext", version="4.3") as cluster:
+        assert accepts_token(cluster.bootstrap_servers, provider.token(aud=None))
+        assert not accepts_token(cluster.bootstrap_servers, provider.token())
+
+
+def test_keys_of_a_url_are_renewed() -> None:
+    """A token with an unknown key causes that, and so does the period on the cluster's clock."""
+    first, second, third = Provider("1"), Provider("2"), Provider("3")
+    pages = {"/keys": first.key_set}
+    with (
+        serving(pages) as url,
+        Cluster(1, EXPECTED | {URL: f"{url}/keys"}, security="sasl_plaintext") as cluster,
+    ):
+        servers = cluster.bootstrap_servers
+        assert accepts_token(servers, first.token())
+        pages["/keys"] = second.key_set
+        until(lambda: accepts_token(servers, second.token()), "the new key is unknown")
+        pages["/keys"] = third.key_set
+        cluster.clock.advance(minutes=61)
+        until(lambda: not accepts_token(servers, second.token()), "the old key is still valid")
+
+
+def test_provider_with_tls(tmp_path: Path) -> None:
+    """As in Kafka, the options of JAAS name its authority."""
+    provider, files = Provider(), TlsFiles(tmp_path)
+    with serving({"/keys": provider.key_set}, files.issue("idp", "127.0.0.1")) as url:
+        config = EXPECTED | {URL: f"{url}/keys"}
+        with pytest.raises(ConfigError, match=r"add ssl\.truststore\.location"):
+            Cluster(1, config, security="sasl_plaintext").start()
+        config[f"{OWN}sasl.jaas.config"] = (
+            f'{OAUTH_MODULE} required ssl.truststore.location="{files.ca_file.as_posix()}";'
+        )
+        with Cluster(1, config, security="sasl_plaintext") as cluster:
+            assert accepts_token(cluster.bootstrap_servers, provider.token())
+
+
+@pytest.mark.parametrize(
+    ("path", "cause"),
+    [("/none", "HTTP Error 404"), ("/page", "is malformed"), ("/about", "use the jwks_uri")],
+)
+def test_url_without_keys_ends_the_start(path: str, cause: str) -> None:
+    """The error names the config and the cause."""
+    pages = {"/page": "<html>", "/about": '{"jwks_uri": "/keys"}'}
+    with serving(pages) as url, pytest.raises(ConfigError, match=f"{URL}=.*{cause}"):
+        Cluster(1, EXPECTED | {URL: url + path}, security="sasl_plaintext").start()

@@ -1,0 +1,87 @@
+"""A wrong argument of any public method is an error that names the argument."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+import pytest
+
+from minikafka import AsyncCluster, Client, Cluster
+from minikafka.core.base.arguments import checks_arguments
+
+TYPES = ("int", "float", "str", "Sequence[int]", "Callable[[], object]")
+
+
+def checked_arguments(cls: type) -> Iterator[tuple[str, str]]:
+    """Yield method and argument for all arguments with one of the simple types."""
+    for name, method in inspect.getmembers(cls, inspect.isfunction):
+        if name == "__init__" or not name.startswith("_"):
+            for argument, annotation in method.__annotations__.items():
+                if argument != "return" and annotation.removesuffix(" | None") in TYPES:
+                    yield name, argument
+
+
+async def error_of(cls: type, name: str, argument: str) -> str:
+    """Call a method with an object as the argument; return the error."""
+    try:
+        # The error comes before the method does anything, so no cluster has to run.
+        result = getattr(cls, name)(object.__new__(cls), **{argument: object()})
+        if inspect.isawaitable(result):
+            await result
+    except TypeError as error:
+        return str(error)
+    return "none"
+
+
+@pytest.mark.parametrize("cls", [AsyncCluster, Cluster, Client])
+async def test_every_wrong_argument_is_named(cls: type) -> None:
+    """Numbers, names and functions are checked in all public methods."""
+    arguments = list(checked_arguments(cls))
+    assert len(arguments) > 5
+    for name, argument in arguments:
+        assert re.match(
+            rf"{argument} must be an? .*, not <obj", await error_of(cls, name, argument)
+        )
+
+
+@checks_arguments
+class Sample:
+    """Has one method of each kind."""
+
+    def add(self, a: int, b: float = 1.0, *, label: str | None = None) -> str:
+        """Return the sum and the label."""
+        return f"{a + b} {label}"
+
+    async def total(self, numbers: Sequence[int]) -> int:
+        """Return the sum."""
+        return sum(numbers)
+
+
+class Index:
+    """A whole number that is no int, such as those of numpy."""
+
+    def __index__(self) -> int:
+        return 2
+
+    def __add__(self, other: float) -> float:
+        return 2 + other
+
+
+async def test_right_arguments_pass() -> None:
+    """None is allowed if the annotation has it; an iterator is not emptied."""
+    assert Sample().add(1, 2) == "3 None"
+    assert Sample().add(Index(), b=0.5, label="x") == "2.5 x"  # type: ignore[arg-type]
+    assert await Sample().total(iter([1, 2])) == 3
+    assert inspect.iscoroutinefunction(Sample.total)
+    assert list(inspect.signature(Sample.add).parameters) == ["self", "a", "b", "label"]
+
+
+@pytest.mark.parametrize("number", ["3", 1.5, True, None])
+def test_what_is_no_whole_number(number: Any) -> None:
+    """Text, fractions and flags are mistakes."""
+    with pytest.raises(TypeError) as raised:
+        Sample().add(number)
+    assert str(raised.value) == f"a must be a whole number, not {number!r}"

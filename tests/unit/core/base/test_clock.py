@@ -1,0 +1,15 @@
+"""The clock of an event loop."""
+
+from __future__ import annotations
+
+from minikafka.core.base.clock import LoopClock
+
+
+def test_loop_clock_reads_the_loop_in_whole_milliseconds() -> None:
+    """Rounded down: a deadline never seems to have come before it has."""
+    now_s = [1.0]
+    clock = LoopClock(lambda: now_s[0], lambda: 1_700_000_000_123)
+    assert clock.monotonic_ms() == 1_000
+    now_s[0] = 1.0019
+    assert clock.monotonic_ms() == 1_001
+    assert clock.wall_ms() == 1_700_000_000_123

@@ -1,0 +1,55 @@
+"""The configs of client metrics subscriptions."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.core.base.config_client_metrics import (
+    ClientMetricsError,
+    check_client_metrics,
+    match_patterns,
+    resolve_client_metrics,
+)
+from minikafka.core.base.config_keys import ConfigError
+
+
+def test_subscription_has_the_defaults_of_kafka() -> None:
+    """Without configs it asks for no metrics, every five minutes."""
+    assert resolve_client_metrics({}) == {"metrics": (), "interval.ms": 300_000, "match": ()}
+
+
+@pytest.mark.parametrize(
+    ("name", "overrides", "message"),
+    [
+        ("", {}, "Subscription name can't be empty"),
+        ("s", {"nope": "1"}, "Unknown client metrics configuration: nope"),
+        (
+            "s",
+            {"interval.ms": "99"},
+            "Invalid value 99 for interval.ms, interval must be between 100 and 3600000 (1 hour)",
+        ),
+    ],
+)
+def test_bad_request_is_told_from_a_bad_config(
+    name: str, overrides: dict[str, str], message: str
+) -> None:
+    """Kafka has another error code for these."""
+    with pytest.raises(ClientMetricsError) as raised:
+        check_client_metrics(name, overrides)
+    assert str(raised.value) == message
+
+
+@pytest.mark.parametrize("item", ["client_id", "nope=1", "client_id=[", "client_id=a=b"])
+def test_pattern_that_matches_no_attribute_is_refused(item: str) -> None:
+    """An item is an attribute, an equals sign and a regular expression."""
+    with pytest.raises(ConfigError, match="Illegal client matching pattern"):
+        check_client_metrics("s", {"match": item})
+
+
+def test_patterns_are_found_by_attribute() -> None:
+    """Spaces around the equals sign do not count."""
+    patterns = match_patterns(("client_id = app-.*", "client_source_address=127.0.0.1"))
+    assert {name: each.pattern for name, each in patterns.items()} == {
+        "client_id": "app-.*",
+        "client_source_address": "127.0.0.1",
+    }

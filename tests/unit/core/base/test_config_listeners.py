@@ -1,0 +1,251 @@
+"""`listeners` and the configs that go with them, with the rules and messages of Kafka.
+
+Values and messages are those of Apache Kafka 4.1.1.
+"""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.core.base.addresses import ClientListener
+from minikafka.core.base.config_keys import ConfigError
+from minikafka.core.base.config_listeners import client_listeners, controller_listener
+
+COMBINED = {
+    "process.roles": "broker,controller",
+    "controller.listener.names": "CONTROLLER",
+    "listeners": "PLAINTEXT://:9092,CONTROLLER://:9093",
+    "advertised.listeners": "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093",
+}
+MAP = "listener.security.protocol.map"
+INTER_BROKER = "inter.broker.listener.name"
+PROTOCOLS = {MAP: "PLAINTEXT:PLAINTEXT,EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT"}
+
+
+def test_listeners_of_a_combined_node() -> None:
+    """The listener for controllers is not for clients."""
+    assert client_listeners(COMBINED) == (ClientListener("", 9092, "localhost", 9092),)
+    assert controller_listener(COMBINED) == ("", 9093)
+
+
+def test_each_name_has_its_protocol_and_its_advertised_address() -> None:
+    """Names and protocols may be in any letter case and have spaces around them."""
+    found = client_listeners(
+        {
+            "listeners": "internal://[::1]:29092 , External://0.0.0.0:9092,",
+            "advertised.listeners": "INTERNAL://:9092,EXTERNAL://kafka.example:19092",
+            MAP: "INTERNAL:plaintext, external : ssl",
+            INTER_BROKER: "internal",
+        }
+    )
+    assert found == (
+        ClientListener("::1", 29092, None, 9092, "INTERNAL"),
+        ClientListener("0.0.0.0", 9092, "kafka.example", 19092, "EXTERNAL", "SSL"),
+    )
+    assert [each.advertised.host for each in found] == ["::1", "kafka.example"]
+
+
+def test_listener_that_is_not_advertised_is_served() -> None:
+    """Clients can connect to it, but its name has no addresses."""
+    given = {
+        "listeners": "PLAINTEXT://:9092,EXTERNAL://:19092",
+        "advertised.listeners": "PLAINTEXT://kafka:9092",
+    }
+    found = client_listeners(given | PROTOCOLS)
+    assert [(each.name, each.is_advertised) for each in found] == [
+        ("PLAINTEXT", True),
+        ("EXTERNAL", False),
+    ]
+
+
+def test_without_these_configs_there_are_no_listeners() -> None:
+    """Then the arguments of the cluster decide."""
+    assert client_listeners({"num.partitions": "3"}) == ()
+    assert controller_listener({"controller.listener.names": "CONTROLLER"}) is None
+
+
+def test_a_node_that_is_only_a_controller_has_no_listener_for_clients() -> None:
+    """Its file is valid."""
+    given = COMBINED | {"process.roles": "controller", "listeners": "CONTROLLER://:9093"}
+    assert client_listeners(given) == ()
+    assert controller_listener(given) == ("", 9093)
+
+
+def test_two_families_may_share_a_port() -> None:
+    """One of the listeners has an IPv4 address and the other one an IPv6 address."""
+    listeners = "PLAINTEXT://127.0.0.1:9092,EXTERNAL://[::1]:9092"
+    assert len(client_listeners({"listeners": listeners} | PROTOCOLS)) == 2
+
+
+def test_argument_replaces_the_address_of_all_interfaces() -> None:
+    """Without it, clients would get 0.0.0.0."""
+    given = {"listeners": "PLAINTEXT://0.0.0.0:9092"}
+    assert client_listeners(given, "kafka") == (ClientListener("0.0.0.0", 9092, "kafka"),)
+
+
+@pytest.mark.parametrize(
+    ("given", "message"),
+    [
+        (
+            {"listeners": "localhost:9092"},
+            (
+                "Error creating broker listeners from 'localhost:9092': Unable to parse "
+                "localhost:9092 to a broker endpoint"
+            ),
+        ),
+        (
+            {"listeners": "PLAINTEXT:// :9092"},
+            (
+                "Error creating broker listeners from 'PLAINTEXT:// :9092': Unable to parse "
+                "PLAINTEXT:// :9092 to a broker endpoint"
+            ),
+        ),
+        (
+            {"listeners": "OUTSIDE://:9092"},
+            (
+                "Error creating broker listeners from 'OUTSIDE://:9092': No security protocol "
+                "defined for listener OUTSIDE"
+            ),
+        ),
+        (
+            COMBINED | {MAP: "PLAINTEXT:PLAINTEXT,EXTERNAL:PLAINTEXT"},
+            (
+                "Error creating broker listeners from 'PLAINTEXT://:9092,CONTROLLER://:9093': No "
+                "security protocol defined for listener CONTROLLER"
+            ),
+        ),
+        (
+            COMBINED | {"listeners": "SSL://:9092,CONTROLLER://:9093"},
+            (
+                "Error creating broker listeners from 'SSL://:9092,CONTROLLER://:9093': No "
+                "security protocol defined for listener CONTROLLER"
+            ),
+        ),
+        (
+            {"listeners": "PLAINTEXT://:70000"},
+            (
+                "Error creating broker listeners from 'PLAINTEXT://:70000': the port must be "
+                "between 0 and 65535, not 70000"
+            ),
+        ),
+        (
+            {"listeners": "PLAINTEXT://:1,PLAINTEXT://:2"},
+            "Each listener must have a different name, listeners: PLAINTEXT://:1,PLAINTEXT://:2",
+        ),
+        (
+            {"listeners": "PLAINTEXT://:1,SSL://:1"},
+            "Each listener must have a different port, listeners: PLAINTEXT://:1,SSL://:1",
+        ),
+        (
+            {"listeners": "PLAINTEXT://127.0.0.1:1,SSL://127.0.0.2:1"},
+            (
+                "If you have two listeners on the same port then one needs to be IPv4 and the "
+                "other IPv6, listeners: PLAINTEXT://127.0.0.1:1,SSL://127.0.0.2:1, port: 1"
+            ),
+        ),
+        (
+            {"listeners": "PLAINTEXT://localhost:1,SSL://[::1]:1"},
+            (
+                "Each listener must have a different port unless exactly one listener has an IPv4 "
+                "address and the other IPv6 address, listeners: "
+                "PLAINTEXT://localhost:1,SSL://[::1]:1, port: 1"
+            ),
+        ),
+        (
+            {"advertised.listeners": "PLAINTEXT://0.0.0.0:9092"},
+            (
+                "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a "
+                "routable IP address."
+            ),
+        ),
+        (
+            {"listeners": "PLAINTEXT://0.0.0.0:9092"},
+            (
+                "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a "
+                "routable IP address."
+            ),
+        ),
+        (
+            COMBINED | PROTOCOLS | {"advertised.listeners": "PLAINTEXT://h:1,EXTERNAL://h:2"},
+            (
+                "advertised.listeners listener names must be equal to or a subset of the ones "
+                "defined in listeners. Found PLAINTEXT,EXTERNAL. The valid options based on the "
+                "current configuration are PLAINTEXT,CONTROLLER"
+            ),
+        ),
+        (
+            COMBINED | {"advertised.listeners": ""},
+            (
+                "There must be at least one broker advertised listener. Perhaps all listeners "
+                "appear in controller.listener.names?"
+            ),
+        ),
+        (
+            {"listeners": "A://:1", MAP: "A:TLS"},
+            "Invalid security protocol `TLS` defined in listener.security.protocol.map",
+        ),
+        (
+            {"listeners": "A://:1", MAP: "PLAINTEXT"},
+            (
+                "Invalid value PLAINTEXT for configuration listener.security.protocol.map: it "
+                "must look like NAME:PROTOCOL, with one of the protocols PLAINTEXT, SSL, "
+                "SASL_PLAINTEXT, SASL_SSL"
+            ),
+        ),
+        (
+            {"listeners": "EXTERNAL://:1"} | PROTOCOLS,
+            (
+                "inter.broker.listener.name must be a listener name defined in "
+                "advertised.listeners. The valid options based on currently configured listeners "
+                "are EXTERNAL"
+            ),
+        ),
+        (
+            {INTER_BROKER: "INTERNAL"},
+            (
+                "Listener with name INTERNAL defined in inter.broker.listener.name not found in "
+                "listener.security.protocol.map."
+            ),
+        ),
+        (
+            {INTER_BROKER: "PLAINTEXT", "security.inter.broker.protocol": "PLAINTEXT"},
+            (
+                "Only one of inter.broker.listener.name and security.inter.broker.protocol should "
+                "be set."
+            ),
+        ),
+        (
+            COMBINED | {"listeners": "PLAINTEXT://:9092"},
+            (
+                "controller.listener.names must contain at least one value appearing in the "
+                "'listeners' configuration when running the KRaft controller role"
+            ),
+        ),
+        (
+            COMBINED | {"controller.listener.names": "CONTROLLER,OTHER"},
+            (
+                "controller.listener.names must only contain values appearing in the 'listeners' "
+                "configuration when running the KRaft controller role"
+            ),
+        ),
+        (
+            COMBINED | {"process.roles": "broker"},
+            (
+                "controller.listener.names must not contain a value appearing in the 'listeners' "
+                "configuration when running KRaft with just the broker role"
+            ),
+        ),
+        (
+            COMBINED | {"process.roles": "controller"},
+            (
+                "The listeners config must only contain KRaft controller listeners from "
+                "controller.listener.names when process.roles=controller"
+            ),
+        ),
+    ],
+)
+def test_contradictions_are_refused(given: dict[str, str], message: str) -> None:
+    """One line names the config and the reason."""
+    with pytest.raises(ConfigError) as raised:
+        client_listeners(given)
+    assert str(raised.value) == message

@@ -1,0 +1,65 @@
+"""The topic configs of older releases."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, LogConfig
+from minikafka.core.base.config_releases import topic_keys
+from minikafka.core.base.config_topics import TOPIC_KEYS
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.metadata.configs import check_topic_configs
+from minikafka.core.wire.releases import RELEASES
+
+COUNTS = {
+    "2.8": 26, "3.0": 29, "3.1": 29, "3.2": 29, "3.3": 29, "3.4": 29, "3.5": 29, "3.6": 31,
+    "3.7": 31, "3.8": 34, "3.9": 36, "4.0": 33, "4.1": 34, "4.2": 35, "4.3": 35, "4.4": 38,
+}  # fmt: skip
+"""How many `LogConfig` of each release defines; 4.1 added internal.segment.bytes."""
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_each_release_has_as_many_as_kafka(release: str) -> None:
+    """Our own clusters accept small segments in all of them."""
+    ours = topic_keys(release).keys() - (
+        {"internal.segment.bytes"} if release < "4.1" else set()
+    )
+    assert len(ours) == COUNTS[release]
+
+
+def test_newest_release_has_all() -> None:
+    """Nothing is left out."""
+    assert topic_keys(NEWEST_RELEASE) == TOPIC_KEYS
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "releases"),
+    [
+        ("message.format.version", "2.8-IV1", [*RELEASES[:-5]]),
+        ("errors.deadletterqueue.group.enable", "true", ["4.4"]),
+        ("segment.bytes", "1000", [*RELEASES[:-5]]),
+        ("compression.zstd.level", "5", [*RELEASES[-7:]]),
+        ("retention.ms", "5", [*RELEASES]),
+    ],
+)
+def test_topic_config_is_valid_in_its_releases(
+    name: str, value: str, releases: list[str]
+) -> None:
+    """Others refuse it, as an unknown name or because of its value."""
+    valid = []
+    for release in RELEASES:
+        broker = BrokerConfig.parse(1, release=release)
+        try:
+            check_topic_configs(broker, {name: value})
+        except KafkaError:
+            continue
+        valid.append(release)
+    assert valid == releases
+
+
+def test_stored_topic_opens_with_configs_of_another_release() -> None:
+    """They have no effect there."""
+    overrides = {"message.format.version": "2.8-IV1", "remote.copy.lag.ms": "5"}
+    for release in ("3.9", "4.4"):
+        broker = BrokerConfig.parse(1, release=release)
+        assert LogConfig.resolve(broker, overrides).retention_ms == 604_800_000

@@ -1,0 +1,100 @@
+"""The list of configs without effect agrees with the code."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import minikafka
+from minikafka.core.base.config_brokers import BROKER_KEYS
+from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
+from minikafka.core.base.config_unused import unused_configs
+
+# Definitions, rules and descriptions, not uses: `core/metadata/` and `broker/` read configs by attribute or
+# by name.
+DEFINITIONS = (
+    "broker_configs.py",
+    "config.py",
+    "config_brokers.py",
+    "config_dynamic.py",
+    "config_groups.py",
+    "config_together.py",
+    "config_releases.py",
+    "config_topics.py",
+    "config_unused.py",
+    "describe.py",
+)
+# They read the settings of clients, which have some of the same names.
+OF_CLIENTS = ("client_context.py", "client_security.py")
+
+
+def source() -> str:
+    """Return the code that can read the configs of brokers."""
+    package = Path(minikafka.__file__).parent
+    return "\n".join(
+        path.read_text("utf-8")
+        for path in package.rglob("*.py")
+        if path.name not in DEFINITIONS + OF_CLIENTS
+        and path.parent.name not in ("sim", "bench", "mutations")
+    )
+
+
+def test_no_module_reads_an_unused_config() -> None:
+    """Remove a config from the list when it gets an effect."""
+    text = source()
+    named = set(re.findall(r'"([\w.]+)"', text))
+    attributes = set(re.findall(r"\.(\w+)", text))
+    assert {"num.partitions", "cluster_id"} <= named | attributes
+    read = [
+        name
+        for name in unused_configs(BROKER_KEYS)
+        if name in named or BROKER_KEYS[name].attribute in attributes
+    ]
+    assert read == []
+    assert len(unused_configs(BROKER_KEYS)) > 100
+
+
+def test_every_other_config_is_read() -> None:
+    """Add a config to the list if no module reads it.
+
+    Code can name the end of a config only, as in `f"{prefix}.window.num"`. The bounds of group
+    configs, such as group.share.max.session.timeout.ms, count as read with the config itself.
+    """
+    text = source()
+    ends = set(re.findall(r'["}]\.?(\w+\.[\w.]+)"', text))
+    attributes = set(re.findall(r"\.(\w+)", text))
+    through_topics = {
+        synonym.name
+        for name, key in TOPIC_KEYS.items()
+        if name in ends or key.attribute in attributes
+        for synonym in TOPIC_SYNONYMS.get(name, ())
+    }
+
+    def is_read(name: str) -> bool:
+        parts = name.split(".")
+        return (
+            BROKER_KEYS[name].attribute in attributes
+            or name in through_topics
+            or any(".".join(parts[at:]) in ends for at in range(len(parts) - 1))
+        )
+
+    unused = set(unused_configs(BROKER_KEYS))
+    bounds = re.compile(r"group\.(?:consumer|share|streams)\.(?:min|max)\.(?!size)")
+    assert not is_read("num.io.threads")
+    assert [
+        name
+        for name in BROKER_KEYS
+        if name not in unused and not bounds.match(name) and not is_read(name)
+    ] == []
+
+
+def test_configs_of_one_listener_are_like_those_of_all() -> None:
+    """The mechanism of SASL may be in between; unknown names are not listed here."""
+    names = [
+        "listener.name.x.ssl.provider",
+        "listener.name.x.ssl.client.auth",
+        "listener.name.x.plain.sasl.jaas.config",
+        "listener.name.x.plain.sasl.login.class",
+        "ssl.nope",
+    ]
+    assert unused_configs(names) == [names[0], names[3]]

@@ -1,0 +1,34 @@
+"""The format of java.util.Properties."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.core.base.properties import parse_properties
+
+# What java.util.Properties of Java 21 gives for the same bytes, but without trailing spaces.
+JAVA = [
+    (b"a=1\nb:2\nc 3\nd = 4 \n  e\t:\t5\r\nf=6\rg=7", "a=1 b=2 c=3 d=4 e=5 f=6 g=7"),
+    (b"# comment \\\na=1\n! other\n   \n#b=2", "a=1"),
+    (b"a=x,\\\n    y,\\\r\n\tz\nb=2", "a=x,y,z b=2"),
+    (rb"q=C:\\dir" + b"\nr\\:s=t\\=u\nv=\\u0041\\q", "q=C:\\dir r:s=t=u v=Aq"),
+    (b"a==b\nb:=c\nc=# no comment\n\\#d=1", "a==b b==c c=#_no_comment #d=1"),
+    (b"a=1\na=2\nb\nc=\nlast=x\\", "a=2 b= c= last=x"),
+]
+
+
+@pytest.mark.parametrize(("data", "expected"), JAVA)
+def test_same_as_java(data: bytes, expected: str) -> None:
+    """Separators, escapes, continued lines, comments and repeated names."""
+    found = parse_properties(data)
+    assert [f"{name}={text}".replace(" ", "_") for name, text in found.items()] == (
+        expected.split(" ")
+    )
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "latin-1"])
+def test_encodings(encoding: str) -> None:
+    """Latin-1 is Java's; editors write the others."""
+    text = "num.partitions=3\r\nbroker.rack=Zürich"
+    found = parse_properties(text.encode(encoding))
+    assert found == {"num.partitions": "3", "broker.rack": "Zürich"}

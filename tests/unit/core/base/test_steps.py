@@ -1,0 +1,19 @@
+"""Work in steps has the same result if nothing runs between them."""
+
+from __future__ import annotations
+
+from minikafka.core.base.steps import Steps, at_once
+
+
+def test_all_steps_are_done_for_the_result() -> None:
+    """The value that the generator returns."""
+    seen: list[int] = []
+
+    def counted() -> Steps[int]:
+        for number in range(3):
+            seen.append(number)
+            yield
+        return 7
+
+    assert at_once(counted()) == 7
+    assert seen == [0, 1, 2]

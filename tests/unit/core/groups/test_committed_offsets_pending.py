@@ -1,0 +1,153 @@
+"""Offsets of transactions: which one counts, and from when on."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.committed_offsets import OffsetTable
+from minikafka.core.groups.records.group_records import (
+    CommittedOffset,
+    OffsetCommitted,
+    PendingOffset,
+    TransactionEnded,
+)
+from tests.unit.core.groups.consumer_desk import ConsumerDesk
+from tests.unit.core.groups.desk import Desk
+
+T0 = TopicPartition("t", 0)
+
+
+def commit(offset: int | None) -> OffsetCommitted:
+    """Return a commit, or a deletion, of group `g`."""
+    value = None if offset is None else CommittedOffset(offset, -1, "", 1_000)
+    return OffsetCommitted("g", "t", 0, value)
+
+
+def pending(producer_id: int, offset: int) -> PendingOffset:
+    """Return a commit in a producer's transaction."""
+    return PendingOffset(producer_id, commit(offset))
+
+
+def after(*records: OffsetCommitted | PendingOffset | TransactionEnded) -> int | None:
+    """Return the offset that counts after these."""
+    table = OffsetTable()
+    for record in records:
+        table.replay(record)
+    found = table.get("g", "t", 0)
+    return None if found is None else found.offset
+
+
+def test_an_offset_counts_with_the_commit_of_its_transaction() -> None:
+    """Not before, and not after an abort."""
+    assert after(pending(7, 5)) is None
+    assert after(commit(1), pending(7, 5)) == 1
+    assert after(commit(1), pending(7, 5), TransactionEnded(7, True)) == 5
+    assert after(commit(1), pending(7, 5), TransactionEnded(7, False)) == 1
+
+
+def test_each_producer_ends_its_own_transaction() -> None:
+    """The marker of another one is none; a second one has nothing to end."""
+    assert after(pending(7, 5), TransactionEnded(8, True)) is None
+    ended = TransactionEnded(7, True)
+    assert after(pending(7, 5), ended, commit(2), ended) == 2
+
+
+def test_what_is_later_in_the_log_stays() -> None:
+    """Whenever the marker comes: the offsets are in the order in which they were committed."""
+    assert after(pending(7, 5), commit(9), TransactionEnded(7, True)) == 9
+    first, second = TransactionEnded(7, True), TransactionEnded(8, True)
+    assert after(pending(7, 5), pending(8, 6), second, first) == 6
+    assert after(pending(7, 5), pending(8, 6), first, second) == 6
+    assert after(pending(7, 5), commit(9), pending(7, 4), first) == 4
+
+
+def test_a_deletion_holds_when_the_transaction_commits() -> None:
+    """An offset that the transaction commits after the deletion is valid."""
+    ended = TransactionEnded(7, True)
+    assert after(pending(7, 5), commit(None), ended) is None
+    assert after(commit(1), pending(7, 5), commit(None), ended) is None
+    assert after(pending(7, 5), commit(None), pending(7, 6), ended) == 6
+
+
+def _delete_offsets(desk: Desk) -> None:
+    desk.carry_out(desk.coordinator.delete_offsets("g", [T0]))
+
+
+def _delete_topic(desk: Desk) -> None:
+    desk.carry_out(desk.coordinator.topics_removed(["t"]))
+
+
+def _delete_group(desk: Desk) -> None:
+    desk.carry_out(desk.coordinator.delete_groups(["g"]))
+
+
+@pytest.mark.parametrize("delete", [_delete_offsets, _delete_topic, _delete_group])
+@pytest.mark.parametrize("has_offset", [True, False])
+def test_offsets_of_open_transactions_are_deleted_too(
+    delete: Callable[[Desk], None], has_offset: bool
+) -> None:
+    """OffsetDelete, DeleteTopics and DeleteGroups; also after a failover."""
+    desk = Desk()
+    if has_offset:
+        desk.commit(5)
+    assert desk.commit(9, producer_id=7) is ErrorCode.NONE
+    delete(desk)
+    assert not desk.coordinator.unstable("g")
+    desk.end_transaction(7)
+    assert desk.committed() is None
+    desk.fail_over()
+    assert desk.committed() is None
+
+
+def test_an_offset_does_not_expire_while_a_transaction_has_another() -> None:
+    """Otherwise consumers would start at auto.offset.reset if the transaction aborts."""
+    desk = Desk()
+    for topic in ("t", "u"):
+        desk.commit(5, topic=topic, retention_ms=1)
+    desk.commit(9, producer_id=7)
+    desk.advance(desk.limits.offsets_retention_check_interval_ms)
+    assert (desk.committed("t"), desk.committed("u")) == (5, None)
+
+
+def test_a_commit_in_a_transaction_is_no_heartbeat() -> None:
+    """A member whose consumer stopped loses its partitions, though its producer continues."""
+    desk = Desk()
+    [member] = desk.stable(None)
+    desk.advance(9_999)
+    assert desk.commit(5, member, producer_id=7) is ErrorCode.NONE
+    desk.advance(1)
+    assert desk.commit(5, member, producer_id=7) is ErrorCode.UNKNOWN_MEMBER_ID
+
+
+@pytest.mark.parametrize(
+    ("speaks_epochs", "refusal"),
+    [(False, ErrorCode.ILLEGAL_GENERATION), (True, ErrorCode.STALE_MEMBER_EPOCH)],
+)
+def test_producers_get_errors_that_they_support(
+    speaks_epochs: bool, refusal: ErrorCode
+) -> None:
+    """Before TxnOffsetCommit 6, only ILLEGAL_GENERATION lets a producer abort and go on."""
+    desk = ConsumerDesk()
+    desk.join_new("a")
+    assert desk.commit(5, generation=1, member_id="a") is ErrorCode.STALE_MEMBER_EPOCH
+    for epoch in (1, 3):
+        answer = desk.commit(
+            5, generation=epoch, member_id="a", producer_id=7, speaks_epochs=speaks_epochs
+        )
+        assert answer is refusal
+    assert desk.commit(5, generation=2, member_id="a", producer_id=7) is ErrorCode.NONE
+
+
+def test_a_partition_is_unstable_until_the_marker() -> None:
+    """Also where its offset will not count."""
+    table = OffsetTable()
+    table.replay(pending(7, 5))
+    table.replay(commit(9))
+    assert list(table.unstable("g")) == [T0]
+    assert list(table.unstable("h")) == []
+    table.replay(TransactionEnded(7, False))
+    assert list(table.unstable("g")) == []

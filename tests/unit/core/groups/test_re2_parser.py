@@ -1,0 +1,170 @@
+"""Expressions of RE2: what is read, what is refused, and what matches, as re2j has it."""
+
+from __future__ import annotations
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from minikafka.core.groups.re2 import RegexError, compile_regex
+
+TEXTS = (
+    "", "a", "b", "aa", "ab", "abA", "A", "a.b", "-", "AB", "aab", "aaab", "1", "a1", "{", "a{", "{a",
+)  # fmt: skip
+# Made with re2j 1.8, which Apache Kafka 4.1.1 comes with: those of TEXTS that match as a whole,
+# and the word for what is no expression.
+MATCHED = [
+    ("", '""'),
+    ("a", "a"),
+    ("a|b", "a b"),
+    ("a*", '"" a aa'),
+    ("(ab)+", "ab"),
+    ("a{2}", "aa"),
+    ("a{1,}", "a aa"),
+    ("a{,2}", ""),
+    ("a{2,3}b?", "aa aab aaab"),
+    ("a.b", "a.b aab"),
+    (r"a\.b", "a.b"),
+    ("[a-c]+", "a b aa ab aab aaab"),
+    ("[^a]", "b A - 1 {"),
+    ("[]a]", "a"),
+    ("[a-]", "a -"),
+    ("[[:alpha:]]+", "a b aa ab abA A AB aab aaab"),
+    ("[^[:digit:]]", "a b A - {"),
+    (r"\d+", "1"),
+    (r"\D", "a b A - {"),
+    (r"\w+", "a b aa ab abA A AB aab aaab 1 a1"),
+    (r"\pL+", "a b aa ab abA A AB aab aaab"),
+    (r"\p{Lu}", "A"),
+    (r"\P{Lu}+", "a b aa ab a.b - aab aaab 1 a1 { a{ {a"),
+    (r"\p{^Lu}", "a b - 1 {"),
+    (r"\p{Latin}+", "a b aa ab abA A AB aab aaab"),
+    ("(?i)ab", "ab AB"),
+    ("(?i:a)b", "ab"),
+    ("a(?i)b", "ab"),
+    ("(?-i)a", "a"),
+    ("(?s).", "a b A - 1 {"),
+    ("^a$", "a"),
+    ("(?m)^a$", "a"),
+    (r"\Aa\z", "a"),
+    (r"a\b.*", "a a.b a{"),
+    (r"a\B.", "aa ab a1"),
+    (r"\Qa.b\E", "a.b"),
+    (r"\Qa.b", "a.b"),
+    (r"\x61", "a"),
+    (r"\x{62}", "b"),
+    (r"\141", "a"),
+    (r"\-", "-"),
+    ("(?P<n>a)b", "ab"),
+    ("(?<n>a)b", "ab"),
+    ("a(?i)*", '"" a aa'),
+    ("a*?b", "b ab aab aaab"),
+    ("x*", '""'),
+    ("{", "{"),
+    ("a{", "a{"),
+    ("{a", "{a"),
+]
+REFUSED = [
+    ("(", "missing closing )"),
+    ("[a", "missing closing ]"),
+    (")", "regexp/syntax: internal error"),
+    ("a**", "invalid nested repetition operator"),
+    ("*", "missing argument to repetition operator"),
+    ("a|*", "missing argument to repetition operator"),
+    ("(?=a)", "invalid or unsupported Perl syntax"),
+    ("(?<!a)b", "invalid named capture"),
+    ("(?P=n)", "invalid or unsupported Perl syntax"),
+    ("(?>a)", "invalid or unsupported Perl syntax"),
+    (r"\1", "invalid escape sequence"),
+    (r"\8", "invalid escape sequence"),
+    (r"\Z", "invalid escape sequence"),
+    (r"\C", "invalid escape sequence"),
+    (r"\e", "invalid escape sequence"),
+    ("a++", "invalid nested repetition operator"),
+    ("a{1001}", "invalid repeat count"),
+    ("a{3,1}", "invalid repeat count"),
+    ("[b-a]", "invalid character class range"),
+    ("[[:foo:]]", "invalid character class range"),
+    (r"\pX", "invalid character class range"),
+    (r"\p{Greek", "invalid character class range"),
+    ("(?P<n", "invalid named capture"),
+    ("(?P<>a)", "invalid named capture"),
+    ("(?P<n>a)(?P<n>b)", "duplicate capture group name"),
+    ("\\", "trailing backslash at end of expression"),
+    (r"\xg", "invalid escape sequence"),
+    (r"\x{}", "invalid escape sequence"),
+    ("(?z)", "invalid or unsupported Perl syntax"),
+    ("{*", "invalid nested repetition operator"),
+    ("(?i-)", "invalid or unsupported Perl syntax"),
+]
+
+
+@pytest.mark.parametrize(("regex", "want"), MATCHED)
+def test_whole_texts_match_as_in_re2j(regex: str, want: str) -> None:
+    """Each expression with each text."""
+    program = compile_regex(regex)
+    assert " ".join(text or '""' for text in TEXTS if program.matches(text)) == want
+
+
+@pytest.mark.parametrize(("regex", "want"), REFUSED)
+def test_what_is_no_expression_is_refused_in_the_same_words(regex: str, want: str) -> None:
+    """Python would understand some of them."""
+    with pytest.raises(RegexError) as refused:
+        compile_regex(regex)
+    assert str(refused.value) == want
+
+
+@given(st.text(alphabet="ab()[]{}|*+?^$.\\-,:0123dpQELi<>P!=_é", max_size=12))
+def test_any_text_is_read_or_refused(regex: str) -> None:
+    """Nothing else comes of it."""
+    try:
+        program = compile_regex(regex)
+    except RegexError:
+        return
+    assert program.matches("ab") in {True, False}
+
+
+@pytest.mark.parametrize(
+    "regex", ["(" * 500 + ")" * 500, "(a{1000}){1000}", "((a{99}){99}){99}"]
+)
+def test_what_would_be_too_large_is_refused(regex: str) -> None:
+    """Depth and size of a program are bounded."""
+    with pytest.raises(RegexError):
+        compile_regex(regex)
+
+
+def test_long_list_of_topics_is_accepted() -> None:
+    """The limits are above the expressions that list each topic."""
+    program = compile_regex("|".join(f"orders-region-{number}" for number in range(3_000)))
+    assert [program.matches(f"orders-region-{each}") for each in (0, 2_999, 3_000)] == [
+        True,
+        True,
+        False,
+    ]
+
+
+@pytest.mark.parametrize(
+    ("regex", "reason"),
+    [
+        ("a" * 100_001, "too large: the limit is 100,000 characters"),
+        ("(a{1000}){1000}", "too large: the limit is 100,000 characters after"),
+        ("(a{0,1000}){20}", "too large: the limit is 10,000 alternatives"),
+        ("(((){1000}){1000}){1000}", "too large: the limit is 500,000 parts"),
+        ("a" + "*(?i)" * 2_000, "nests too deeply"),
+    ],
+    ids=["length", "repetitions", "alternatives", "empty groups", "stacked repetitions"],
+)
+def test_message_names_the_limit(regex: str, reason: str) -> None:
+    """An expression that is only too large is not called invalid."""
+    with pytest.raises(RegexError, match=reason):
+        compile_regex(regex)
+
+
+@given(st.lists(st.text(alphabet="ab-\n", max_size=4), max_size=8))
+def test_earlier_texts_do_not_change_a_match(texts: list[str]) -> None:
+    """A program remembers moves, which can depend on the character before."""
+    regex = r"(?sm).*\ba.?$.*"
+    used = compile_regex(regex)
+    assert [used.matches(each) for each in texts] == [
+        compile_regex(regex).matches(each) for each in texts
+    ]

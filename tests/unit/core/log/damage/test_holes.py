@@ -1,0 +1,44 @@
+"""The files beside a log are the record of its holes."""
+
+from __future__ import annotations
+
+from minikafka.core.log.damage.holes import (
+    clip_holes,
+    close_holes,
+    hole_file,
+    is_placeholder,
+    placeholders,
+    read_holes,
+)
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.records.batch import check_crc
+
+
+def test_holes_merge_shrink_and_end() -> None:
+    """The damaged bytes stay until the last offset of their file is filled or has left the log."""
+    storage = MemoryStorage()
+    for start, end in ((2, 6), (4, 9), (9, 12), (20, 30)):
+        storage.append(hole_file("t-0", start, end), b"x")
+
+    def offsets() -> list[tuple[int, int]]:
+        return [(hole.start, hole.end) for hole in read_holes(storage, "t-0")]
+
+    assert offsets() == [(2, 9), (9, 12), (20, 30)]
+    close_holes(storage, "t-0", 2, 7)
+    assert offsets() == [(7, 9), (9, 12), (20, 30)]
+    clip_holes(storage, "t-0", 10, 25)
+    assert offsets() == [(9, 12), (20, 25)]
+    assert storage.size_bytes == 2
+
+
+def test_placeholders_keep_the_epochs() -> None:
+    """Followers compare their logs by them."""
+    found = list(placeholders(3, 12, EpochCache([(0, 0), (2, 5), (3, 12)])))
+    assert [(each.base_offset, each.next_offset, each.leader_epoch) for each in found] == [
+        (3, 5, 0),
+        (5, 12, 2),
+    ]
+    for batch in found:
+        check_crc(batch)
+        assert is_placeholder(batch)

@@ -1,0 +1,96 @@
+"""The files that Apache Kafka wrote are decoded, and encoded to the same bytes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+
+from minikafka.core.log.files.aborted_transactions import (
+    decode_aborted_transactions,
+    encode_aborted_transactions,
+)
+from minikafka.core.log.files.directory_labels import (
+    decode_meta_properties,
+    decode_partition_metadata,
+    encode_partition_metadata,
+)
+from minikafka.core.log.files.offset_checkpoints import (
+    decode_epoch_checkpoint,
+    decode_offset_checkpoint,
+    encode_epoch_checkpoint,
+    encode_offset_checkpoint,
+)
+from minikafka.core.log.files.producer_snapshot import (
+    decode_producer_snapshot,
+    encode_producer_snapshot,
+)
+from minikafka.core.log.files.segment_indexes import (
+    decode_offset_index,
+    decode_time_index,
+    encode_offset_index,
+    encode_time_index,
+)
+from tests.support.kafka_data import CLEAN, RUNNING, kafka_files
+
+
+def _base_offset(name: str) -> int:
+    return int(name.rpartition("/")[2].partition(".")[0])
+
+
+def _offset_index(data: bytes, name: str) -> bytes:
+    base_offset = _base_offset(name)
+    return encode_offset_index(decode_offset_index(data, base_offset, name), base_offset)
+
+
+def _time_index(data: bytes, name: str) -> bytes:
+    base_offset = _base_offset(name)
+    return encode_time_index(decode_time_index(data, base_offset, name), base_offset)
+
+
+CODECS: dict[str, Callable[[bytes, str], bytes]] = {
+    ".index": _offset_index,
+    ".timeindex": _time_index,
+    ".txnindex": lambda data, name: encode_aborted_transactions(
+        decode_aborted_transactions(data, name)
+    ),
+    ".snapshot": lambda data, name: encode_producer_snapshot(
+        decode_producer_snapshot(data, name)
+    ),
+    "/leader-epoch-checkpoint": lambda data, name: encode_epoch_checkpoint(
+        decode_epoch_checkpoint(data.decode(), name)
+    ).encode(),
+    "-offset-checkpoint": lambda data, name: encode_offset_checkpoint(
+        decode_offset_checkpoint(data.decode(), name)
+    ).encode(),
+    "/partition.metadata": lambda data, name: encode_partition_metadata(
+        decode_partition_metadata(data.decode(), name)
+    ).encode(),
+}
+
+
+@pytest.mark.parametrize("ending", CODECS)
+@pytest.mark.parametrize("copy", [RUNNING, CLEAN])
+def test_files_are_read_and_written_as_kafka_does(copy: str, ending: str) -> None:
+    """Only the zeros at the end of an active segment's indexes are left out."""
+    found = {
+        name: data
+        for name, data in kafka_files().items()
+        if name.startswith(copy) and name.endswith(ending)
+    }
+    assert any(found.values())
+    for name, data in found.items():
+        written = CODECS[ending](data, name)
+        padding = data[len(written) :]
+        assert written + padding == data, name
+        assert not any(padding), name
+        assert not padding or (copy == RUNNING and ending.endswith("index")), name
+
+
+def test_meta_properties_are_read() -> None:
+    """Kafka adds comments and writes the properties in any order."""
+    text = kafka_files()[f"{CLEAN}/meta.properties"].decode()
+    found = decode_meta_properties(text, "meta.properties")
+    assert f"cluster.id={found.cluster_id}\n" in text
+    assert found.node_id == 1
+    assert found.directory_id is not None

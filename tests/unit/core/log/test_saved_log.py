@@ -1,0 +1,68 @@
+"""A log continues from saved state; the stateful test of PartitionLog has random changes."""
+
+from __future__ import annotations
+
+import uuid
+
+import pytest
+
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.saved_log import SavedStorage
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.records.validate import RecordsRefused
+from tests.support.builders import PARTITION, log_config, open_log, producer_batch
+
+
+def append(log: PartitionLog, sequence: int, *, transactional: bool = False) -> bool:
+    """Append a batch of producer 1 as leader; return whether it was a duplicate."""
+    batch = producer_batch(sequence, transactional=transactional)
+    return log.append_as_leader(batch, 0, now_timestamp_ms=0).duplicate
+
+
+def test_producers_continue_from_the_saved_state() -> None:
+    """Batches after the snapshot are unknown again, and open transactions are open again."""
+    storage = MemoryStorage()
+    log = open_log(storage)
+    append(log, 0)
+    append(log, 1, transactional=True)
+    log.advance_high_watermark(2)
+    saved = SavedStorage(storage, {log.name: log.save()})
+    append(log, 2, transactional=True)
+    for _ in range(2):
+        again = open_log(SavedStorage(saved, saved.logs))
+        assert (again.high_watermark, again.last_stable_offset) == (2, 1)
+        assert append(again, 1, transactional=True)
+        assert not append(again, 2, transactional=True)
+        assert append(again, 2, transactional=True)
+        again.check_invariants()
+
+
+def test_producer_may_go_on_after_a_restore() -> None:
+    """Its next batch may leave a gap, because the restore has undone some; later ones may not."""
+    storage = MemoryStorage()
+    log = open_log(storage)
+    append(log, 0)
+    saved = SavedStorage(storage, {log.name: log.save()})
+    for sequence in range(1, 9):
+        append(log, sequence)
+    again = open_log(SavedStorage(saved, saved.logs))
+    assert append(again, 0)
+    assert not append(again, 9)
+    with pytest.raises(RecordsRefused, match="expected 10"):
+        append(again, 11)
+    with pytest.raises(RecordsRefused, match="expected 10"):
+        append(again, 5)
+
+
+def test_saved_state_counts_once_and_for_its_topic_only() -> None:
+    """A log that is opened a second time, or for another topic, is read from its files."""
+    storage = MemoryStorage()
+    log = open_log(storage)
+    append(log, 0)
+    log.advance_high_watermark(1)
+    saved = SavedStorage(storage, {log.name: log.save()})
+    files = SavedStorage(saved, saved.logs)
+    assert [open_log(files).high_watermark, open_log(files).high_watermark] == [1, 0]
+    files = SavedStorage(saved, saved.logs)
+    other = PartitionLog(PARTITION, uuid.uuid4(), log_config(), files, name=log.name)
+    assert other.high_watermark == 0

@@ -1,0 +1,155 @@
+"""A broker finds damage on its disk before it registers."""
+
+from __future__ import annotations
+
+import logging
+
+import pytest
+
+from minikafka.core.base.ids import METADATA_PARTITION
+from minikafka.core.log.checkpoint import DamagedFile
+from minikafka.core.log.clean_shutdown import LogExtent, write_clean_shutdown
+from minikafka.core.log.missing_records import has_missing_records
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.log.stored_logs import StoredLogs
+from tests.support.builders import PARTITION, TOPIC_ID, append, log_config, open_log
+
+FIRST = "orders-0/00000000000000000000.log"
+METADATA = "__cluster_metadata-0/00000000000000000000.log"
+
+
+def _metadata_log(storage: MemoryStorage) -> PartitionLog:
+    name = str(METADATA_PARTITION)
+    return PartitionLog(METADATA_PARTITION, TOPIC_ID, log_config(), storage, name=name)
+
+
+def _stopped(*, clean: bool = True) -> MemoryStorage:
+    """Return the disk of a broker with three batches in `orders` and one of metadata."""
+    storage = MemoryStorage()
+    logs = [open_log(storage, segment_bytes=200), _metadata_log(storage)]
+    for count in (2, 2, 2):
+        append(logs[0], count)
+    append(logs[1])
+    logs[0].advance_high_watermark(4)
+    for log in logs:
+        log.flush()
+    if clean:
+        write_clean_shutdown(storage, 7, {log.name: log.extent for log in logs})
+    return storage
+
+
+def _change(storage: MemoryStorage, name: str, position: int) -> None:
+    """Change one byte of a file."""
+    data = bytearray(b"".join(storage.read(name, 0, storage.size(name))))
+    data[position] ^= 1
+    storage.delete(name)
+    storage.append(name, data)
+
+
+def _segments(storage: MemoryStorage) -> list[str]:
+    return [name for name in storage.list("orders-0/") if name.endswith(".log")]
+
+
+def test_whole_logs_keep_broker_epoch_and_high_watermark() -> None:
+    """After a clean shutdown the broker keeps its place in ISRs, and its committed records."""
+    storage = _stopped()
+    stored = StoredLogs(storage)
+    assert stored.previous_broker_epoch == 7
+    segments = stored.take("orders-0", TOPIC_ID)
+    log = PartitionLog(
+        PARTITION, TOPIC_ID, log_config(), storage, name="orders-0", segments=segments
+    )
+    assert (log.high_watermark, log.log_end_offset) == (4, 6)
+    assert stored.take("orders-0", TOPIC_ID) is None
+    assert StoredLogs(storage).previous_broker_epoch == -1
+
+
+def test_killed_broker_has_no_previous_epoch() -> None:
+    """Without the record of a clean shutdown nobody knows what is missing."""
+    assert StoredLogs(_stopped(clean=False)).previous_broker_epoch == -1
+
+
+def test_damaged_byte_is_reported_and_makes_the_shutdown_unclean(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    """The message has the file, the position and the offset."""
+    storage = _stopped()
+    _change(storage, _segments(storage)[0], 65)
+    with caplog.at_level(logging.WARNING):
+        assert StoredLogs(storage).previous_broker_epoch == -1
+    assert f"{FIRST} is damaged at byte 0" in caplog.text
+    assert "offsets 0 to 1 are unreadable" in caplog.text
+
+
+@pytest.mark.parametrize("segment", [0, -1])
+def test_missing_segment_makes_the_shutdown_unclean(
+    segment: int, caplog: pytest.LogCaptureFixture
+) -> None:
+    """Even the last one, after which the other files look whole."""
+    storage = _stopped()
+    storage.delete(_segments(storage)[segment])
+    assert StoredLogs(storage).previous_broker_epoch == -1
+    assert "orders-0" in caplog.text
+
+
+def test_missing_directory_makes_the_shutdown_unclean(caplog: pytest.LogCaptureFixture) -> None:
+    """The broker had this partition."""
+    storage = _stopped()
+    for name in storage.list("orders-0/"):
+        storage.delete(name)
+    assert StoredLogs(storage).previous_broker_epoch == -1
+    assert "offsets 4 to 5 are unreadable" in caplog.text
+
+
+def test_swapped_files_make_the_shutdown_unclean() -> None:
+    """Two logs of equal length differ in the checksum of their last batch."""
+    storage = _stopped()
+    extent = LogExtent(4, 6, sum(map(storage.size, _segments(storage))), 1)
+    write_clean_shutdown(storage, 7, {"orders-0": extent})
+    assert StoredLogs(storage).previous_broker_epoch == -1
+
+
+@pytest.mark.parametrize("clean", [True, False])
+def test_broker_without_its_metadata_log_does_not_start(clean: bool) -> None:
+    """It would be an empty cluster beside existing data; a second attempt fails, too."""
+    storage = _stopped(clean=clean)
+    storage.delete(METADATA)
+    for _ in range(2):
+        with pytest.raises(DamagedFile, match="__cluster_metadata-0"):
+            StoredLogs(storage)
+
+
+def test_damaged_metadata_log_is_left_as_it_is() -> None:
+    """The user may be able to restore it."""
+    storage = _stopped()
+    _change(storage, METADATA, 65)
+    size = storage.size(METADATA)
+    for _ in range(2):
+        with pytest.raises(DamagedFile, match=r"0\.log is damaged at byte 0"):
+            StoredLogs(storage)
+    assert storage.size(METADATA) == size
+
+
+def test_torn_tail_of_the_metadata_log_is_removed_after_a_crash() -> None:
+    """A power loss during an append leaves one; nothing durable is missing."""
+    storage = _stopped(clean=False)
+    log = _metadata_log(storage)
+    size = storage.size(METADATA)
+    append(log)
+    storage.lose_unflushed(lambda lost: 20)
+    assert storage.size(METADATA) == size + 20
+    StoredLogs(storage)
+    assert storage.size(METADATA) == size
+
+
+@pytest.mark.parametrize("start", [1, 2, 4, 6])
+def test_deleted_records_are_not_missing(start: int, caplog: pytest.LogCaptureFixture) -> None:
+    """Retention and DeleteRecords remove the first files, too."""
+    storage = _stopped(clean=False)
+    log = open_log(storage, segment_bytes=200)
+    log.advance_high_watermark(6)
+    log.advance_log_start(start)
+    StoredLogs(storage)
+    assert not has_missing_records(storage, "orders-0")
+    assert not caplog.text

@@ -1,0 +1,81 @@
+"""When a broker admits connections, in given milliseconds."""
+
+from __future__ import annotations
+
+from minikafka.core.quotas.connection_quotas import (
+    ConnectionLimits,
+    ConnectionQuotas,
+    ConnectionVerdict,
+)
+from minikafka.core.quotas.quota_rate import QuotaWindow
+
+MANY = 2**31 - 1
+
+
+class Quotas(ConnectionQuotas):
+    """The connections of a broker with these limits."""
+
+    def __init__(self, **limits: object) -> None:
+        values: dict[str, object] = {
+            "count_max": MANY,
+            "rate_max": MANY,
+            "listener_count_max": MANY,
+            "listener_rate_max": MANY,
+            "address_count_max": MANY,
+            "address_counts": {},
+            "address_rates": {},
+        }
+        made = ConnectionLimits(**{**values, **limits})  # type: ignore[arg-type]
+        super().__init__(QuotaWindow(), lambda _: made)
+
+    def connect(
+        self, count: int, now_ms: int = 0, *, address: str = "10.0.0.1", first: int = 0
+    ) -> list[ConnectionVerdict]:
+        """Return what happens to new connections at once."""
+        for number in range(first, first + count):
+            self.arrive(number, "PLAINTEXT", address)
+        return self.admissions(now_ms)[0]
+
+
+def test_connection_waits_for_the_end_of_another() -> None:
+    """max.connections leaves it open."""
+    quotas = Quotas(count_max=2)
+    assert [each.number for each in quotas.connect(3)] == [0, 1]
+    assert quotas.admissions(5) == ([], 1_005)
+    quotas.leave(0)
+    assert quotas.admissions(6) == ([ConnectionVerdict(2, admitted=True)], None)
+
+
+def test_address_with_too_many_connections_loses_the_new_one() -> None:
+    """max.connections.per.ip, unless the address has a limit of its own."""
+    quotas = Quotas(address_count_max=1, address_counts={"10.0.0.2": 2})
+    assert [each.admitted for each in quotas.connect(2)] == [True, False]
+    others = quotas.connect(3, address="10.0.0.2", first=2)
+    assert [each.admitted for each in others] == [True, True, False]
+
+
+def test_connections_above_the_rate_wait_for_their_turn() -> None:
+    """max.connection.creation.rate allows ten seconds at once, and then delays each connection."""
+    quotas = Quotas(rate_max=2)
+    assert len(quotas.connect(22)) == 20
+    decided, next_ms = quotas.admissions(0)
+    assert (decided, next_ms) == ([], 500)
+    assert [each.number for each in quotas.admissions(500)[0]] == [20]
+
+
+def test_address_above_its_rate_is_closed_after_the_throttle_time() -> None:
+    """Its attempt does not count; other addresses connect."""
+    quotas = Quotas(address_rates={"": 1.0, "10.0.0.9": 5.0})
+    decided = quotas.connect(12)
+    assert [each.admitted for each in decided] == [True] * 10 + [False] * 2
+    assert {each.delay_ms for each in decided[10:]} == {1_000}
+    assert all(each.admitted for each in quotas.connect(12, address="10.0.0.9", first=12))
+
+
+def test_connection_that_closed_while_it_waited_is_forgotten() -> None:
+    """The next one takes its place."""
+    quotas = Quotas(count_max=1)
+    quotas.connect(3)
+    quotas.leave(1)
+    quotas.leave(0)
+    assert quotas.admissions(1)[0] == [ConnectionVerdict(2, admitted=True)]

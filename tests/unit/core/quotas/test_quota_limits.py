@@ -1,0 +1,47 @@
+"""Which limit a client has, and which clients share one."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.core.metadata.image_parts import QuotaEntity
+from minikafka.core.quotas.quota_limits import QuotaLimits
+
+EVERY = {
+    QuotaEntity("ann", "web"): 1.0,
+    QuotaEntity("ann", ""): 2.0,
+    QuotaEntity("ann"): 3.0,
+    QuotaEntity("", "web"): 4.0,
+    QuotaEntity("", ""): 5.0,
+    QuotaEntity(""): 6.0,
+    QuotaEntity(None, "web"): 7.0,
+    QuotaEntity(None, ""): 8.0,
+}
+
+
+@pytest.mark.parametrize("first", range(len(EVERY)))
+def test_most_specific_limit_counts(first: int) -> None:
+    """The order is that of Kafka's documentation."""
+    limits = QuotaLimits(dict(list(EVERY.items())[first:]))
+    found = limits.find("ann", "web")
+    assert found is not None
+    assert found[1] == first + 1
+
+
+def test_client_ids_of_a_user_share_the_limit_of_the_user() -> None:
+    """And each client id has a limit of its own if the limit names client ids."""
+    of_user = QuotaLimits({QuotaEntity("ann"): 1.0})
+    assert of_user.find("ann", "a") == of_user.find("ann", "b") == (("ann", ""), 1.0)
+    of_default = QuotaLimits({QuotaEntity(None, ""): 1.0})
+    assert of_default.find("ann", "a") == (("", "a"), 1.0)
+    assert of_default.find("bob", "a") == (("", "a"), 1.0)
+
+
+def test_client_without_an_id_has_no_default() -> None:
+    """As in Kafka: the default of client ids is for those that have one."""
+    assert QuotaLimits({QuotaEntity(None, ""): 1.0}).find("ann", "") is None
+
+
+def test_other_clients_have_no_limit() -> None:
+    """A quota for one user leaves the others alone."""
+    assert QuotaLimits({QuotaEntity("ann"): 1.0}).find("bob", "a") is None

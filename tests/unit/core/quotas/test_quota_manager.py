@@ -1,0 +1,69 @@
+"""The quotas of one broker, from its metadata and configs."""
+
+from __future__ import annotations
+
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.metadata.image_parts import QuotaEntity
+from minikafka.core.quotas.client_quota import RateQuota
+from minikafka.core.quotas.meters import METERS_MIN
+from minikafka.core.quotas.quota_manager import ClientRate, QuotaManager
+from minikafka.core.quotas.quota_rate import QuotaWindow
+
+ANN = QuotaEntity("ann")
+
+
+def make(**values: float) -> QuotaManager:
+    """Return the quotas of a broker on which ann has these limits."""
+    manager = QuotaManager(BrokerConfig.parse(1))
+    manager.apply({ANN: values})
+    return manager
+
+
+def test_quota_limits_only_what_it_names() -> None:
+    """A limit for producing leaves fetching alone."""
+    manager = make(producer_byte_rate=1_000.0)
+    assert manager.produced.record("ann", "a", 12_000, 0) == 2_000
+    assert manager.fetched.record("ann", "a", 12_000, 0) == 0
+    assert manager.limits("ann", "a")
+    assert not manager.limits("bob", "a")
+
+
+def test_changed_limit_applies_to_what_was_used_before() -> None:
+    """It takes effect with the next request."""
+    manager = make(producer_byte_rate=1_000.0)
+    assert manager.produced.record("ann", "a", 10_000, 0) == 0
+    manager.apply({ANN: {"producer_byte_rate": 500.0}})
+    assert manager.produced.record("ann", "a", 0, 0) == 10_000
+    manager.apply({})
+    assert manager.produced.record("ann", "a", 10_000, 0) == 0
+
+
+def test_rates_are_those_of_clients_with_a_limit() -> None:
+    """With Kafka's names of the metrics."""
+    manager = make(producer_byte_rate=1_000.0)
+    manager.produced.record("ann", "a", 5_000, 0)
+    manager.produced.record("bob", "a", 5_000, 0)
+    assert list(manager.rates(0)) == [ClientRate("produce_byte_rate", "ann", "", 500.0)]
+
+
+def test_request_time_throttles_for_one_sample_at_most() -> None:
+    """As in Kafka: a slow request is no reason to stop a client for long."""
+    assert make(request_percentage=1.0).busy.record("ann", "a", 500, 0) == 1_000
+
+
+def test_strict_changes_are_refused_while_the_bucket_is_in_debt() -> None:
+    """Requests of older versions are carried out, and throttled."""
+    changed = make(controller_mutation_rate=1.0).changed
+    assert changed.take("ann", "a", 13, 0, strict=True) == (True, 0)
+    assert changed.take("ann", "a", 1, 0, strict=True) == (False, 2_000)
+    assert changed.take("ann", "a", 1, 0, strict=False) == (True, 3_000)
+    assert changed.take("bob", "a", 1, 0, strict=True) == (True, 0)
+
+
+def test_idle_clients_are_forgotten() -> None:
+    """A client can use any number of ids without taking memory for good."""
+    quota = RateQuota(QuotaWindow())
+    quota.set_limits({QuotaEntity(None, ""): 1.0})
+    for number in range(5 * METERS_MIN):
+        quota.record("ann", str(number), 1, now_ms=100 * number)
+    assert len(quota._meters) <= METERS_MIN

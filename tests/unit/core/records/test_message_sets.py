@@ -1,0 +1,81 @@
+"""Message sets of old clients become batches, and batches become message sets."""
+
+from __future__ import annotations
+
+import struct
+from zlib import crc32
+
+import pytest
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.compressors import Codec, compress
+from minikafka.core.records.message_sets import batch_of, message_set
+from minikafka.core.records.record_parser import DecodedRecord, decode_records
+
+RECORDS = [DecodedRecord(7, 1000, b"k", b"one"), DecodedRecord(8, 2000, None, None)]
+
+
+def _stored() -> Batch:
+    return build_batch(RECORDS, base_offset=7)
+
+
+def test_bytes_are_those_of_kafka_0_10() -> None:
+    """Offset, size, CRC, magic, attributes, timestamp, key, value."""
+    body = struct.pack(">bbqi1si3s", 1, 0, 1000, 1, b"k", 3, b"one")
+    expected = struct.pack(">qiI", 7, len(body) + 4, crc32(body)) + body
+    assert message_set([_stored()], 1)[: len(expected)] == expected
+
+
+@pytest.mark.parametrize("magic", [0, 1])
+def test_records_survive_both_ways(magic: int) -> None:
+    """Format v0 has no timestamps; offsets begin at 0 again, as a producer sends them."""
+    records = decode_records(batch_of(memoryview(message_set([_stored()], magic))))
+    times = [1000, 2000] if magic else [-1, -1]
+    assert [(each.offset, each.key, each.value) for each in records] == [
+        (0, b"k", b"one"),
+        (1, None, None),
+    ]
+    assert [each.timestamp_ms for each in records] == times
+
+
+@pytest.mark.parametrize("codec", [Codec.GZIP, Codec.SNAPPY, Codec.LZ4])
+def test_compressed_messages_are_the_value_of_one_message(codec: Codec) -> None:
+    """The batch has the same compression."""
+    inner = compress(codec, message_set([_stored()], 1))
+    body = struct.pack(">bbqii", 1, codec, 2000, -1, len(inner)) + inner
+    batch = batch_of(memoryview(struct.pack(">qiI", 1, len(body) + 4, crc32(body)) + body))
+    assert batch.codec == codec
+    assert [each.value for each in decode_records(batch)] == [b"one", None]
+
+
+def test_incomplete_last_message_is_left_out() -> None:
+    """Clients send such sets after a fetch of theirs was cut."""
+    data = message_set([_stored()], 1)
+    assert batch_of(memoryview(data)[:-1]).record_count == 1
+
+
+def test_control_batches_are_left_out() -> None:
+    """An old consumer would deliver them."""
+    marker = build_batch(RECORDS, control=True, transactional=True)
+    assert message_set([marker], 0) == b""
+
+
+@pytest.mark.parametrize(
+    ("position", "code"), [(12, ErrorCode.CORRUPT_MESSAGE), (16, ErrorCode.CORRUPT_MESSAGE)]
+)
+def test_damaged_message_is_refused(position: int, code: ErrorCode) -> None:
+    """The CRC covers all that follows it."""
+    data = bytearray(message_set([_stored()], 1))
+    data[position] ^= 1
+    with pytest.raises(KafkaError) as raised:
+        batch_of(memoryview(data))
+    assert raised.value.code is code
+
+
+def test_empty_set_is_refused() -> None:
+    """As an empty batch is."""
+    with pytest.raises(KafkaError) as raised:
+        batch_of(memoryview(b""))
+    assert raised.value.code is ErrorCode.INVALID_RECORD

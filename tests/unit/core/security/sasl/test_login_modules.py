@@ -1,0 +1,112 @@
+"""The users in a JAAS configuration."""
+
+from __future__ import annotations
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from minikafka.core.base.config import ConfigError
+from minikafka.core.security.sasl.login_modules import LoginModule, jaas_sections, login_module
+
+
+def test_users_of_plain() -> None:
+    """The broker's own name and password are not a user."""
+    text = r"""org.apache.kafka.common.security.plain.PlainLoginModule required
+        username="admin" password="x" user_admin="x" user_bob='a"b' "user_al ice"="\"\\";"""
+    assert login_module(text).passwords == {"admin": "x", "bob": 'a"b', "al ice": '"\\'}
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["", "Module", "Module required", "Module;", 'M a="b";', "M required a b;", 'M r a="b;'],
+)
+def test_malformed(text: str) -> None:
+    """The error names the config."""
+    with pytest.raises(ConfigError, match=r"^sasl\.jaas\.config"):
+        login_module(text)
+
+
+@pytest.mark.parametrize(
+    ("options", "value"),
+    [
+        ('a="b"; // staging', "b"),
+        ('/* x="y"; */ a /**/ = b;', "b"),
+        ('a="b//c/*d*/";', "b//c/*d*/"),
+        (r'a="\t\101\477\q\u0041";', "\tA'7qu0041"),
+        ('a=";";', ";"),
+        ("a=b-1.ü_$;", "b-1.ü_$"),
+    ],
+)
+def test_comments_and_escapes_are_those_of_java(options: str, value: str) -> None:
+    """Kafka 4.4 reads the same values."""
+    assert login_module(f"M required {options}").options == {"a": value}
+
+
+@pytest.mark.parametrize(
+    ("options", "cause"),
+    [
+        ("a=123secret;", "in double quotes"),
+        ("a=secret!;", "in double quotes"),
+        ("a=secret/b;", "semicolon in a comment"),
+        ('a="secret"', "must end with a semicolon"),
+        ('a="secret"; # staging', "a comment begins with //"),
+        ('a="secret"; N required;', "one login module only"),
+    ],
+)
+def test_error_has_the_cause_and_no_password(options: str, cause: str) -> None:
+    """Kafka refuses these, too."""
+    with pytest.raises(ConfigError, match=cause) as raised:
+        login_module(f"M required {options}")
+    assert "secret" not in str(raised.value)
+
+
+def test_sections_of_a_file() -> None:
+    """Values can have system properties."""
+    text = """// users
+        KafkaServer { M required a="${home}${/}x"; N optional; };
+        internal.KafkaServer { M REQUIRED\r\n b=*; };"""
+    assert jaas_sections(text, "f", {"home": "h", "/": "/"}) == {
+        "KafkaServer": [LoginModule("M", {"a": "h/x"}), LoginModule("N", {})],
+        "internal.KafkaServer": [LoginModule("M", {"b": "*"})],
+    }
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ('K {\nM required a="b"\n};', "line 3, must have a semicolon after the last option"),
+        ("K { M required; }", "semicolon after the } of K"),
+        ("K { }; K { };", "the section K twice"),
+        ('K { M required a="${pw}"; };', "add -Dpw=VALUE to KAFKA_OPTS"),
+        ("M required;", "must have sections"),
+    ],
+)
+def test_malformed_file(text: str, message: str) -> None:
+    """The error names the line."""
+    with pytest.raises(ConfigError, match=message):
+        jaas_sections(text, "f", {})
+
+
+@settings(derandomize=True, max_examples=200, deadline=None)
+@given(
+    st.dictionaries(st.text(max_size=8), st.text(max_size=12) | st.just("${env:X}"), max_size=3)
+)
+def test_each_option_is_read_as_it_was_written(options: dict[str, str]) -> None:
+    """The text is one line, and a config provider finds no placeholder in it."""
+    text = LoginModule("M", options).text
+    assert login_module(text).options == options
+    assert "\n" not in text
+    assert "${" not in text
+
+
+@settings(derandomize=True, max_examples=300, deadline=None)
+@given(st.text("\"'\\/*=;{}$ \na1#", max_size=16))
+def test_any_text_gives_modules_or_one_line(text: str) -> None:
+    """No other exception ends the start."""
+    for read in (login_module, lambda module: jaas_sections(f"K {{ {module} }};", "f", {})):
+        try:
+            found = repr(read(f"M required {text}"))
+        except ConfigError as error:
+            found = str(error)
+        assert "\n" not in found

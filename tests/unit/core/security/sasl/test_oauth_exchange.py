@@ -1,0 +1,234 @@
+"""OAUTHBEARER: tokens without a signature, signed ones, and the answers to wrong ones."""
+
+from __future__ import annotations
+
+import json
+from base64 import urlsafe_b64encode
+from contextlib import nullcontext, suppress
+from functools import partial
+
+import pytest
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
+from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from minikafka.core.base.config import ConfigError
+from minikafka.core.security.sasl.bearer_tokens import (
+    TokenRejected,
+    TokenRules,
+    UnknownKey,
+    check_signed,
+    check_unsecured,
+)
+from minikafka.core.security.sasl.exchange import AuthenticationRefused, InvalidCredentials
+from minikafka.core.security.sasl.json_web_keys import signature_check
+from minikafka.core.security.sasl.oauth_exchange import OauthExchange
+
+NOW_MS = 1_000_000_000
+NOW_S = NOW_MS // 1000
+GOOD: dict[str, object] = {"sub": "bob", "iat": NOW_S, "exp": NOW_S + 60}
+RSA = rsa.generate_private_key(65537, 2048)
+EC = ec.generate_private_key(ec.SECP256R1())
+
+
+def coded(data: bytes) -> str:
+    """Return Base64 without padding."""
+    return urlsafe_b64encode(data).decode().rstrip("=")
+
+
+def number(value: int) -> str:
+    """Return a number as a JSON web key has it."""
+    return coded(value.to_bytes((value.bit_length() + 7) // 8))
+
+
+def key_set() -> bytes:
+    """Return the public keys `r` and `e`."""
+    numbers, point = RSA.public_key().public_numbers(), EC.public_key().public_numbers()
+    keys = [
+        {"kid": "r", "kty": "RSA", "n": number(numbers.n), "e": number(numbers.e)},
+        {"kid": "e", "kty": "EC", "crv": "P-256", "x": number(point.x), "y": number(point.y)},
+    ]
+    return json.dumps({"keys": keys}).encode()
+
+
+def token(claims: dict[str, object], algorithm: str = "none", kid: str | None = "r") -> str:
+    """Return a token, signed with the key of the algorithm."""
+    header = json.dumps({"alg": algorithm, "kid": kid}).encode()
+    signed = f"{coded(header)}.{coded(json.dumps(claims).encode())}"
+    signature = b""
+    if algorithm == "RS256":
+        signature = RSA.sign(signed.encode(), padding.PKCS1v15(), hashes.SHA256())
+    if algorithm == "ES256":
+        parts = decode_dss_signature(EC.sign(signed.encode(), ec.ECDSA(hashes.SHA256())))
+        signature = b"".join(part.to_bytes(32) for part in parts)
+    return f"{signed}.{coded(signature)}"
+
+
+def exchange(rules: TokenRules | None = None) -> OauthExchange:
+    """Return a new exchange of tokens without a signature."""
+    return OauthExchange(
+        lambda text, wall_ms: check_unsecured(text, rules or TokenRules(), wall_ms)
+    )
+
+
+def first(text: str, acts_as: str = "") -> bytes:
+    """Return the first message of a client."""
+    return f"n,{acts_as},\x01auth=Bearer {text}\x01traceId=1\x01\x01".encode()
+
+
+def test_token_makes_the_user() -> None:
+    """It also limits the session."""
+    server = exchange()
+    assert server.step(first(token(GOOD), "a=bob"), NOW_MS) == b""
+    assert (server.user, server.expires_ms) == ("bob", NOW_MS + 60_000)
+
+
+@pytest.mark.parametrize(
+    ("rules", "claims", "answer"),
+    [
+        (TokenRules(), GOOD | {"exp": NOW_S}, '{"status":"invalid_token"}'),
+        (TokenRules(), GOOD | {"exp": "soon"}, '{"status":"invalid_token"}'),
+        (TokenRules(), {"sub": "bob"}, '{"status":"invalid_token"}'),
+        (TokenRules(), {"exp": NOW_S + 9}, '{"status":"invalid_token"}'),
+        (TokenRules(), GOOD | {"iat": NOW_S + 5}, '{"status":"invalid_token"}'),
+        (TokenRules("name"), GOOD, '{"status":"invalid_token"}'),
+        (
+            TokenRules(scope=("a", "b")),
+            GOOD | {"scope": ["a"]},
+            '{"status":"insufficient_scope", "scope":"[a, b]"}',
+        ),
+    ],
+)
+def test_rejected_token_is_answered_and_acknowledged(
+    rules: TokenRules, claims: dict[str, object], answer: str
+) -> None:
+    """Only then does the authentication fail (RFC 7628)."""
+    server = exchange(rules)
+    assert server.step(first(token(claims)), NOW_MS) == answer.encode()
+    assert server.user is None
+    with pytest.raises(AuthenticationRefused) as raised:
+        server.step(b"\x01", NOW_MS)
+    assert str(raised.value) == answer
+
+
+def test_skew_scope_and_another_claim() -> None:
+    """The options of the validator."""
+    rules = TokenRules("name", scope=("a",), skew_ms=2_000)
+    server = exchange(rules)
+    server.step(first(token({"name": "eve", "exp": NOW_S - 1, "scope": "a"})), NOW_MS)
+    assert server.user == "eve"
+
+
+@pytest.mark.parametrize(
+    "message", [b"nonsense", b"n,,\x01x=y\x01\x01", b"n,,\x01auth=Basic a\x01\x01"]
+)
+def test_malformed_first_message(message: bytes) -> None:
+    """The client does not get the reason."""
+    with pytest.raises(InvalidCredentials):
+        exchange().step(message, NOW_MS)
+
+
+def test_client_cannot_act_for_another_user() -> None:
+    """The message names both."""
+    with pytest.raises(AuthenticationRefused, match=r"\(eve\) that is different .* \(bob\)"):
+        exchange().step(first(token(GOOD), "a=eve"), NOW_MS)
+
+
+@pytest.mark.parametrize(("algorithm", "kid"), [("RS256", "r"), ("ES256", "e")])
+def test_signed_tokens(algorithm: str, kid: str) -> None:
+    """A change of the claims makes the signature wrong."""
+    check, rules = signature_check(key_set()), TokenRules(audience=("kafka",), issuer="me")
+    claims = GOOD | {"aud": ["kafka", "x"], "iss": "me"}
+    good = token(claims, algorithm, kid)
+    assert check_signed(good, rules, NOW_MS, check).name == "bob"
+    header, _, signature = good.split(".")
+    forged = token(claims | {"sub": "eve"}).split(".")[1]
+    for bad in (
+        f"{header}.{forged}.{signature}",
+        token(claims, algorithm, "unknown"),
+        token(claims),
+        token(claims | {"aud": "y"}, algorithm, kid),
+        token(claims | {"iss": "you"}, algorithm, kid),
+        token({"sub": "bob", "exp": NOW_S + 1}, algorithm, kid),
+        "a.b",
+        "a.b.c",
+    ):
+        with pytest.raises(TokenRejected):
+            check_signed(bad, rules, NOW_MS, check)
+
+
+def test_signed_token_needs_a_key_set() -> None:
+    """Without one, only unsecured tokens are accepted."""
+    with pytest.raises(TokenRejected, match="must have 'none' for an algorithm"):
+        check_unsecured(token(GOOD, "RS256"), TokenRules(), NOW_MS)
+    with pytest.raises(ConfigError, match="key set is malformed"):
+        signature_check(b"[]")
+
+
+@pytest.mark.parametrize(
+    ("claims", "is_accepted"),
+    [
+        ({"iat": NOW_S + 30}, True),
+        ({"scope": 1}, True),
+        ({"sub": " bob "}, True),
+        ({"iat": NOW_S + 61}, False),
+        ({"iat": -1}, False),
+        ({"nbf": NOW_S + 30}, False),
+        ({"exp": 1e30}, False),
+        ({"scope": ["a", "a"]}, False),
+        ({"jti": 1}, False),
+        ({"aud": "any"}, False),
+    ],
+)
+def test_claims_of_signed_tokens(claims: dict[str, object], is_accepted: bool) -> None:
+    """The verdicts are those of Kafka 4.4. Without an expected audience, a token must name none."""
+    signed, check = token(GOOD | claims, "RS256"), signature_check(key_set())
+    with nullcontext() if is_accepted else pytest.raises(TokenRejected):
+        assert check_signed(signed, TokenRules(), NOW_MS, check).name == "bob"
+
+
+def test_choice_of_the_key() -> None:
+    """A token needs no `kid`. Unknown keys and those for encryption are left out."""
+    of_rsa, of_ec = json.loads(key_set())["keys"]
+    unknown = [{"kty": "EC", "crv": "BP-256", "x": "AQ", "y": "AQ"}, {"kty": "oct"}, {}, 1]
+    signed = token(GOOD, "RS256", None)
+    check = signature_check(json.dumps({"keys": [*unknown, of_ec, of_rsa]}))
+    assert check_signed(signed, TokenRules(), NOW_MS, check).name == "bob"
+    for change in ({"use": "enc"}, {"key_ops": ["encrypt"]}):
+        check = signature_check(json.dumps({"keys": [of_ec, of_rsa | change]}))
+        with pytest.raises(UnknownKey):
+            check_signed(signed, TokenRules(), NOW_MS, check)
+
+
+JSON = st.recursive(
+    st.none()
+    | st.booleans()
+    | st.floats()
+    | st.integers(-(10**400), 10**400)
+    | st.text(max_size=3),
+    lambda inner: st.lists(inner, max_size=2) | st.dictionaries(st.just("a"), inner),
+    max_leaves=3,
+)
+CLAIMS = st.sampled_from(["sub", "exp", "iat", "nbf", "aud", "iss", "scope"])
+
+
+@settings(derandomize=True, max_examples=200, deadline=None)
+@given(st.dictionaries(CLAIMS, JSON, max_size=2))
+def test_any_claims_are_accepted_or_rejected(changed: dict[str, object]) -> None:
+    """No other exception reaches the broker, and an accepted token has a time that Java has."""
+    text = token(GOOD | changed)
+    for check in (check_unsecured, partial(check_signed, check_signature=lambda *_: None)):
+        with suppress(TokenRejected):
+            assert NOW_MS <= check(text, TokenRules(), NOW_MS).expires_ms < 2**63
+
+
+@settings(derandomize=True, max_examples=200, deadline=None)
+@given(st.integers(0, 150), st.binary(min_size=1, max_size=3))
+def test_any_damaged_message_logs_in_or_is_refused(position: int, data: bytes) -> None:
+    """No other exception reaches the broker."""
+    message, server = first(token(GOOD)), exchange()
+    with suppress(InvalidCredentials, AuthenticationRefused):
+        answer = server.step(message[:position] + data + message[position:], NOW_MS)
+        assert (answer == b"") == (server.user is not None)

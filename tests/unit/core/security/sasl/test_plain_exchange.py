@@ -1,0 +1,34 @@
+"""SASL/PLAIN: one token, and Kafka's messages for the wrong ones."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.core.security.sasl.exchange import AuthenticationRefused
+from minikafka.core.security.sasl.plain_exchange import PlainExchange
+
+
+def test_password_makes_the_user() -> None:
+    """The client may name itself twice."""
+    for token in (b"\0bob\0secret", b"bob\0bob\0secret"):
+        server = PlainExchange({"bob": "secret"})
+        assert server.step(token, 0) == b""
+        assert server.user == "bob"
+
+
+@pytest.mark.parametrize(
+    ("token", "message"),
+    [
+        (b"bob\0secret", "Invalid SASL/PLAIN response: expected 3 tokens, got 2"),
+        (b"\0a\0b\0c\0d", "Invalid SASL/PLAIN response: expected 3 tokens, got 4"),
+        (b"\0\0secret", "Authentication failed: username not specified"),
+        (b"\0bob\0", "Authentication failed: password not specified"),
+        (b"\0bob\0no", "Authentication failed: Invalid username or password"),
+        (b"\0eve\0secret", "Authentication failed: Invalid username or password"),
+        (b"eve\0bob\0secret", "an authorization id that is different from username"),
+    ],
+)
+def test_messages(token: bytes, message: str) -> None:
+    """They are Kafka's own."""
+    with pytest.raises(AuthenticationRefused, match=message):
+        PlainExchange({"bob": "secret"}).step(token, 0)

@@ -1,0 +1,138 @@
+"""Which requests a client can send before it is authenticated, and when it must do it again."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.core.base.principal import ANONYMOUS, Principal
+from minikafka.core.security.sasl.exchange import (
+    AuthenticationRefused,
+    InvalidCredentials,
+    SaslExchange,
+)
+from minikafka.core.security.sasl.sasl_session import SaslRequest, SaslSession
+
+VERSIONS, HANDSHAKE = SaslRequest.API_VERSIONS, SaslRequest.HANDSHAKE
+AUTHENTICATE, OTHER = SaslRequest.AUTHENTICATE, SaslRequest.OTHER
+
+
+class Name:
+    """An exchange whose tokens are the user's name, and `+` to continue."""
+
+    def __init__(self, expires_ms: int | None) -> None:
+        self.user: str | None = None
+        self.expires_ms = expires_ms
+        self.by_token = False
+
+    def step(self, token: bytes, wall_ms: int) -> bytes:
+        if token == b"wrong":
+            raise InvalidCredentials
+        self.user = None if token == b"+" else token.decode()
+        return token
+
+
+class Names:
+    """A listener with two mechanisms."""
+
+    def __init__(self, session_ms_max: int = 0, expires_ms: int | None = None) -> None:
+        self._session_ms_max, self._expires_ms = session_ms_max, expires_ms
+
+    def mechanisms(self) -> tuple[str, ...]:
+        return ("PLAIN", "OAUTHBEARER")
+
+    def exchange(self, mechanism: str) -> SaslExchange:
+        return Name(self._expires_ms)
+
+    def session_ms_max(self, mechanism: str) -> int:
+        return self._session_ms_max
+
+
+def new_session(session_ms_max: int = 0, expires_ms: int | None = None) -> SaslSession:
+    """Return the session of a new connection."""
+    return SaslSession(Names(session_ms_max, expires_ms), lambda: None)
+
+
+def log_in(session: SaslSession, user: bytes = b"bob", now_ms: int = 0) -> int:
+    """Authenticate and return the lifetime."""
+    assert session.admits(HANDSHAKE, now_ms)
+    assert session.choose("PLAIN", raw_tokens=False)
+    assert session.admits(AUTHENTICATE, now_ms)
+    return session.authenticate(user, now_ms, 1_000_000 + now_ms)[1]
+
+
+def test_requests_in_order() -> None:
+    """ApiVersions, SaslHandshake, SaslAuthenticate, and then everything."""
+    session = new_session()
+    assert [session.admits(each, 0) for each in (OTHER, AUTHENTICATE)] == [False, False]
+    assert session.admits(VERSIONS, 0, is_served=False)
+    assert session.admits(VERSIONS, 0)
+    assert not session.admits(VERSIONS, 0)
+    assert session.admits(HANDSHAKE, 0)
+    session.choose("PLAIN", raw_tokens=False)
+    assert [session.admits(each, 0) for each in (OTHER, VERSIONS, HANDSHAKE)] == [False] * 3
+    assert session.authenticate(b"+", 0, 0) == (b"+", 0)
+    assert session.principal == ANONYMOUS
+    assert session.authenticate(b"bob", 0, 0) == (b"bob", 0)
+    assert session.principal == Principal("bob")
+    assert all(session.admits(each, 10**9) for each in SaslRequest)
+
+
+def test_mechanism_that_is_not_enabled_ends_the_session() -> None:
+    """The connection closes; nothing more is handled."""
+    session = new_session()
+    assert not session.choose("GSSAPI", raw_tokens=False)
+    assert not any(session.admits(each, 0) for each in SaslRequest)
+
+
+def test_wrong_credentials_have_one_message() -> None:
+    """It does not reveal whether the user exists."""
+    session = new_session()
+    session.choose("PLAIN", raw_tokens=True)
+    assert session.takes_raw_tokens
+    with pytest.raises(AuthenticationRefused) as raised:
+        session.authenticate(b"wrong", 0, 0)
+    assert str(raised.value) == (
+        "Authentication failed during authentication due to invalid credentials with SASL "
+        "mechanism PLAIN"
+    )
+    assert not any(session.admits(each, 0) for each in SaslRequest)
+
+
+@pytest.mark.parametrize(
+    ("session_ms_max", "expires_ms", "lifetime_ms"),
+    [(0, None, 0), (500, None, 500), (0, 1_000_300, 300), (200, 1_000_300, 200), (200, 5, 0)],
+)
+def test_lifetime_of_a_session(
+    session_ms_max: int, expires_ms: int | None, lifetime_ms: int
+) -> None:
+    """The earlier of the two limits applies (KIP-368)."""
+    session = new_session(session_ms_max, expires_ms)
+    assert log_in(session) == lifetime_ms
+    assert session.admits(OTHER, lifetime_ms)
+    assert session.admits(OTHER, lifetime_ms + 1) is (lifetime_ms == 0 and expires_ms is None)
+
+
+def test_client_authenticates_again() -> None:
+    """Until it is complete, other requests wait; a second time within a second is no new one."""
+    session = new_session(5_000)
+    log_in(session)
+    assert log_in(session, now_ms=4_000) == 5_000
+    assert session.admits(OTHER, 9_000)
+    assert session.admits(HANDSHAKE, 4_999)
+    assert session.is_complete
+    assert not session.admits(OTHER, 9_001)
+    assert session.has_expired(9_001)
+
+
+def test_user_and_mechanism_stay() -> None:
+    """Kafka's messages name both."""
+    session = new_session(5_000)
+    log_in(session)
+    with pytest.raises(AuthenticationRefused, match=r"from User\.bob: User\.eve"):
+        log_in(session, b"eve", 2_000)
+    session = new_session(5_000)
+    log_in(session)
+    assert session.admits(HANDSHAKE, 2_000)
+    assert session.choose("OAUTHBEARER", raw_tokens=False)
+    with pytest.raises(AuthenticationRefused, match="not supported for re-authentication"):
+        session.authenticate(b"bob", 2_000, 0)

@@ -1,0 +1,38 @@
+"""Which of several settings applies to a listener."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.core.security.listener_configs import ListenerConfigs
+
+
+def test_more_specific_configs_take_precedence() -> None:
+    """The listener and the mechanism, the listener, all listeners, Kafka's default."""
+    name = "connections.max.reauth.ms"
+    dynamic = {f"listener.name.out.{name}": "3"}
+    static = {
+        name: "1",
+        f"listener.name.out.{name}": "2",
+        f"listener.name.out.plain.{name}": "4",
+    }
+    configs = ListenerConfigs("OUT", (dynamic, static))
+    assert [configs.whole(name), configs.whole(name, "PLAIN")] == [3, 4]
+    assert ListenerConfigs("OTHER", (dynamic, static)).whole(name) == 1
+    assert ListenerConfigs("OTHER", ({},)).whole(name) == 0
+
+
+@pytest.mark.parametrize(
+    ("given", "protocol", "expected"),
+    [
+        ({}, "SSL", "none"),
+        ({"ssl.client.auth": "required"}, "SSL", "required"),
+        ({"ssl.client.auth": "required"}, "SASL_SSL", "none"),
+        ({"listener.name.a.ssl.client.auth": "requested"}, "SASL_SSL", "requested"),
+    ],
+)
+def test_sasl_listeners_ask_for_certificates_only_by_name(
+    given: dict[str, str], protocol: str, expected: str
+) -> None:
+    """As in Kafka (KIP-684)."""
+    assert ListenerConfigs("A", (given,)).client_auth(protocol) == expected

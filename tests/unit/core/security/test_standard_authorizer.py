@@ -1,0 +1,95 @@
+"""The authorizer's answers, compared with a plain reading of the rules."""
+
+from __future__ import annotations
+
+import random
+
+import pytest
+
+from minikafka.core.base.principal import Principal
+from minikafka.core.security.acl import Acl, PatternType, Permission
+from minikafka.core.security.acl_index import AclIndex
+from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.security.standard_authorizer import configured_authorizer
+from tests.support.drawn_acls import CONFIG, answer, authorizer_of, draw_world, plain_answer
+
+ALICE = Principal("alice")
+
+
+def test_answers_are_those_of_a_plain_reading() -> None:
+    """Both answers are frequent, so that neither hides a mistake."""
+    chance = random.Random(25)
+    answers = []
+    for _ in range(150):
+        world = draw_world(chance, 25)
+        authorizer = authorizer_of(world)
+        for question in world.questions:
+            if question.name is not None:
+                expected = plain_answer(world, question)
+                assert answer(authorizer, question) == expected, (world, question)
+                answers.append(expected)
+    assert 0.2 < sum(answers) / len(answers) < 0.8
+
+
+def acl(name: str, pattern: PatternType, permission: Permission) -> Acl:
+    """Return an ACL for alice, who writes to topics."""
+    kind, operation = ResourceType.TOPIC, Operation.WRITE
+    return Acl(kind, name, pattern, "User:alice", "*", operation, permission)
+
+
+@pytest.mark.parametrize(
+    ("acls", "expected"),
+    [
+        ([], False),
+        ([acl("a", PatternType.LITERAL, Permission.ALLOW)], True),
+        (
+            [
+                acl("ab", PatternType.PREFIXED, Permission.ALLOW),
+                acl("a", PatternType.PREFIXED, Permission.DENY),
+            ],
+            False,
+        ),
+        (
+            [
+                acl("a", PatternType.PREFIXED, Permission.ALLOW),
+                acl("ab", PatternType.PREFIXED, Permission.DENY),
+            ],
+            True,
+        ),
+        (
+            [
+                acl("*", PatternType.LITERAL, Permission.DENY),
+                acl("a", PatternType.LITERAL, Permission.ALLOW),
+            ],
+            False,
+        ),
+    ],
+)
+def test_user_needs_one_topic_that_no_denial_covers(acls: list[Acl], expected: bool) -> None:
+    """Idempotent producers need it (KIP-679)."""
+    index = AclIndex().changed(dict.fromkeys(acls, True))
+    authorizer = configured_authorizer(CONFIG, lambda: index)
+    assert authorizer is not None
+    kind = ResourceType.TOPIC
+    assert authorizer.allows_any(ALICE, "10.0.0.1", Operation.WRITE, kind) is expected
+
+
+def test_lookup_does_not_walk_over_all_acls() -> None:
+    """The ACLs of a resource are found by its name."""
+    index = AclIndex().changed(
+        {acl(f"topic-{n}", PatternType(3 + n % 2), Permission.ALLOW): True for n in range(1000)}
+    )
+    found = index.of_resource(ResourceType.TOPIC, "topic-77")
+    assert [list(users["User:alice"]) for users in found] == [
+        [acl("topic-7", PatternType.PREFIXED, Permission.ALLOW)],
+        [acl("topic-77", PatternType.PREFIXED, Permission.ALLOW)],
+    ]
+
+
+def test_index_without_its_acls_is_empty() -> None:
+    """Equal sets are equal images, however they came about."""
+    first, second = (acl(name, PatternType.LITERAL, Permission.ALLOW) for name in "ab")
+    both = AclIndex().changed({first: True, second: True})
+    assert both == AclIndex().changed({second: True}).changed({first: True})
+    assert list(both.changed({first: False})) == [second]
+    assert both.changed({first: False, second: False}) == AclIndex()

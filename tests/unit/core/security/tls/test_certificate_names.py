@@ -1,0 +1,49 @@
+"""The users of client certificates, compared with what Java and Kafka return."""
+
+from __future__ import annotations
+
+import ssl
+from pathlib import Path
+
+import pytest
+
+from minikafka.core.base.config import ConfigError
+from minikafka.core.security.tls.certificate_names import (
+    NoMatchingRule,
+    distinguished_name,
+    mapped_name,
+)
+from tests.support.tls_files import TlsFiles
+
+NAME = "CN=Duke,OU=ServiceUsers,O=Org,C=US"
+
+
+@pytest.mark.parametrize(
+    ("rules", "user"),
+    [
+        ("DEFAULT", NAME),
+        ("RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/", "Duke"),
+        ("RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/L", "duke"),
+        ("RULE:^CN=(.*?),OU=(.*?),O=(.*?),C=(.*?)$/$1@$2/U", "DUKE@SERVICEUSERS"),
+        ("RULE:^CN=x$/y/, RULE:^cn=(.*)$/$1/L, DEFAULT", NAME),
+        ("RULE:^CN=(.*?),.*$/$1@$4\\/$12/", "Duke@$4/Duke2"),
+    ],
+)
+def test_first_rule_that_matches_applies(rules: str, user: str) -> None:
+    """Letters after the rule change the case."""
+    assert mapped_name(NAME, rules) == user
+
+
+def test_no_rule_and_malformed_rules() -> None:
+    """Kafka refuses the client, or does not start."""
+    with pytest.raises(NoMatchingRule, match="No rules apply to CN=Duke"):
+        mapped_name(NAME, "RULE:^CN=x$/y/")
+    with pytest.raises(ConfigError, match="Invalid rule"):
+        mapped_name(NAME, "RULE:^CN=x$/y/LU")
+
+
+def test_name_of_a_certificate(tmp_path: Path) -> None:
+    """Special characters are escaped as in RFC 2253."""
+    text = Path(TlsFiles(tmp_path).issue("a,b")).read_text()
+    der = ssl.PEM_cert_to_DER_cert(text[text.index("-----BEGIN CERT") :])
+    assert distinguished_name(der) == "CN=a\\,b"

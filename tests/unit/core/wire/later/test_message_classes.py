@@ -1,0 +1,63 @@
+"""The messages of Kafka 4.4 that kio lacks have Kafka's bytes."""
+
+from __future__ import annotations
+
+import random
+
+import pytest
+
+from minikafka.core.wire.later import _MODULES
+from minikafka.core.wire.schemas import request_class, response_class
+from minikafka.core.wire.shapes import _struct_builder
+from minikafka.core.wire.struct_reader import struct_reader
+from minikafka.core.wire.struct_writer import struct_writer
+from tests.unit.core.wire.entities import entity_of, frame_of, read, written
+
+
+def _bytes_of(struct, entity):  # type: ignore[no-untyped-def]
+    body = bytearray()
+    struct_writer(struct)(body, entity)
+    return bytes(body)
+
+
+@pytest.mark.parametrize("load", [request_class, response_class])
+@pytest.mark.parametrize(("api_key", "version"), _MODULES)
+def test_both_codecs_agree(load, api_key, version) -> None:  # type: ignore[no-untyped-def]
+    """kio's own reader and writer accept the classes, and ours give the same bytes."""
+    struct = load(api_key, version)
+    for seed in range(10):
+        entity = entity_of(random.Random(seed), struct)
+        body = written(entity)
+        assert _bytes_of(struct, entity) == body
+        assert struct_reader(struct)(frame_of(body), 0) == (entity, len(body))
+        assert read(struct, body) == entity
+
+
+@pytest.mark.parametrize(
+    ("load", "api_key", "version", "shape", "body"),
+    [
+        (request_class, 18, 5, {"client_software_name": "a"}, "02 61  01  00  ffffffff  00"),
+        (
+            response_class,
+            42,
+            3,
+            {"results": [{"group_id": "g", "error_code": 69, "error_message": "no"}]},
+            "00000000  02  02 67  0045  03 6e6f  00  00",
+        ),
+        (
+            response_class,
+            88,
+            1,
+            {"member_id": "m", "status": None, "topology_description_required": True},
+            (
+                "00000000 0000 00  02 6d 00000000  00000000 00000000 ffffffffffffffff"
+                "  00 01 01 01  01  00000000 01  00"
+            ),
+        ),
+    ],
+)
+def test_fields_are_in_kafkas_order(load, api_key, version, shape, body) -> None:  # type: ignore[no-untyped-def]
+    """Bytes written down from the definitions of Kafka 4.4."""
+    struct = load(api_key, version)
+    entity = _struct_builder(struct, (api_key, "test"))(shape)
+    assert _bytes_of(struct, entity) == bytes.fromhex(body)

@@ -1,0 +1,119 @@
+"""The registry over HTTP: guards, content types, and the thread of its handlers."""
+
+import asyncio
+import gc
+import itertools
+import json
+from base64 import b64encode
+
+import aiohttp
+import pytest
+
+from minikafka import AsyncCluster
+from minikafka.schema_registry.app import _Worker
+from minikafka.schema_registry.registry_server import SchemaRegistryServer
+from minikafka.schema_registry.schema_limits import counting_steps, spend
+
+
+async def ask(url, headers, body=None):
+    """Return the status, the content type and the value of a response."""
+    method = "GET" if body is None else "POST"
+    async with (
+        aiohttp.ClientSession() as session,
+        session.request(method, url, headers=headers, json=body) as response,
+    ):
+        return response.status, response.content_type, json.loads(await response.read())
+
+
+def basic(text):
+    """Return the header for a user and a password."""
+    return {"Authorization": f"Basic {b64encode(text.encode()).decode()}"}
+
+
+async def test_pages_of_other_sites_are_refused():
+    """Clients can use the names of the brokers, and allowed names."""
+    async with (
+        AsyncCluster(1) as cluster,
+        SchemaRegistryServer(cluster, hosts=("registry",)) as server,
+    ):
+        url = f"{server.url}/subjects/a/versions"
+        for headers, status in (
+            ({"Host": "shop.example"}, 403),
+            ({"Origin": "http://shop.example"}, 403),
+            ({"Sec-Fetch-Site": "cross-site"}, 403),
+        ):
+            assert (await ask(url, headers, {"schema": '"int"'}))[0] == status
+        assert (await ask(f"{server.url}/subjects", {"Host": "registry:8081"}))[::2] == (
+            200,
+            [],
+        )
+
+
+async def test_token_and_passwords_are_required_once_they_are_set():
+    """A client that has only basic authentication sends the token as its password."""
+    async with AsyncCluster(1, schema_registry=True) as cluster:
+        url = cluster.schema_registry_url
+        await cluster.set_schema_registry_users({"app": "se:cret"})
+        tried = ({}, basic("app:wrong"), basic("other:se:cret"), {"Authorization": "Basic é"})
+        assert [(await ask(url, each))[0] for each in tried] == [401] * 4
+        assert (await ask(url, basic("app:se:cret")))[0] == 200
+        with pytest.raises(ValueError, match="users must be"):
+            await cluster.set_schema_registry_users({})
+        await cluster.set_schema_registry_users(None)
+        assert (await ask(url, {}))[0] == 200
+        async with SchemaRegistryServer(cluster, token="t") as server:
+            tried = (
+                {},
+                {"Authorization": "Bearer x"},
+                {"Authorization": "Bearer t"},
+                basic("a:t"),
+            )
+            assert [(await ask(server.url, each))[0] for each in tried] == [401, 401, 200, 200]
+
+
+async def test_response_has_an_accepted_content_type():
+    """Without an acceptable type the status is 406."""
+    own = "application/vnd.schemaregistry.v1+json"
+    async with AsyncCluster(1, schema_registry=True) as cluster:
+        for accept, expected in (
+            ("*/*", (200, own)),
+            ("application/json", (200, "application/json")),
+            (f"application/json; q=0.5, {own}", (200, own)),
+            ("text/xml", (406, own)),
+        ):
+            assert (await ask(cluster.schema_registry_url, {"Accept": accept}))[:2] == expected
+
+
+async def test_topic_that_lost_its_first_records_is_read_from_its_start():
+    """Records of other programs are skipped."""
+    async with AsyncCluster(1, schema_registry=True) as cluster:
+        await cluster.create_topic("_schemas")
+        await cluster.client().produce("_schemas", 0, [(b"k", b"v")])
+        await cluster.clock.advance(days=8)
+        assert (await cluster.client().list_offsets("_schemas", 0, -2)).offset == 1
+        key = b'{"keytype":"DELETE_SUBJECT","subject":"a"}'
+        await cluster.client().produce("_schemas", 0, [(key, b"{}")])
+        url = f"{cluster.schema_registry_url}/subjects/a/versions"
+        assert (await ask(url, {}, {"schema": '"int"'}))[2]["id"] == 1
+
+
+async def test_loop_runs_during_long_work_and_can_cancel_it():
+    """The work ends only by its cancellation, so the loop must have had turns."""
+    worker, loop, started = _Worker(), asyncio.get_running_loop(), asyncio.Event()
+
+    def endless():
+        for number in itertools.count():
+            if number == 100:
+                loop.call_soon_threadsafe(started.set)
+            with counting_steps():
+                spend()
+
+    was_collecting = gc.isenabled()
+    task = loop.create_task(worker.run(endless))
+    await started.wait()
+    assert not gc.isenabled()
+    task.cancel()
+    assert await worker.run(lambda: "next") == "next"
+    assert task.cancelled()
+    assert gc.isenabled() == was_collecting
+    worker.close()

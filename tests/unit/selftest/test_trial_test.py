@@ -1,0 +1,40 @@
+"""A trial as a written test, and its simplifications."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.selftest.trial_test import EDITS, trial_test
+from minikafka.sim.reduction.recorded_faults import Fault, FaultCall
+
+
+@pytest.mark.parametrize("profile", ["default", "swarm", "groups", "transactions"])
+def test_every_edit_makes_a_test_that_compiles(profile: str) -> None:
+    """What is left in the end is a cluster with one partition and no clients."""
+    for seed in range(5):
+        test = trial_test(seed, seconds=30, profile=profile)
+        for edit in EDITS:
+            test = edit(test) or test
+            compile(test.source(), "written", "exec")
+        assert list(test.cluster["topics"].items()) == [("orders", 1)]
+        assert not {"acks", "consumers", "groups", "transactions"} & set(test.clients)
+
+
+def test_broker_leaves_with_its_faults() -> None:
+    """A test with three brokers cannot kill the fourth."""
+    test = next(
+        found
+        for seed in range(50)
+        if (found := trial_test(seed, seconds=30)).cluster["brokers"] == 4
+    )
+    faults = tuple(
+        Fault("kill", (FaultCall(1.0, f"s.broker({broker})", "crash"),)) for broker in (3, 4)
+    )
+    cut = Fault("partition", (FaultCall(1.0, "s.network", "partition", ("b1", ["b4", "b2"])),))
+    (fewer,) = (
+        each
+        for edit in EDITS
+        if (each := edit(test.__class__(1, test.cluster, (*faults, cut), test.clients)))
+        and each.cluster["brokers"] == 3
+    )
+    assert fewer.faults == faults[:1]
