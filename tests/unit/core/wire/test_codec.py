@@ -13,7 +13,6 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec.structs import astuple
-from tests.unit.wire import plain
 
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.codec import (
@@ -28,6 +27,7 @@ from minikafka.core.wire.produce import ProducePartition, ProduceRequest, Produc
 from minikafka.core.wire.schemas import request_class, response_class
 from minikafka.core.wire.shapes import build_request, build_response
 from minikafka.core.wire.versions import ApiKey, response_header_is_flexible
+from tests.unit.core.wire import plain
 from tests.unit.core.wire.entities import (
     EVERY_API,
     binary,

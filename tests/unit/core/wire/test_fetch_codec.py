@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import pytest
-from tests.unit.wire import plain
 
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
 from minikafka.core.wire.fetch_codec import decode_fetch_request, encode_fetch_request
 from minikafka.core.wire.schemas import request_class
 from minikafka.core.wire.versions import SERVED, ApiKey
+from tests.unit.core.wire import plain
 from tests.unit.core.wire.entities import entity_of, examples, frame_of, written
 
 VERSIONS = range(SERVED[ApiKey.FETCH].min, SERVED[ApiKey.FETCH].max + 1)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 import pytest
-from tests.unit.wire import plain
 
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchResponse, FetchTopicResponse
@@ -15,6 +14,7 @@ from minikafka.core.wire.fetch_response_codec import (
 )
 from minikafka.core.wire.schemas import response_class
 from minikafka.core.wire.versions import SERVED, ApiKey
+from tests.unit.core.wire import plain
 from tests.unit.core.wire.entities import entity_of, examples, frame_of, written
 
 VERSIONS = range(SERVED[ApiKey.FETCH].min, SERVED[ApiKey.FETCH].max + 1)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import pytest
-from tests.unit.wire import plain
 
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.primitives import Buffer
@@ -23,6 +22,7 @@ from minikafka.core.wire.produce_codec import (
 )
 from minikafka.core.wire.schemas import request_class, response_class
 from minikafka.core.wire.versions import SERVED, ApiKey
+from tests.unit.core.wire import plain
 from tests.unit.core.wire.entities import entity_of, examples, frame_of, written
 
 VERSIONS = range(SERVED[ApiKey.PRODUCE].min, SERVED[ApiKey.PRODUCE].max + 1)
