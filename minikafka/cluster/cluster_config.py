@@ -11,18 +11,39 @@ import sys
 import warnings
 from collections.abc import Iterable, Mapping
 
-from minikafka.core.base.config import BROKER_KEYS, config_text
+from minikafka.core.base.config import BROKER_KEYS, ConfigError, config_text
 from minikafka.core.base.config_keys import ConfigInput, ConfigWarning
 
-__all__ = ["callers_level", "provided_config", "shared_config", "warn_about"]
+__all__ = ["callers_level", "first_id", "provided_config", "shared_config", "warn_about"]
 
 _OF_ONE_BROKER = ("node.id", "broker.id")
+
+
+def first_id(given: Mapping[str, ConfigInput] | None) -> int:
+    """Return the id of a cluster's first broker: `node.id` or `broker.id`, or else 1.
+
+    Raises:
+        ConfigError: an id is invalid, or the two differ.
+
+    >>> first_id({"node.id": 0}), first_id({"broker.id": -1})
+    (0, 1)
+    """
+    if not given or not any(name in given for name in _OF_ONE_BROKER):
+        return 1
+    texts = provided_config({name: config_text(value) for name, value in given.items()})
+    ids = [BROKER_KEYS[name].parse(texts.get(name)) for name in _OF_ONE_BROKER]
+    found = [each for each in ids if isinstance(each, int) and each != -1]
+    if len(found) == 2 and found[0] != found[1]:
+        raise ConfigError("You must set `node.id` to the same value as `broker.id`.")
+    if found and found[0] < 0:
+        raise ConfigError(f"broker.id must be at least 0, not {found[0]}")
+    return found[0] if found else 1
 
 
 def shared_config(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
     """Return the configs that apply to every broker, and warn about unknown names.
 
-    The ids of the brokers are left out, because a cluster numbers its brokers itself.
+    The id of the first broker is left out; `first_id` returns it.
 
     Raises:
         ConfigError: a placeholder of a config provider has no value.

@@ -199,6 +199,8 @@ class BrokerConfig(Struct, frozen=True):
             ConfigError: a value is invalid.
         """
         explicit = {name: config_text(value) for name, value in (overrides or {}).items()}
+        if explicit.get("broker.id") == BROKER_KEYS["broker.id"].default:
+            del explicit["broker.id"]
         for name in ("node.id", "broker.id"):
             if explicit.setdefault(name, str(node_id)) != str(node_id):
                 raise ConfigError(
