@@ -102,7 +102,8 @@ def test_simulated_broker_0_keeps_the_invariants() -> None:
 
     async def scenario(simulation: sim.Simulation) -> tuple[int, ...]:
         await simulation.cluster.client().produce("orders", 0, [b"one"])
-        await simulation.chaos(20)
+        await simulation.chaos(*sim.ALL_KINDS, until=30)
+        await simulation.converged()
         return simulation.cluster.brokers
 
     result = sim.run(scenario, seed=1, config={"node.id": 0}, topics={"orders": 3})
