@@ -89,8 +89,9 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
 
     @property
     def configs(self) -> dict[str, str]:
-        """The configs of the brokers."""
-        return {name: value.strip() for name, value in self.pairs("config")}
+        """The configs of the brokers, without an id: the faults name the brokers 1, 2 and 3."""
+        ids = ("node.id", "broker.id")
+        return {name: value.strip() for name, value in self.pairs("config") if name not in ids}
 
     @property
     def faults(self) -> list[str]:

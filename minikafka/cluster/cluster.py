@@ -22,7 +22,7 @@ from minikafka.broker.requests.client_traffic import ClientTraffic
 from minikafka.cluster import cluster_topics, moving
 from minikafka.cluster.calls import CLIENT_ID
 from minikafka.cluster.client_metrics import MeasuredClients
-from minikafka.cluster.cluster_config import shared_config, warn_about
+from minikafka.cluster.cluster_config import first_id, shared_config, warn_about
 from minikafka.cluster.faults import Breakable, CheckedLinks
 from minikafka.cluster.hosting import Hosting, LocalHosting
 from minikafka.cluster.importing.importing_cluster import ImportingCluster, ImportSource
@@ -37,7 +37,7 @@ from minikafka.cluster.restoring import RestorableCluster
 from minikafka.cluster.security.secured_cluster import SecuredCluster
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
-from minikafka.cluster.timing.sooner import GROUPS_SOONER, sooner
+from minikafka.cluster.timing.sooner import sooner
 from minikafka.cluster.visible import VisibleCluster
 from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
 from minikafka.cluster.voters.voting import VotingCluster, first_voters
@@ -85,16 +85,16 @@ class AsyncCluster(
     Use it as a context manager, or call `start` and `close`. Clients connect over TCP.
 
     Args:
-        brokers: number of brokers. Their ids are 1, 2, 3 and so on; broker 1 is the first
-            controller.
+        brokers: number of brokers. Their ids count up from the config `node.id`, or from 1. The
+            first broker is the first controller.
         config: broker configs by Kafka's names, for all brokers, for example
             {"min.insync.replicas": 2}. Names that Kafka does not define have no effect and
             cause a `ConfigWarning`. `listeners` and `advertised.listeners` have the ports of
             broker 1; each further broker uses the next ports.
         host: address on which the brokers listen; "" or "::" for all interfaces, IPv4 and IPv6.
             The default is the one in `listeners`, or 127.0.0.1.
-        port: broker i listens on port + i - 1; 0 picks free ports. The default is the one in
-            `listeners`, or 0. With `host` or `port`, brokers have one listener only, unless a
+        port: of the first broker; the others count up. 0 picks free ports. The default is the one
+            in `listeners`, or 0. With `host` or `port`, brokers have one listener only, unless a
             listener has TLS or SASL.
         racks: `broker.rack` of each broker, in order of the ids.
         seed: makes ids and random choices repeatable. Without it, every cluster has new ids.
@@ -115,6 +115,8 @@ class AsyncCluster(
             name users. With security="ssl", each name gets a certificate instead.
         schema_registry: start a schema registry, too; see `schema_registry_url`. A number is its
             port; True picks a free one.
+        defaults: "kafka" for Kafka's default of every config. Without it, groups and failovers
+            have shorter times.
 
     Raises:
         ConfigError: Kafka rejects the value of a config.
@@ -143,12 +145,14 @@ class AsyncCluster(
         security: str | None = None,
         users: Mapping[str, str] | None = None,
         schema_registry: bool | int = False,
+        defaults: str | None = None,
     ) -> None:
         super().__init__()
         _check_numbers(brokers, racks, voters)
         self._plan_registry(schema_registry, host)
         self._hosting = hosting
-        self._ids = tuple(range(1, brokers + 1))
+        first = first_id(config)
+        self._ids = tuple(range(first, first + brokers))
         self._voter_count = voters or (3 if brokers >= 3 else 1)
         self._voters = VoterSet(())
         self._transport = one_of("transport", transport, _TRANSPORTS)
@@ -156,14 +160,16 @@ class AsyncCluster(
         self._release = NEWEST_RELEASE if version is None else release_name(version)
         config = shared_config(config or {})
         # Keep Kafka's failover timeouts in a simulation, in which waiting costs nothing.
-        defaults = sooner(config) if hosting is None else GROUPS_SOONER
-        defaults = {**defaults, **self._find_imported(import_from)}
-        self._given = {**defaults, **get_release(self._release).config, **config}
+        own = sooner(config, defaults, failover=hosting is None)
+        own = {**own, **self._find_imported(import_from)}
+        self._given = {**own, **get_release(self._release).config, **config}
         self._configs = {
-            broker: self._config_of(broker, None if racks is None else racks[broker - 1])
+            broker: self._config_of(broker, None if racks is None else racks[broker - first])
             for broker in self._ids
         }
-        found = listeners_of(self._configs[1], brokers, host, port, advertised_host, security)
+        found = listeners_of(
+            self._configs[first], brokers, host, port, advertised_host, security
+        )
         self._listeners = self._secured(found, config, users)
         warn_about(self._security_warnings)
         self._replication_factor_given = "default.replication.factor" in config

@@ -243,6 +243,7 @@ class Cluster(
         security: str | None = None,
         users: Mapping[str, str] | None = None,
         schema_registry: bool | int = False,
+        defaults: str | None = None,
     ) -> None:
         self._cluster: AsyncCluster = AsyncCluster(
             brokers,
@@ -259,6 +260,7 @@ class Cluster(
             security=security,
             users=users,
             schema_registry=schema_registry,
+            defaults=defaults,
         )
         self._thread = LoopThread(self._cluster.start, self._cluster.close)
         self._network = SyncNetwork(self._cluster, self._thread)

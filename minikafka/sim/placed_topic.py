@@ -13,7 +13,6 @@ from minikafka.sim.simulation import Simulation
 
 __all__ = ["create_placed_topic"]
 
-_CONTROLLER = 1
 _CREATE_TOPICS_VERSION = 7
 
 
@@ -27,7 +26,7 @@ async def create_placed_topic(
     """Create a topic, and wait until the first of its brokers leads all partitions.
 
     Raises:
-        KafkaError: the controller, broker 1, refused to create it.
+        KafkaError: the controller, the first broker, refused to create it.
     """
     topic: dict[str, Any] = {
         "name": name,
@@ -42,7 +41,7 @@ async def create_placed_topic(
     shape = {"topics": [topic], "timeout": 10_000, "validate_only": False}
     request = build_request(ApiKey.CREATE_TOPICS, _CREATE_TOPICS_VERSION, shape)
     answer = await simulation.cluster.client().call(
-        _CONTROLLER, ApiKey.CREATE_TOPICS, _CREATE_TOPICS_VERSION, request
+        simulation.cluster.brokers[0], ApiKey.CREATE_TOPICS, _CREATE_TOPICS_VERSION, request
     )
     code = ErrorCode(answer.topics[0].error_code)
     if code != ErrorCode.NONE:

@@ -208,6 +208,7 @@ def run(
     config: Mapping[str, ConfigInput] | None = None,
     racks: Sequence[str] | None = None,
     voters: int | None = None,
+    defaults: str | None = None,
     replication_factor: int | None = None,
     time_limit_s: float | None = TIME_LIMIT_S,
     keep_trace: bool = True,
@@ -227,6 +228,7 @@ def run(
         config: broker configs by Kafka's names.
         racks: `broker.rack` of each broker, in order of the ids.
         voters: number of brokers that vote in the metadata quorum; see `AsyncCluster`.
+        defaults: "kafka" for Kafka's default of every config; see `AsyncCluster`.
         replication_factor: for `topics`; the default is 3, or all brokers if there are fewer.
         time_limit_s: virtual seconds until the run ends with `TimeLimit`; None for no limit.
         keep_trace: record the events for `Result.timeline`.
@@ -240,7 +242,7 @@ def run(
     async def main() -> Any:
         loop = cast("SimLoop", asyncio.get_running_loop())
         simulation = Simulation(
-            loop, brokers=brokers, config=config, racks=racks, voters=voters
+            loop, brokers=brokers, config=config, racks=racks, voters=voters, defaults=defaults
         )
         simulation.random_faults = random_faults
         made.append(FailedRun(simulation, _recorder(simulation) if keep_trace else None))

@@ -13,6 +13,7 @@ from inspect import isawaitable, iscoroutine
 from typing import Any
 
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.cluster_config import first_id
 from minikafka.cluster.fetched_records import Isolation
 from minikafka.cluster.partition_state import Record
 from minikafka.cluster.waits.conditions import holds
@@ -179,6 +180,7 @@ class Simulation:
         config: broker configs by Kafka's names.
         racks: `broker.rack` of each broker, in order of the ids.
         voters: number of brokers that vote in the metadata quorum; see `AsyncCluster`.
+        defaults: "kafka" for Kafka's default of every config; see `AsyncCluster`.
 
     Attributes:
         cluster: the `AsyncCluster`, for example to create topics.
@@ -203,6 +205,7 @@ class Simulation:
         config: Mapping[str, ConfigInput] | None = None,
         racks: Sequence[str] | None = None,
         voters: int | None = None,
+        defaults: str | None = None,
     ) -> None:
         self.loop = loop
         self.seed = loop.seed
@@ -221,7 +224,7 @@ class Simulation:
             lambda broker: InvariantObserver(
                 self.invariants, broker, self.hosting.clock.began_ms
             ),
-            BrokerConfig.parse(1, config).log_memory_max_bytes,
+            BrokerConfig.parse(first_id(config), config).log_memory_max_bytes,
         )
         self.logins = Logins(self.config, self.hosting.clock)
         self.invariants.model.disk_losses = lambda broker: self.hosting.disk(broker).losses
@@ -230,6 +233,7 @@ class Simulation:
             config,
             racks=racks,
             voters=voters,
+            defaults=defaults,
             seed=f"{loop.seed}:cluster",
             hosting=self.hosting,
         )

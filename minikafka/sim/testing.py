@@ -174,6 +174,7 @@ def test(
     topics: Mapping[str, int] | None = None,
     config: Mapping[str, ConfigInput] | None = None,
     racks: Sequence[str] | None = None,
+    defaults: str | None = None,
     replication_factor: int | None = None,
     time_limit: float | None = 3_600.0,
     mutate: str | None = None,
@@ -191,6 +192,7 @@ def test(
         topics: topics to create first, as {name: number of partitions}.
         config: broker configs by Kafka's names.
         racks: `broker.rack` of each broker, in order of the ids.
+        defaults: "kafka" for Kafka's default of every config; see `AsyncCluster`.
         replication_factor: for `topics`; the default is 3, or all brokers if there are fewer.
         time_limit: virtual seconds after which a run fails; None for no limit.
         mutate: name of a planted bug (docs/mutations.md), to see whether the test finds it.
@@ -210,6 +212,7 @@ def test(
             "topics": topics,
             "config": config,
             "racks": racks,
+            "defaults": defaults,
             "replication_factor": replication_factor,
             "time_limit_s": time_limit,
             "mutate": mutate,

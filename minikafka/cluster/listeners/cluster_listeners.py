@@ -25,16 +25,17 @@ class ClusterListeners(Struct, frozen=True):
     """The listeners of a cluster for clients.
 
     Args:
-        first: those of broker 1; port 0 picks free ports.
+        first: those of the first broker; port 0 picks free ports.
         step: how much higher the ports of each further broker are.
     """
 
     first: tuple[ClientListener, ...]
     step: int = 1
+    first_id: int = 1
 
     def of(self, broker: int) -> tuple[ClientListener, ...]:
         """Return the listeners of a broker."""
-        above = (broker - 1) * self.step
+        above = (broker - self.first_id) * self.step
         return tuple(
             replace(
                 each,
@@ -95,7 +96,7 @@ def listeners_of(
         listeners = client_listeners(config.explicit, advertised_host)
     if not listeners or "listeners" not in config.explicit or (host, port) != (None, None):
         listeners = listeners_at(host, port, listeners, advertised_host, protocol)
-    found = ClusterListeners(listeners, _step(listeners, brokers))
+    found = ClusterListeners(listeners, _step(listeners, brokers), config.node_id)
     _check_ports(found, brokers)
     return found
 

@@ -77,7 +77,8 @@ class SecuredCluster:
         elif self._transport == "tcp" and "controller.listener.names" in given:
             from minikafka.core.base.config_listeners import secured_link
 
-            link = secured_link(self._configs[1].explicit, listeners.first[0].host)
+            first = self._configs[listeners.first_id]
+            link = secured_link(first.explicit, listeners.first[0].host)
         is_plain = link is None and all(
             each.protocol == "PLAINTEXT" for each in listeners.first
         )

@@ -8,16 +8,18 @@ from __future__ import annotations
 from collections.abc import Mapping
 from types import MappingProxyType
 
+from minikafka.core.base.arguments import one_of
+from minikafka.core.base.config import BROKER_KEYS, config_text
 from minikafka.core.base.config_keys import ConfigInput
 
-__all__ = ["GROUPS_SOONER", "sooner"]
+__all__ = ["sooner"]
 
 # DIVERGENCE(groups-sooner): Kafka's values, in this order, are 3 s, 5 s, 5 s, 1 s;
-# 3 s, 1 s, 5 s, 5 s; 1 s; 50 partitions.
+# 3 s, 1 s, 5 s, 5 s; 1 s, 5 s, 5 s; 50 partitions.
 # kafka-python joins before it has the metadata of its topics. It requests that metadata 100 ms
 # after its first metadata request (retry_backoff_ms), and would get an empty first assignment
 # after a shorter delay.
-GROUPS_SOONER: Mapping[str, ConfigInput] = MappingProxyType(
+_GROUPS_SOONER: Mapping[str, ConfigInput] = MappingProxyType(
     {
         "group.initial.rebalance.delay.ms": 120,
         "group.consumer.min.heartbeat.interval.ms": 100,
@@ -28,6 +30,8 @@ GROUPS_SOONER: Mapping[str, ConfigInput] = MappingProxyType(
         "group.streams.min.heartbeat.interval.ms": 100,
         "group.streams.heartbeat.interval.ms": 100,
         "group.share.assignment.interval.ms": 0,
+        "group.share.min.heartbeat.interval.ms": 100,
+        "group.share.heartbeat.interval.ms": 100,
         "offsets.topic.num.partitions": 5,
         "transaction.state.log.num.partitions": 5,
         "share.coordinator.state.topic.num.partitions": 5,
@@ -47,14 +51,33 @@ _FAILOVER_SOONER: tuple[Mapping[str, ConfigInput], ...] = (
 """Groups of related configs. If the user sets one, the others keep Kafka's defaults."""
 
 
-def sooner(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
-    """Return the defaults for a cluster whose clock stops while its brokers cannot run.
+def sooner(
+    given: Mapping[str, ConfigInput], defaults: str | None = None, *, failover: bool = True
+) -> dict[str, ConfigInput]:
+    """Return the configs that replace Kafka's defaults.
 
     Args:
         given: the configs of the user, which have precedence.
+        defaults: "kafka" replaces none.
+        failover: True for a cluster whose clock stops while its brokers cannot run.
+
+    Raises:
+        ValueError: `defaults` is unknown, or a bound is no number.
     """
-    defaults = dict(GROUPS_SOONER)
-    for group in _FAILOVER_SOONER:
+    if one_of("defaults", defaults or "minikafka", ("minikafka", "kafka")) == "kafka":
+        return {}
+    found = {name: value for name, value in _GROUPS_SOONER.items() if _fits(name, value, given)}
+    for group in _FAILOVER_SOONER if failover else ():
         if not any(name in given for name in group):
-            defaults.update(group)
-    return defaults
+            found.update(group)
+    return found
+
+
+def _fits(name: str, value: ConfigInput, given: Mapping[str, ConfigInput]) -> bool:
+    """Return False if the user's lower bound rules out the value, so that Kafka's default holds."""
+    *kind, rest = name.split(".", 2)
+    bound = ".".join([*kind, "min", rest])
+    if bound not in given or bound not in BROKER_KEYS:
+        return True
+    lowest = BROKER_KEYS[bound].parse(config_text(given[bound]))
+    return isinstance(lowest, int) and lowest <= int(value)
