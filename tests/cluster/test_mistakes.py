@@ -74,22 +74,3 @@ def test_isolation_level_in_any_letter_case(cluster: Cluster, client: SyncClient
     level = "committed"
     with pytest.raises(ValueError, match=r"^isolation must be 'read_committed' or 'read_unc"):
         client.fetch("orders", 0, 0, isolation=level)
-
-
-@pytest.mark.parametrize(
-    ("records", "message"),
-    [
-        (["a"], "records[0]: keys and values of records must be bytes or None, not 'a'; call "),
-        (
-            [b"a", (1, b"b")],
-            "records[1]: keys and values of records must be bytes or None, not 1",
-        ),
-        (b"abc", "records must be a list of records, not b'abc'"),
-        ("abc", "records must be a list of records, not 'abc'"),
-    ],
-)
-def test_records_must_be_bytes(client: SyncClient, records: Any, message: str) -> None:
-    """The error names the record."""
-    with pytest.raises(TypeError) as raised:
-        client.produce("orders", 0, records)
-    assert str(raised.value).startswith(message)

@@ -68,7 +68,7 @@ WRONG: list[tuple[Callable[[Cluster], object], str]] = [
     (lambda c: c.requests.filter(topic=3), "topic must be a string, not 3"),  # type: ignore[arg-type]
     (
         lambda c: c.client().produce("orders", 0, None),
-        "records must be a list of records, not N",
+        "records must be a value or a list, not None",
     ),  # type: ignore[arg-type]
     (
         lambda c: c.client().produce("orders", 0, [(b"a",)]),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.cluster.client import Client
+from minikafka.cluster.client.single_requests import Client
 from minikafka.cluster.fetched_records import Isolation, whole_batches
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.partition_state import Record
@@ -55,6 +55,9 @@ class RemoteClient(Client):
 
     def _any_broker(self) -> int:
         return min(self._cluster.brokers, default=-1)
+
+    async def _partition_count(self, topic: str) -> int:
+        return len((await self._cluster.topic(topic)).partitions)
 
     async def _leader(self, topic: str, partition: int) -> int:
         partitions = (await self._cluster.topic(topic)).partitions

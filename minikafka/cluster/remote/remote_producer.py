@@ -9,10 +9,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from typing import NamedTuple
 
+from minikafka.cluster.client.values import Outgoing, partition_for_key
 from minikafka.cluster.client_connection import ConnectionLost
-from minikafka.cluster.remote.partitioner import partition_for_key
 from minikafka.cluster.remote.remote_cluster import RemoteCluster, RemoteTopic, check
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch_builder import build_batch
@@ -28,14 +27,6 @@ _VERSION_MAX = 12
 _RETRIES = 30
 _BACKOFF_S = 0.1
 _TIMEOUT_MS = 30_000
-
-
-class Outgoing(NamedTuple):
-    """A record to send; a value of None is a tombstone."""
-
-    key: bytes | None
-    value: bytes | None
-    headers: tuple[tuple[str, bytes | None], ...] = ()
 
 
 class RemoteProducer:

@@ -7,11 +7,17 @@ counterpart: org.apache.kafka.clients.NetworkClient.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 from minikafka.cluster.calls import CLIENT_ID, call
+from minikafka.cluster.client.values import (
+    Headers,
+    Outgoing,
+    outgoing_records,
+    partition_for_key,
+)
 from minikafka.cluster.fetched_records import (
     ISOLATION_LEVELS,
     Isolation,
@@ -39,24 +45,24 @@ from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
 __all__ = [
-    "CLIENT_ID",
     "Client",
     "FetchResult",
     "ListOffsetsResult",
     "ProduceResult",
     "ProducerIdResult",
-    "RecordLike",
-    "call",
+    "produce_values",
 ]
-
-RecordLike: TypeAlias = bytes | tuple[bytes | None, bytes | None] | Record
-"""A record for `Client.produce`: a value, a (key, value) pair, or a `Record`."""
 
 # Versions that identify topics by name; later ones use topic ids (KIP-516, KIP-951).
 _PRODUCE_VERSION = 11
 _FETCH_VERSION = 12
 _LIST_OFFSETS_VERSION = 7
 _INIT_PRODUCER_ID_VERSION = 4
+_TIMEOUT_MS = 30_000
+_BATCH_BYTES = 16_384
+"""`batch.size` of Kafka's producer."""
+_RECORD_BYTES = 21
+"""The most bytes that a record needs beside its key, value and headers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,14 +128,6 @@ def _acks_number(acks: int | str) -> int:
     return -1 if text == "all" else int(text)
 
 
-def _check_bytes(position: int, *parts: object) -> None:
-    for part in parts:
-        if not isinstance(part, bytes | None):
-            hint = "; call .encode() on it" if isinstance(part, str) else ""
-            message = f"keys and values of records must be bytes or None, not {part!r}{hint}"
-            raise TypeError(f"records[{position}]: {message}")
-
-
 def _check(code: int, message: str | None = None) -> None:
     if code != ErrorCode.NONE:
         raise KafkaError(code, message)
@@ -156,27 +154,31 @@ class Client:
     async def produce(
         self,
         topic: str,
-        partition: int,
-        records: Iterable[RecordLike],
+        partition: int | None,
+        records: object,
         *,
+        key: object = None,
+        headers: Headers | None = None,
         acks: int | str = -1,
         producer_id: int = -1,
         producer_epoch: int = -1,
         base_sequence: int = -1,
         timeout_ms: int = 30_000,
     ) -> ProduceResult:
-        """Write records to a partition as one batch.
+        """Write records, as one batch for each partition.
 
         Args:
             topic: name of the topic, which must exist.
-            partition: number of the partition, counted from 0.
-            records: a list of values, (key, value) pairs or `Record`s, at least one. Keys and
-                values are bytes or None. Of a `Record`, the offset, topic and partition are
-                ignored, and the timestamp if it is -1.
+            partition: number of the partition, counted from 0. With None, the key of each record
+                chooses it, and the result is that of the first record's batch.
+            records: one value, or a list of values, (key, value) pairs or `Record`s, as the
+                `values` of `produce` of the cluster.
+            key: of all records.
+            headers: of all records.
             acks: -1 or "all" waits for all in-sync replicas, 1 for the leader only; 0 gets no
                 response.
             producer_id: of an idempotent producer, with `producer_epoch` and `base_sequence`;
-                -1 for others.
+                -1 for others. It needs a `partition`.
             producer_epoch: of the producer id.
             base_sequence: sequence number of the first record.
             timeout_ms: milliseconds in which the in-sync replicas must acknowledge.
@@ -187,19 +189,61 @@ class Client:
                 the records may still become readable.
         """
         number = _acks_number(acks)
+        if partition is None and producer_id != -1:
+            raise ValueError("sequence numbers belong to one partition: give its number")
+        producer = {
+            "producer_id": producer_id,
+            "producer_epoch": producer_epoch,
+            "base_sequence": base_sequence,
+        }
+        outgoing = outgoing_records("records", records, key, headers)
+        results = [
+            await self._write(topic, index, list(batch.values()), number, timeout_ms, producer)
+            for index, batch in (await self._placed(topic, partition, outgoing)).items()
+        ]
+        return results[0]
+
+    async def _placed(
+        self, topic: str, partition: int | None, records: Sequence[Outgoing]
+    ) -> dict[int, dict[int, Outgoing]]:
+        """Return the records with timestamps, by partition and by position in `records`."""
+        # Like the clock of any client, this clock does not follow `cluster.clock.advance`.
+        now_timestamp_ms = self._clock.wall_ms() - self._clock.lead_ms
+        count = await self._partition_count(topic) if partition is None else 0
+        placed: dict[int, dict[int, Outgoing]] = {}
+        for position, record in enumerate(records):
+            number = partition
+            if number is None:
+                number = 0 if record.key is None else partition_for_key(record.key, count)
+            if record.timestamp_ms < 0:
+                record = record._replace(timestamp_ms=now_timestamp_ms)
+            placed.setdefault(number, {})[position] = record
+        return placed
+
+    async def _write(
+        self,
+        topic: str,
+        partition: int,
+        records: Sequence[Outgoing],
+        acks: int,
+        timeout_ms: int,
+        producer: Mapping[str, Any],
+    ) -> ProduceResult:
+        """Send one batch; `producer` has further arguments of `build_batch`."""
         batch = build_batch(
-            self._batch_records(records),
-            producer_id=producer_id,
-            producer_epoch=producer_epoch,
-            base_sequence=base_sequence,
+            [
+                DecodedRecord(position, each.timestamp_ms, each.key, each.value, each.headers)
+                for position, each in enumerate(records)
+            ],
+            **producer,
         )
         part = ProducePartition(partition, batch.view)
-        request = ProduceRequest(None, number, timeout_ms, [ProduceTopic(topic, None, [part])])
+        request = ProduceRequest(None, acks, timeout_ms, [ProduceTopic(topic, None, [part])])
         leader = await self._leader(topic, partition)
         answer: ProduceResponse | None = await self.call(
             leader, ApiKey.PRODUCE, _PRODUCE_VERSION, request
         )
-        if answer is None or number == 0:
+        if answer is None or acks == 0:
             return ProduceResult(-1, -1, -1)
         result = answer.topics[0].partitions[0]
         _check(result.error_code, result.error_message)
@@ -392,29 +436,43 @@ class Client:
             )
         return leader
 
-    def _batch_records(self, records: Iterable[RecordLike]) -> list[DecodedRecord]:
-        # Like the clock of any client, this clock does not follow `cluster.clock.advance`.
-        now_timestamp_ms = self._clock.wall_ms() - self._clock.lead_ms
-        if isinstance(records, bytes | str | Record | Mapping) or not isinstance(
-            records, Iterable
-        ):
-            raise TypeError(f"records must be a list of records, not {records!r}")
-        built = []
-        for position, given in enumerate(records):
-            if isinstance(given, Record):
-                stamp = now_timestamp_ms if given.timestamp_ms < 0 else given.timestamp_ms
-                key, value, headers = given.key, given.value, given.headers
-            else:
-                pair = given if isinstance(given, tuple) else (None, given)
-                if len(pair) != 2:
-                    raise TypeError(
-                        f"records[{position}] must be a value, a (key, value) pair or a Record, "
-                        f"not {given!r}"
-                    )
-                key, value = pair
-                stamp, headers = now_timestamp_ms, ()
-            _check_bytes(position, key, value)
-            built.append(DecodedRecord(position, stamp, key, value, headers))
-        if not built:
-            raise ValueError("records must hold at least one record")
-        return built
+    async def _partition_count(self, topic: str) -> int:
+        return len(self._view.partitions(topic))
+
+
+async def produce_values(
+    client: Client,
+    topic: str,
+    values: object,
+    key: object,
+    headers: Headers | None,
+    partition: int | None,
+) -> list[Record]:
+    """Write values in batches of a producer's size; see `AsyncCluster.produce`."""
+    outgoing = outgoing_records("values", values, key, headers)
+    written: dict[int, Record] = {}
+    for number, records in (await client._placed(topic, partition, outgoing)).items():
+        for batch in _batches(records):
+            result = await client._write(topic, number, [*batch.values()], -1, _TIMEOUT_MS, {})
+            appended_ms = result.log_append_time_ms
+            for offset, (position, each) in enumerate(batch.items(), result.base_offset):
+                timestamp_ms = each.timestamp_ms if appended_ms < 0 else appended_ms
+                written[position] = Record(
+                    topic, number, offset, timestamp_ms, each.key, each.value, each.headers
+                )
+    return [written[position] for position in range(len(outgoing))]
+
+
+def _batches(records: Mapping[int, Outgoing]) -> Iterator[dict[int, Outgoing]]:
+    """Split records into batches of at most `_BATCH_BYTES`, or of one larger record."""
+    batch: dict[int, Outgoing] = {}
+    filled = 0
+    for position, record in records.items():
+        size = _RECORD_BYTES + len(record.key or b"") + len(record.value or b"")
+        size += sum(len(name) + len(value or b"") for name, value in record.headers)
+        if batch and filled + size > _BATCH_BYTES:
+            yield batch
+            batch, filled = {}, 0
+        batch[position] = record
+        filled += size
+    yield batch

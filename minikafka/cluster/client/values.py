@@ -1,0 +1,159 @@
+"""Turns the values that a test produces into records, and chooses their partitions.
+
+A key gets the same partition as from the Java clients. Counterparts: StringSerializer,
+BuiltInPartitioner, org.apache.kafka.common.utils.Utils.murmur2.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from typing import Any, NamedTuple, TypeAlias
+
+import msgspec
+
+from minikafka.cluster.partition_state import Record
+
+__all__ = ["Headers", "Outgoing", "murmur2", "outgoing_records", "partition_for_key"]
+
+Headers: TypeAlias = Mapping[str, object] | Iterable[tuple[str, object]]
+"""Names and values; as a list of pairs, a name can repeat."""
+
+_BYTES = (bytes, bytearray, memoryview)
+_SEED = 0x9747B28C
+_M = 0x5BD1E995
+_R = 24
+_MASK = 0xFFFFFFFF
+
+
+class Outgoing(NamedTuple):
+    """A record to send.
+
+    Args:
+        value: None is a tombstone.
+        timestamp_ms: -1 for the time of sending.
+    """
+
+    key: bytes | None
+    value: bytes | None
+    headers: tuple[tuple[str, bytes | None], ...] = ()
+    timestamp_ms: int = -1
+
+
+def outgoing_records(
+    name: str, values: object, key: object, headers: Headers | None
+) -> list[Outgoing]:
+    """Return the records for one value or several; see `AsyncCluster.produce`.
+
+    Args:
+        name: of the argument that has `values`, for errors.
+
+    Raises:
+        TypeError: a value cannot be encoded, or a record has two keys.
+        ValueError: there is no value.
+    """
+    if values is None and key is None:
+        raise TypeError(f"{name} must be a value or a list, not None; a tombstone needs key=")
+    for_all = Outgoing(_encoded("key", key), None, _encoded_headers(headers))
+    if not _are_several(values):
+        return [_outgoing(name, values, for_all)]
+    assert isinstance(values, Iterable)
+    records = [_outgoing(f"{name}[{at}]", each, for_all) for at, each in enumerate(values)]
+    if not records:
+        raise ValueError(f"{name} must hold at least one record")
+    return records
+
+
+def _are_several(values: object) -> bool:
+    # A model of pydantic iterates over its fields.
+    is_one = isinstance(values, (*_BYTES, str, Mapping)) or hasattr(values, "model_dump")
+    return isinstance(values, Iterable) and not is_one
+
+
+def _outgoing(name: str, given: object, for_all: Outgoing) -> Outgoing:
+    key, value, headers, timestamp_ms = None, given, for_all.headers, -1
+    if isinstance(given, Record):
+        key, value, timestamp_ms = given.key, given.value, given.timestamp_ms
+        headers = _encoded_headers(given.headers) + headers
+    elif isinstance(given, tuple):
+        if len(given) != 2:
+            raise TypeError(
+                f"{name} must be a value, a (key, value) pair or a Record, not {given!r}"
+            )
+        key, value = given
+    if key is not None and for_all.key is not None:
+        raise TypeError(f"{name} has a key of its own; leave out key=")
+    encoded_key = for_all.key if key is None else _encoded(f"the key of {name}", key)
+    return Outgoing(encoded_key, _encoded(name, value), headers, timestamp_ms)
+
+
+def _encoded_headers(headers: Headers | None) -> tuple[tuple[str, bytes | None], ...]:
+    pairs = headers.items() if isinstance(headers, Mapping) else headers
+    if pairs is None:
+        return ()
+    encoded = []
+    for pair in pairs if _are_several(pairs) else [None]:
+        match pair:
+            case (str() as name, value):
+                encoded.append((name, _encoded(f"header {name!r}", value)))
+            case _:
+                raise TypeError(
+                    "headers must be a dict such as {'trace': 'a1'}, or a list of (name, value) "
+                    f"pairs, not {headers!r}"
+                )
+    return tuple(encoded)
+
+
+def _encoded(name: str, value: object) -> bytes | None:
+    """Return bytes as they are, text as UTF-8, and other objects as JSON.
+
+    An object that is text in JSON, such as a UUID or a date, gets no quotes.
+    """
+    if value is None:
+        return None
+    if isinstance(value, _BYTES):
+        return bytes(value)
+    try:
+        # Bytes inside of an object stay bytes, so that `dumps` refuses them.
+        plain = msgspec.to_builtins(value, builtin_types=_BYTES, enc_hook=_plain)
+        if not isinstance(plain, str):
+            plain = json.dumps(
+                plain, ensure_ascii=False, allow_nan=False, separators=(",", ":")
+            )
+        return plain.encode()
+    except (TypeError, ValueError, RecursionError) as error:
+        message = f"{name} cannot be written as JSON or text ({error}); encode it as bytes"
+        raise TypeError(message) from None
+
+
+def _plain(value: Any) -> object:
+    """Return the JSON form of a type that msgspec lacks."""
+    if hasattr(value, "model_dump"):
+        return value.model_dump(mode="json")
+    if isinstance(value, Mapping):
+        return dict(value)
+    raise TypeError(f"JSON has no type for {type(value).__name__}")
+
+
+def murmur2(data: bytes) -> int:
+    """Return Kafka's 32-bit murmur2 hash as an unsigned number.
+
+    >>> murmur2(b"foobar") - (1 << 32)  # as Java prints it
+    -790332482
+    """
+    length = len(data)
+    whole = length - length % 4
+    value = _SEED ^ length
+    for start in range(0, whole, 4):
+        block = int.from_bytes(data[start : start + 4], "little") * _M & _MASK
+        block = (block ^ (block >> _R)) * _M & _MASK
+        value = (value * _M & _MASK) ^ block
+    if whole < length:
+        value = (value ^ int.from_bytes(data[whole:], "little")) * _M & _MASK
+    value = (value ^ (value >> 13)) * _M & _MASK
+    return value ^ (value >> 15)
+
+
+def partition_for_key(key: bytes, partitions: int) -> int:
+    """Return the partition of a key; `partitions` counts those without a leader, too."""
+    return (murmur2(key) & 0x7FFFFFFF) % partitions

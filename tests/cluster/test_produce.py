@@ -1,0 +1,105 @@
+"""`cluster.produce` is the same on each kind of cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from aiokafka import AIOKafkaProducer
+
+from minikafka import AsyncCluster, Cluster, ErrorCode, KafkaError, sim
+from minikafka.cluster.remote.existing_cluster import ExistingCluster
+
+KEYS = [f"customer-{number}" for number in range(12)]
+
+
+@pytest.fixture(params=["own", "existing"])
+def cluster(request: pytest.FixtureRequest) -> Iterator[Any]:
+    """A cluster of this process, or the same one over TCP; the topic orders has 6 partitions."""
+    with Cluster(1) as own:
+        own.create_topic("orders", partitions=6)
+        if request.param == "own":
+            yield own
+            return
+        with ExistingCluster(own.bootstrap_servers, pytest.fail) as existing:
+            yield existing
+
+
+def test_result_is_what_consumers_read(cluster: Any) -> None:
+    """The records come in the order of the values, whatever their partitions."""
+    written = cluster.produce(
+        "orders", [(key, {"id": key}) for key in KEYS], headers={"a": "b"}
+    )
+    assert [record.key.decode() for record in written] == KEYS
+    by_place = sorted(written, key=lambda record: (record.partition, record.offset))
+    assert cluster.records("orders") == by_place
+
+
+def test_partition_is_given_or_chosen(cluster: Any) -> None:
+    """`client().produce` chooses as `produce` does."""
+    [keyed] = cluster.produce("orders", "tea", key="customer-7")
+    result = cluster.client().produce("orders", None, "milk", key="customer-7")
+    assert result.base_offset == 1
+    assert [each.value for each in cluster.records("orders", keyed.partition)] == [
+        b"tea",
+        b"milk",
+    ]
+    assert cluster.produce("orders", "tea", key="customer-7", partition=5)[0].partition == 5
+    assert [each.partition for each in cluster.produce("orders", ["a", "b"])] == [0, 0]
+
+
+def test_many_values_need_not_fit_into_one_batch(cluster: Any) -> None:
+    """Only a single record can be too large."""
+    cluster.create_topic("small", config={"max.message.bytes": 20_000})
+    written = cluster.produce("small", [bytes(1_000)] * 50 + [bytes(19_000)])
+    assert [record.offset for record in written] == list(range(51))
+    with pytest.raises(KafkaError) as raised:
+        cluster.produce("small", bytes(20_000))
+    assert raised.value.code == ErrorCode.MESSAGE_TOO_LARGE
+
+
+def test_time_of_the_append_is_returned(cluster: Any) -> None:
+    """With LogAppendTime, the broker replaces the timestamp."""
+    cluster.create_topic("stamped", config={"message.timestamp.type": "LogAppendTime"})
+    assert cluster.produce("stamped", "tea") == cluster.records("stamped")
+
+
+def test_mistakes_write_nothing(cluster: Any) -> None:
+    """All values are encoded before the first request."""
+    with pytest.raises(TypeError, match=r"values\[1\] cannot be written"):
+        cluster.produce("orders", ["tea", object()])
+    with pytest.raises(ValueError, match="values must hold at least one record"):
+        cluster.produce("orders", [])
+    with pytest.raises(KafkaError, match="'order'"):
+        cluster.produce("order", "tea")
+    with pytest.raises(KafkaError, match="no partition orders-6"):
+        cluster.produce("orders", "tea", partition=6)
+    with pytest.raises(ValueError, match="sequence numbers belong to one partition"):
+        cluster.client().produce("orders", None, "tea", producer_id=1, base_sequence=0)
+    assert cluster.records("orders") == []
+
+
+async def keys_meet_those_of_a_producer(cluster: AsyncCluster) -> None:
+    """The input of a test is in the partitions that an application's producer chooses."""
+    await cluster.create_topic("orders", partitions=6)
+    written = await cluster.produce("orders", [(key, "tea") for key in KEYS])
+    async with AIOKafkaProducer(bootstrap_servers=cluster.bootstrap_servers) as producer:
+        sent = [await producer.send_and_wait("orders", b"tea", key.encode()) for key in KEYS]
+    assert [each.partition for each in written] == [each.partition for each in sent]
+
+
+async def test_keys_on_sockets() -> None:
+    """On an `AsyncCluster`."""
+    async with AsyncCluster(1) as cluster:
+        await keys_meet_those_of_a_producer(cluster)
+
+
+def test_keys_in_a_simulation() -> None:
+    """On `s.cluster`."""
+
+    async def scenario(s: sim.Simulation) -> None:
+        await s.host("shop").spawn(keys_meet_those_of_a_producer(s.cluster))
+
+    result = sim.run(scenario, seed=0, brokers=1)
+    assert result.ok, result.text()

@@ -1,0 +1,141 @@
+"""Values become bytes, and keys go where Kafka's own producers send them."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from datetime import date
+from types import MappingProxyType
+from typing import Any
+from uuid import UUID
+
+import pytest
+from aiokafka.partitioner import DefaultPartitioner
+
+from minikafka import Record
+from minikafka.cluster.client.values import (
+    Outgoing,
+    murmur2,
+    outgoing_records,
+    partition_for_key,
+)
+
+# Input and signed result, as asserted by Kafka's own clients.
+KNOWN = {
+    b"21": -973932308,
+    b"foobar": -790332482,
+    b"a-little-bit-long-string": -985981536,
+    b"a-little-bit-longer-string": -1486304829,
+    b"abc": 479470107,
+}
+
+
+@pytest.mark.parametrize(("key", "signed"), KNOWN.items())
+def test_hash_is_the_one_of_the_java_client(key: bytes, signed: int) -> None:
+    """The 32-bit hash equals Java's, read as unsigned."""
+    assert murmur2(key) == signed % (1 << 32)
+
+
+@pytest.mark.parametrize("partitions", [1, 2, 7])
+def test_every_key_has_a_partition_of_the_topic(partitions: int) -> None:
+    """The partition is below the count, also where the hash has its sign bit set."""
+    chosen = {partition_for_key(b"%d" % number, partitions) for number in range(200)}
+    assert chosen == set(range(partitions))
+
+
+def test_partitions_are_those_of_another_client() -> None:
+    """aiokafka follows Java, too: for keys of each length, the empty one included."""
+    partitions = list(range(7))
+    for key in (bytes(range(200, 200 + length)) for length in range(20)):
+        assert partition_for_key(key, 7) == DefaultPartitioner()(key, partitions, partitions)
+
+
+@dataclass
+class Order:
+    """An object with fields."""
+
+    id: int
+    day: date
+
+
+class Model:
+    """Like a model of pydantic, it iterates over its fields."""
+
+    def __iter__(self) -> Any:
+        return iter([("id", 1)])
+
+    def model_dump(self, mode: str) -> dict[str, str]:
+        """Return the fields."""
+        return {"mode": mode}
+
+
+@pytest.mark.parametrize(
+    ("given", "encoded"),
+    [
+        (b"\xff", b"\xff"),
+        (bytearray(b"ab"), b"ab"),
+        (b"", b""),
+        ("café", "café".encode()),
+        ({"id": 1, "item": "café"}, '{"id":1,"item":"café"}'.encode()),
+        (MappingProxyType({"id": 1}), b'{"id":1}'),
+        ({}, b"{}"),
+        (7, b"7"),
+        (False, b"false"),
+        (Order(1, date(2020, 1, 2)), b'{"id":1,"day":"2020-01-02"}'),
+        (Model(), b'{"mode":"json"}'),
+        (UUID(int=1), b"00000000-0000-0000-0000-000000000001"),
+    ],
+)
+def test_values_keys_and_headers_are_encoded_alike(given: object, encoded: bytes) -> None:
+    """Each of these is one value, alone and in a list."""
+    expected = [Outgoing(encoded, encoded, (("h", encoded),))]
+    assert outgoing_records("values", given, given, {"h": given}) == expected
+    assert outgoing_records("values", [(given, given)], None, [("h", given)]) == expected
+
+
+def test_several_values_are_several_records() -> None:
+    """A list inside of the list is one value, and a `Record` keeps its time and headers."""
+    record = Record("t", 3, 9, 1_000, b"k", b"v", (("a", None),))
+    assert outgoing_records("values", iter(["a", [1, 2], None, record]), None, {"b": "c"}) == [
+        Outgoing(None, b"a", (("b", b"c"),)),
+        Outgoing(None, b"[1,2]", (("b", b"c"),)),
+        Outgoing(None, None, (("b", b"c"),)),
+        Outgoing(b"k", b"v", (("a", None), ("b", b"c")), 1_000),
+    ]
+
+
+def test_none_with_a_key_is_a_tombstone() -> None:
+    """Without a key, None is a mistake."""
+    assert outgoing_records("values", None, "k", None) == [Outgoing(b"k", None)]
+
+
+@pytest.mark.parametrize(
+    ("values", "key", "headers", "message"),
+    [
+        (
+            None,
+            None,
+            None,
+            "values must be a value or a list, not None; a tombstone needs key=",
+        ),
+        (
+            ["a", object()],
+            None,
+            None,
+            "values[1] cannot be written as JSON or text (JSON has no",
+        ),
+        ({"raw": b"x"}, None, None, "values cannot be written as JSON"),
+        ({"price": float("nan")}, None, None, "values cannot be written as JSON"),
+        ("\ud800", None, None, "values cannot be written as JSON or text"),
+        ("a", object(), None, "key cannot be written as JSON"),
+        ([("k", "v")], "other", None, "values[0] has a key of its own; leave out key="),
+        ([(1, 2, 3)], None, None, "values[0] must be a value, a (key, value) pair or a Record"),
+        ("a", None, "h=v", "headers must be a dict such as"),
+        ("a", None, ("ab", "cd"), "headers must be a dict such as"),
+        ("a", None, {1: "v"}, "headers must be a dict such as"),
+    ],
+)
+def test_mistake_is_named(values: Any, key: Any, headers: Any, message: str) -> None:
+    """The error names the argument, and the record."""
+    with pytest.raises(TypeError, match=f"^{re.escape(message)}"):
+        outgoing_records("values", values, key, headers)
