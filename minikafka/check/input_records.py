@@ -17,7 +17,7 @@ from msgspec import Struct
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, TOPIC, CheckOptions
 from minikafka.check.user_files import read_text
-from minikafka.cluster.remote.partitioner import partition_for_key
+from minikafka.cluster.client.values import partition_for_key
 
 __all__ = [
     "RECORDS",

@@ -55,6 +55,8 @@ from minikafka.core.wire.releases import get_release, release_name
 
 if TYPE_CHECKING:
     from minikafka.cluster.client import Client
+    from minikafka.cluster.client.values import Headers
+    from minikafka.cluster.partition_state import Record
 
 __all__ = ["AsyncCluster"]
 
@@ -449,6 +451,39 @@ class AsyncCluster(
         from minikafka.cluster.client import Client
 
         return Client(self._view, self._clock, client_id)
+
+    async def produce(
+        self,
+        topic: str,
+        values: object,
+        *,
+        key: object = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+    ) -> list[Record]:
+        """Write one value or several with acks=all, and return their records. Does not retry.
+
+        Bytes are written as they are, text as UTF-8, and other objects as JSON: dicts, numbers,
+        dataclasses, and models of pydantic or msgspec. The same holds for keys and for the values
+        of headers.
+
+        Args:
+            topic: name of the topic, which must exist.
+            values: one value, or a list of values, (key, value) pairs or `Record`s. None is a
+                tombstone. Of a `Record`, the offset, topic and partition are ignored, and the
+                timestamp if it is -1.
+            key: of all records.
+            headers: of all records: a dict, or a list of (name, value) pairs.
+            partition: of all records. With None, a key chooses the partition as in Kafka's Java
+                producer, and records without a key go to partition 0.
+
+        Raises:
+            KafkaError: a leader rejected a batch; earlier batches stay written.
+            TypeError: a value cannot be written as JSON.
+        """
+        from minikafka.cluster.client.single_requests import produce_values
+
+        return await produce_values(self.client(), topic, values, key, headers, partition)
 
     async def create_topic(
         self,

@@ -7,7 +7,7 @@ org.apache.kafka.common.test.KafkaClusterTestKit.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Self
 
@@ -35,8 +35,8 @@ if TYPE_CHECKING:
         ListOffsetsResult,
         ProduceResult,
         ProducerIdResult,
-        RecordLike,
     )
+    from minikafka.cluster.client.values import Headers
     from minikafka.cluster.fetched_records import Isolation
     from minikafka.cluster.overview import Overview
     from minikafka.cluster.partition_state import MaybeNone, PartitionState, Record
@@ -111,21 +111,25 @@ class SyncClient:
     def produce(
         self,
         topic: str,
-        partition: int,
-        records: Iterable[RecordLike],
+        partition: int | None,
+        records: object,
         *,
+        key: object = None,
+        headers: Headers | None = None,
         acks: int | str = -1,
         producer_id: int = -1,
         producer_epoch: int = -1,
         base_sequence: int = -1,
         timeout_ms: int = 30_000,
     ) -> ProduceResult:
-        """Write records to a partition as one batch; see `Client.produce`."""
+        """Write records, as one batch for each partition; see `Client.produce`."""
         return self._thread.run(
             self._client.produce(
                 topic,
                 partition,
                 records,
+                key=key,
+                headers=headers,
                 acks=acks,
                 producer_id=producer_id,
                 producer_epoch=producer_epoch,
@@ -369,6 +373,20 @@ class Cluster(
         """Return a client that sends one request for each call and never retries."""
         client = self._thread.call(self._cluster.client, client_id=client_id)
         return SyncClient(client, self._thread)
+
+    def produce(
+        self,
+        topic: str,
+        values: object,
+        *,
+        key: object = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+    ) -> list[Record]:
+        """Write one value or several, and return their records; see `AsyncCluster.produce`."""
+        return self._thread.run(
+            self._cluster.produce(topic, values, key=key, headers=headers, partition=partition)
+        )
 
     def create_topic(
         self,

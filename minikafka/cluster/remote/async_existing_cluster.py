@@ -19,6 +19,7 @@ _AWAITED = frozenset(
     {
         "create_topic",
         "delete_topic",
+        "produce",
         "wait_consumed",
         "wait_for_group",
         "wait_for_records",

@@ -13,6 +13,8 @@ from contextlib import contextmanager
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
+from minikafka.cluster.client.single_requests import produce_values
+from minikafka.cluster.client.values import Headers
 from minikafka.cluster.fetched_records import Isolation
 from minikafka.cluster.loop_thread import LoopThread
 from minikafka.cluster.partition_state import MaybeNone, PartitionState, Record
@@ -230,6 +232,21 @@ class ExistingCluster:
     def client(self) -> SyncClient:
         """Return a client that sends one request for each call and never retries."""
         return SyncClient(self._client, self._thread)
+
+    def produce(
+        self,
+        topic: str,
+        values: object,
+        *,
+        key: object = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+    ) -> list[Record]:
+        """Write one value or several, and return their records; see `AsyncCluster.produce`."""
+        self._named.add(topic)
+        return self._thread.run(
+            produce_values(self._client, topic, values, key, headers, partition)
+        )
 
     # --- groups and waits --------------------------------------------------------------------
 
