@@ -27,12 +27,12 @@ from minikafka.broker.net.http.errors import (
 from minikafka.broker.net.http.guard import Admission
 from minikafka.broker.net.http.limits import Limits
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.http.call import Call, ServerState
 from minikafka.http.changes import Event
 from minikafka.http.feed import Listener
+from minikafka.http.fields import checked
 from minikafka.http.media import CONTENT_TYPES, Media, decode, encode, media_asked_for, media_of
 from minikafka.http.pages import PAGE_HEADERS, Page, pages
-from minikafka.http.routes import Route, find_route, read_parameters
+from minikafka.http.routes import Call, Route, ServerState, find_route, read_parameters
 
 __all__ = ["App", "error_response"]
 
@@ -104,13 +104,12 @@ class App:
         key = (name, status)
         self._server.answered[key] = self._server.answered.get(key, 0) + 1
 
-    async def _body(self, request: web.BaseRequest, route: Route) -> dict[str, Any]:
+    async def _body(self, request: web.BaseRequest, route: Route) -> Any:
         if route.body is None:
-            return {}
+            return None
         media = media_of(request.headers.get("Content-Type", ""))
         data = await self._read(request)
-        found: dict[str, Any] = route.body.read(decode(data, media), "the body")
-        return found
+        return checked(decode(data, media), route.body, "the body")
 
     async def _read(self, request: web.BaseRequest) -> bytes:
         """Return the body; raise as soon as it is too large or too slow."""

@@ -1,390 +1,145 @@
-"""Types of values in requests and responses. Pure.
+"""Validates the values of requests with msgspec, and names the field of an invalid one. Pure.
 
-One object validates a value (`read`) and gives its JSON schema (`describe`), so the two cannot
-differ. Bytes are bytes in MessagePack; in JSON they are a string or `{"base64": ...}`.
+A type is anything that msgspec knows, or `Blob`. `openapi.py` gets the JSON Schema of the same
+types from msgspec, so the description and the validation cannot differ.
 """
 
 from __future__ import annotations
 
-import base64
-import binascii
 import re
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from base64 import b64decode
+from collections.abc import Iterator
+from contextlib import suppress
 from reprlib import Repr
-from typing import Any, Protocol
+from types import UnionType
+from typing import Annotated, Any, Union, get_args, get_origin
 
-from minikafka.broker.net.http.errors import HttpError, bad_request
+import msgspec
+from msgspec import inspect, structs
 
-__all__ = [
-    "Blob",
-    "Choice",
-    "Field",
-    "Flag",
-    "ListOf",
-    "MapOf",
-    "Number",
-    "OneOf",
-    "OrNull",
-    "Property",
-    "Struct",
-    "Text",
-    "Whole",
-]
+from minikafka.broker.net.http.errors import bad_request
+
+__all__ = ["Blob", "checked", "checked_text"]
 
 _DIGITS = re.compile(r"-?[0-9]{1,19}")
-_SHOWN_CHARACTERS = 60
+_EXPECTED = re.compile(r"Expected (.*?)(?:, got \w+)?")
+_PATH = " - at `"
+"""The text with which msgspec begins the path of an error inside a value."""
+
+
+class Blob(bytes):
+    """Bytes. In JSON they are a string if they are UTF-8, otherwise `{"base64": ...}`."""
+
+    __slots__ = ()
+
+
+def checked(value: object, kind: Any, where: str) -> Any:
+    """Return a decoded value as an instance of a type, with all defaults.
+
+    Raises:
+        HttpError: 400. Its message has the path of the invalid field, which begins with `where`.
+    """
+    try:
+        return msgspec.convert(value, kind, dec_hook=_blob)
+    except msgspec.ValidationError as error:
+        problem, is_inside, _ = str(error).partition(_PATH)
+    if is_inside:
+        # msgspec's path has neither the keys of a mapping nor the invalid value.
+        for step, part, part_kind in _parts(value, kind):
+            checked(part, part_kind, where + step)
+    raise bad_request(_message(where, value, kind, problem.replace("`", "")))
+
+
+def checked_text(text: str, kind: Any, where: str) -> Any:
+    """Return the value of a parameter in a URL; see `checked`.
+
+    msgspec's lax mode would also accept `1e1` as a number and `1` as true.
+    """
+    if any("\ud800" <= each <= "\udfff" for each in text):
+        raise bad_request(f"{where} must be UTF-8")
+    value: object = text
+    word = text.strip().lower()
+    match _alternatives(kind)[0]:
+        case inspect.IntType() if _DIGITS.fullmatch(text):
+            value = int(text)
+        case inspect.BoolType() if word in ("true", "false"):
+            value = word == "true"
+        case inspect.LiteralType(values) if word in values:
+            value = word
+    return checked(value, kind, where)
+
+
+def _blob(kind: type, value: object) -> Blob:
+    if kind is not Blob:
+        raise NotImplementedError(f"the HTTP API cannot read a {kind.__name__}")
+    match value:
+        case bytes():
+            return Blob(value)
+        case str():
+            return Blob(value.encode())
+        case {"base64": str(text), **others} if not others:
+            with suppress(ValueError):
+                return Blob(b64decode(text, validate=True))
+    raise ValueError('Expected a string, null or {"base64": "..."}')
+
+
+def _parts(value: object, kind: Any) -> Iterator[tuple[str, object, Any]]:
+    """Yield the step of the path, the value and the type of each part of a value."""
+    origin, inner = get_origin(kind), get_args(kind)
+    if origin in (Annotated, Union, UnionType):
+        for each in inner[:1] if origin is Annotated else inner:
+            yield from _parts(value, each)
+    elif origin is list and isinstance(value, list):
+        yield from ((f"[{number}]", each, inner[0]) for number, each in enumerate(value))
+    elif origin is dict and isinstance(value, dict):
+        for name, each in value.items():
+            yield " has a name that", name, inner[0]
+            yield f".{_line(name, 60)}", each, inner[1]
+    elif hasattr(kind, "__struct_config__") and isinstance(value, dict):
+        yield from ((" has a name that", name, str) for name in value)
+        config = kind.__struct_config__
+        if config.tag is None or value.get(config.tag_field) == config.tag:
+            for field in structs.fields(kind):
+                if field.encode_name in value:
+                    yield f".{field.encode_name}", value[field.encode_name], field.type
+
+
+def _message(where: str, value: object, kind: Any, problem: str) -> str:
+    """Return one line of ASCII with the field, the problem and what the field accepts."""
+    if expected := _EXPECTED.fullmatch(problem):
+        return f"{where} must be {expected[1]}, not {_line(_SHORT.repr(value), 60)}"
+    known: list[object] = []
+    for each in _alternatives(kind):
+        if isinstance(each, inspect.LiteralType):
+            known += each.values
+        elif isinstance(each, inspect.StructType) and isinstance(value, dict):
+            if each.tag is not None and value.get(each.tag_field) != each.tag:
+                known.append(each.tag)
+            elif problem.startswith("Object"):
+                known = [field.encode_name for field in each.fields]
+                break
+    fix = f"; known are: {', '.join(map(str, known))}" if known else ""
+    return f"{where}: {_line(problem[:1].lower() + problem[1:], 120)}{fix}"
+
+
+def _alternatives(kind: Any) -> list[inspect.Type]:
+    """Return the types of a union, or the one type, without their descriptions."""
+    waiting, found = [inspect.type_info(kind)], []
+    for each in waiting:
+        if isinstance(each, inspect.Metadata):
+            waiting.append(each.type)
+        elif isinstance(each, inspect.UnionType):
+            waiting += each.types
+        elif not isinstance(each, inspect.NoneType):
+            found.append(each)
+    return found
 
 
 # Lists and objects are cut, because they can be nested deeper than Python recurses.
-_short = Repr()
-_short.maxstring = _short.maxother = _short.maxlong = 10 * _SHOWN_CHARACTERS
+_SHORT = Repr()
+_SHORT.maxstring = _SHORT.maxother = _SHORT.maxlong = 600
 
 
-def _shown(value: object) -> str:
-    text = _short.repr(value).encode("ascii", "backslashreplace").decode("ascii")
-    if len(text) > _SHOWN_CHARACTERS:
-        text = text[: _SHOWN_CHARACTERS - 3] + "..."
-    return text
-
-
-def _wrong(where: str, wanted: str, value: object) -> HttpError:
-    return bad_request(f"{where} must be {wanted}, not {_shown(value)}")
-
-
-class Field(Protocol):
-    """One type of value."""
-
-    def read(self, value: object, where: str) -> Any:
-        """Return the valid value, in the form that handlers use; raises `HttpError`."""
-        ...
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        ...
-
-
-@dataclass(frozen=True, slots=True)
-class Whole:
-    """An integer between two inclusive bounds."""
-
-    minimum: int
-    maximum: int
-
-    def read(self, value: object, where: str) -> int:
-        """Return the number."""
-        if (
-            isinstance(value, int)
-            and not isinstance(value, bool)
-            and self.minimum <= value <= self.maximum
-        ):
-            return value
-        wanted = f"a whole number from {self.minimum} to {self.maximum}"
-        raise _wrong(where, wanted, value)
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        return {"type": "integer", "minimum": self.minimum, "maximum": self.maximum}
-
-
-@dataclass(frozen=True, slots=True)
-class Number:
-    """A number between two inclusive bounds, with or without a fraction."""
-
-    minimum: int
-    maximum: int
-
-    def read(self, value: object, where: str) -> float:
-        """Return the number."""
-        if (
-            isinstance(value, int | float)
-            and not isinstance(value, bool)
-            and self.minimum <= value <= self.maximum
-        ):
-            return value
-        raise _wrong(where, f"a number from {self.minimum} to {self.maximum}", value)
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        return {"type": "number", "minimum": self.minimum, "maximum": self.maximum}
-
-
-@dataclass(frozen=True, slots=True)
-class Text:
-    """Text without lone surrogates, which cannot be encoded."""
-
-    most: int = 1_000
-    least: int = 0
-
-    def read(self, value: object, where: str) -> str:
-        """Return the text."""
-        if (
-            isinstance(value, str)
-            and self.least <= len(value) <= self.most
-            and _is_sound(value)
-        ):
-            return value
-        raise _wrong(where, f"a string of {self.least} to {self.most} characters", value)
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        return {"type": "string", "minLength": self.least, "maxLength": self.most}
-
-
-@dataclass(frozen=True, slots=True)
-class Choice:
-    """One of a few strings or integers; text is accepted in any letter case.
-
-    Args:
-        other_names: names of integers, for example `all` for -1.
-    """
-
-    values: tuple[str, ...] | tuple[int, ...]
-    other_names: tuple[tuple[str, int], ...] = ()
-
-    def read(self, value: object, where: str) -> Any:
-        """Return the value."""
-        for each in self.values:
-            if type(value) is type(each) and value == each:
-                return each
-        if isinstance(value, str):
-            text = value.strip().lower()
-            named = dict((*((str(each), each) for each in self.values), *self.other_names))
-            if text in named:
-                return named[text]
-        choices = (*self.values, *dict(self.other_names))
-        raise _wrong(where, "one of " + ", ".join(str(each) for each in choices), value)
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        if self.other_names:
-            return {"enum": [*self.values, *dict(self.other_names)]}
-        kind = "integer" if isinstance(self.values[0], int) else "string"
-        return {"type": kind, "enum": list(self.values)}
-
-
-@dataclass(frozen=True, slots=True)
-class Flag:
-    """True or false."""
-
-    def read(self, value: object, where: str) -> bool:
-        """Return the flag."""
-        if isinstance(value, bool):
-            return value
-        raise _wrong(where, "true or false", value)
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        return {"type": "boolean"}
-
-
-@dataclass(frozen=True, slots=True)
-class Blob:
-    """Bytes or null; in JSON they are UTF-8 text, or base64 in an object."""
-
-    def read(self, value: object, where: str) -> bytes | None:
-        """Return the bytes, None for null."""
-        if value is None or isinstance(value, bytes):
-            return value
-        if isinstance(value, str) and _is_sound(value):
-            return value.encode("utf-8")
-        if isinstance(value, dict) and list(value) == ["base64"]:
-            text = value["base64"]
-            if isinstance(text, str) and text.isascii():
-                try:
-                    return base64.b64decode(text, validate=True)
-                except binascii.Error:
-                    pass
-        raise _wrong(where, 'a string, null, or {"base64": "..."}', value)
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        return {"$ref": "#/components/schemas/Bytes"}
-
-
-@dataclass(frozen=True, slots=True)
-class OrNull:
-    """A value of another type, or null."""
-
-    field: Field
-
-    def read(self, value: object, where: str) -> Any:
-        """Return the value, None for null."""
-        return None if value is None else self.field.read(value, where)
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        return {"anyOf": [self.field.describe(), {"type": "null"}]}
-
-
-@dataclass(frozen=True, slots=True)
-class OneOf:
-    """A value of one of several types."""
-
-    fields: tuple[Field, ...]
-    wanted: str
-
-    def read(self, value: object, where: str) -> Any:
-        """Return the value as read by the first type that accepts it."""
-        for field in self.fields:
-            try:
-                return field.read(value, where)
-            except HttpError:
-                continue
-        raise _wrong(where, self.wanted, value)
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        return {"anyOf": [field.describe() for field in self.fields]}
-
-
-@dataclass(frozen=True, slots=True)
-class ListOf:
-    """A list whose items have one type."""
-
-    field: Field
-    most: int | None = None
-    least: int = 0
-
-    def read(self, value: object, where: str) -> list[Any]:
-        """Return the list."""
-        if not isinstance(value, list):
-            raise _wrong(where, "a list", value)
-        if len(value) < self.least or (self.most is not None and len(value) > self.most):
-            message = f"{where} must have {self.least} to {self.most} items, not {len(value)}"
-            raise bad_request(message)
-        return [self.field.read(each, f"{where}[{n}]") for n, each in enumerate(value)]
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        schema: dict[str, Any] = {"type": "array", "items": self.field.describe()}
-        if self.least:
-            schema["minItems"] = self.least
-        if self.most is not None:
-            schema["maxItems"] = self.most
-        return schema
-
-
-@dataclass(frozen=True, slots=True)
-class MapOf:
-    """An object with any names, whose values have one type."""
-
-    field: Field
-    most: int = 1_000
-
-    def read(self, value: object, where: str) -> dict[str, Any]:
-        """Return the mapping."""
-        if not isinstance(value, dict) or len(value) > self.most:
-            raise _wrong(where, f"an object with at most {self.most} members", value)
-        names = Text()
-        return {
-            names.read(name, f"each name in {where}"): self.field.read(each, f"{where}.{name}")
-            for name, each in value.items()
-        }
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        return {
-            "type": "object",
-            "additionalProperties": self.field.describe(),
-            "maxProperties": self.most,
-        }
-
-
-@dataclass(frozen=True, slots=True)
-class Property:
-    """A member of a struct, or a parameter of a URL.
-
-    Args:
-        about: one line for the OpenAPI document.
-        default: the value if the member is missing and not required.
-    """
-
-    field: Field
-    about: str = ""
-    required: bool = False
-    default: object = None
-
-    def describe(self) -> dict[str, Any]:
-        """Return its JSON schema."""
-        schema = dict(self.field.describe())
-        if self.about:
-            schema["description"] = self.about
-        if not self.required and self.default is not None:
-            schema["default"] = self.default
-        return schema
-
-    def read_text(self, text: str, where: str) -> Any:
-        """Return the value of a parameter in a URL."""
-        value: object = text
-        field = self.field
-        if isinstance(field, Whole) and _DIGITS.fullmatch(text):
-            value = int(text)
-        elif isinstance(field, Flag) and text.strip().lower() in ("true", "false"):
-            value = text.strip().lower() == "true"
-        return field.read(value, where)
-
-
-@dataclass(frozen=True, slots=True)
-class Struct:
-    """An object with known members; `read` rejects other members, which are probably typos.
-
-    Args:
-        name: name of the schema in the OpenAPI document.
-    """
-
-    name: str
-    members: Mapping[str, Property]
-
-    def read(self, value: object, where: str) -> dict[str, Any]:
-        """Return all members by name; missing ones have their defaults."""
-        if not isinstance(value, dict):
-            raise _wrong(where, "an object", value)
-        for name in value:
-            if name not in self.members:
-                names = ", ".join(self.members) or "none"
-                message = f"{where} has an unknown member {_shown(name)}; known are: {names}"
-                raise bad_request(message)
-        found = {}
-        for name, member in self.members.items():
-            if name in value:
-                found[name] = member.field.read(value[name], f"{where}.{name}")
-            elif member.required:
-                raise bad_request(f"{where}.{name} is missing")
-            else:
-                found[name] = member.default
-        return found
-
-    def describe(self) -> dict[str, Any]:
-        """Return a reference to the schema in the OpenAPI document."""
-        return {"$ref": f"#/components/schemas/{self.name}"}
-
-    def schema(self) -> dict[str, Any]:
-        """Return the JSON schema itself."""
-        schema: dict[str, Any] = {
-            "type": "object",
-            "properties": {name: each.describe() for name, each in self.members.items()},
-            "additionalProperties": False,
-        }
-        required = [name for name, each in self.members.items() if each.required]
-        if required:
-            schema["required"] = required
-        return schema
-
-    def nested(self) -> Sequence[Struct]:
-        """Return this struct and all structs in its members."""
-        found: list[Struct] = [self]
-        waiting: list[Field] = [each.field for each in self.members.values()]
-        while waiting:
-            field = waiting.pop(0)
-            if isinstance(field, Struct):
-                found += field.nested()
-            elif isinstance(field, OrNull | ListOf | MapOf):
-                waiting.append(field.field)
-            elif isinstance(field, OneOf):
-                waiting += field.fields
-        return found
-
-
-def _is_sound(text: str) -> bool:
-    return not any("\ud800" <= character <= "\udfff" for character in text)
+def _line(text: str, most: int) -> str:
+    text = re.sub(r"[^ -~]", lambda found: ascii(found[0])[1:-1], text[: most + 1])
+    return text if len(text) <= most else text[: most - 3] + "..."

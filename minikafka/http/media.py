@@ -7,10 +7,11 @@ or has a number of a million digits.
 from __future__ import annotations
 
 import base64
+import codecs
 import json
-from typing import Any, Literal, NoReturn, TypeAlias
+from typing import Any, Literal, TypeAlias
 
-from msgspec import DecodeError, msgpack
+import msgspec
 
 from minikafka.broker.net.http.errors import HttpError, bad_request
 from minikafka.core.base.errors import ErrorCode
@@ -85,19 +86,19 @@ def decode(body: bytes, media: Media) -> Any:
     """
     try:
         if media == "json":
-            return json.loads(body.decode("utf-8-sig"), parse_constant=_no_constant)
-        return msgpack.decode(body)
+            return msgspec.json.decode(body.removeprefix(codecs.BOM_UTF8))
+        return msgspec.msgpack.decode(body)
     except RecursionError:
         reason = "it is nested too deeply"
-    except (ValueError, TypeError, DecodeError) as error:
+    except (ValueError, TypeError, msgspec.DecodeError) as error:
         reason = str(error)
     raise bad_request(f"the body is not valid {media}: {ascii(reason)[1:-1]}") from None
 
 
 def encode(value: object, media: Media) -> bytes:
-    """Return the body of a response; bytes have the form that `fields.Blob` reads."""
+    """Return the body of a response; bytes have the form of `fields.Blob`."""
     if media == "msgpack":
-        return msgpack.encode(value)
+        return msgspec.msgpack.encode(value)
     text = json.dumps(value, ensure_ascii=False, separators=(",", ":"), default=bytes_in_json)
     return text.encode("utf-8") + b"\n"
 
@@ -110,10 +111,6 @@ def bytes_in_json(value: object) -> object:
         return value.decode("utf-8")
     except UnicodeDecodeError:
         return {"base64": base64.b64encode(value).decode("ascii")}
-
-
-def _no_constant(name: str) -> NoReturn:
-    raise ValueError(f"{name} is not a JSON value")
 
 
 def _quality(parameters: list[str]) -> float:

@@ -1,14 +1,18 @@
-"""Makes the OpenAPI 3.1 document from the routes. Pure."""
+"""Makes the OpenAPI 3.1 document from the routes; msgspec writes the schemas of their types. Pure."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import json
+from collections.abc import Mapping, Sequence
 from typing import Any
 
+import msgspec
+
 from minikafka import __version__
-from minikafka.http.fields import Property, Struct
+from minikafka.http.fields import Blob
 from minikafka.http.media import CONTENT_TYPES
 from minikafka.http.routes import Route
+from minikafka.http.structs import ErrorBody
 
 __all__ = ["describe_api", "statuses"]
 
@@ -28,11 +32,11 @@ _ERRORS = {
 }
 _WITH_BODY = (408, 413, 415)
 
+_REFERENCE = "#/components/schemas/{name}"
 _BYTES = {
     "description": "Bytes. In JSON they are a string if they are UTF-8, otherwise base64.",
     "anyOf": [
         {"type": "string"},
-        {"type": "null"},
         {
             "type": "object",
             "properties": {"base64": {"type": "string", "contentEncoding": "base64"}},
@@ -41,36 +45,20 @@ _BYTES = {
         },
     ],
 }
-_ERROR = {
-    "type": "object",
-    "properties": {
-        "error": {
-            "type": "object",
-            "properties": {
-                "name": {"type": "string", "description": "Kafka's name for the error."},
-                "code": {"type": "integer", "description": "Kafka's code for the error."},
-                "message": {"type": "string", "description": "The problem, and how to fix it."},
-            },
-            "required": ["name", "code", "message"],
-            "additionalProperties": False,
-        }
-    },
-    "required": ["error"],
-    "additionalProperties": False,
-}
 
 
 def describe_api(routes: Sequence[Route]) -> dict[str, Any]:
     """Return the OpenAPI document of these routes."""
+    bodies = (kind for route in routes for kind in (route.answer, route.body) if kind)
+    kinds = list(dict.fromkeys((ErrorBody, *bodies)))
+    references, components = msgspec.json.schema_components(
+        kinds, schema_hook=_own_schema, ref_template=_REFERENCE
+    )
+    schemas = dict(zip(kinds, references, strict=True))
     paths: dict[str, dict[str, Any]] = {}
-    schemas: dict[str, Any] = {"Bytes": _BYTES, "Error": _ERROR}
     for route in routes:
-        paths.setdefault(route.path, {})[route.method.lower()] = _operation(route)
-        for struct in (route.answer, route.body):
-            if isinstance(struct, Struct):
-                for each in struct.nested():
-                    schemas[each.name] = each.schema()
-    return {
+        paths.setdefault(route.path, {})[route.method.lower()] = _operation(route, schemas)
+    document = {
         "openapi": "3.1.0",
         "info": {
             "title": "minikafka",
@@ -79,11 +67,23 @@ def describe_api(routes: Sequence[Route]) -> dict[str, Any]:
         },
         "paths": paths,
         "components": {
-            "schemas": schemas,
+            "schemas": {**components, "Bytes": _BYTES},
             "securitySchemes": {"token": {"type": "http", "scheme": "bearer"}},
         },
         "security": [{}, {"token": []}],
     }
+    text = json.dumps(document)
+    for name in components:  # the suffix only separates the classes from others in Python
+        for before in '"/':
+            text = text.replace(f'{before}{name}"', f'{before}{name.removesuffix("Body")}"')
+    described: dict[str, Any] = json.loads(text)
+    return described
+
+
+def _own_schema(kind: type) -> dict[str, Any]:
+    if kind is not Blob:
+        raise NotImplementedError
+    return {"$ref": _REFERENCE.format(name="Bytes")}
 
 
 def statuses(route: Route) -> list[int]:
@@ -94,37 +94,40 @@ def statuses(route: Route) -> list[int]:
     return sorted({route.status, *errors})
 
 
-def _operation(route: Route) -> dict[str, Any]:
+def _operation(route: Route, schemas: Mapping[Any, Any]) -> dict[str, Any]:
     responses = {}
     for status in statuses(route):
         if status == route.status:
-            responses[str(status)] = _success(route)
+            responses[str(status)] = _success(route, schemas)
         else:
             responses[str(status)] = {
                 "description": _ERRORS[status],
-                "content": _content({"$ref": "#/components/schemas/Error"}),
+                "content": _content(schemas[ErrorBody]),
             }
     operation: dict[str, Any] = {
         "operationId": route.name,
         "summary": route.about,
         "parameters": [
             *(_parameter(name, each, "path") for name, each in route.path_parameters.items()),
-            *(_parameter(name, each, "query") for name, each in route.parameters.items()),
+            *(
+                _parameter(name, each.type, "query", each.default)
+                for name, each in route.parameters.items()
+            ),
         ],
         "responses": responses,
     }
     if route.body is not None:
-        content = _content(route.body.describe())
+        content = _content(schemas[route.body])
         operation["requestBody"] = {"required": True, "content": content}
     return operation
 
 
-def _success(route: Route) -> dict[str, Any]:
+def _success(route: Route, schemas: Mapping[Any, Any]) -> dict[str, Any]:
     if route.kind == "text":
         return {"description": route.about, "content": {"text/plain": {}}}
     if route.kind == "events":
         return {"description": route.about, "content": {"text/event-stream": {}}}
-    schema = {"type": "object"} if route.answer is None else route.answer.describe()
+    schema = {"type": "object"} if route.answer is None else schemas[route.answer]
     return {"description": route.about, "content": _content(schema)}
 
 
@@ -132,13 +135,15 @@ def _content(schema: dict[str, Any]) -> dict[str, Any]:
     return {name: {"schema": schema} for name in CONTENT_TYPES.values()}
 
 
-def _parameter(name: str, member: Property, place: str) -> dict[str, Any]:
-    schema = member.field.describe()
-    if not member.required and member.default is not None:
-        schema["default"] = member.default
-    shown: dict[str, Any] = {"name": name, "in": place, "schema": schema}
-    if member.required:
-        shown["required"] = True
-    if member.about:
-        shown["description"] = member.about
-    return shown
+def _parameter(
+    name: str, kind: Any, place: str, default: object = msgspec.NODEFAULT
+) -> dict[str, Any]:
+    schema = msgspec.json.schema(kind)
+    shown = {"name": name, "in": place, "required": default is msgspec.NODEFAULT}
+    if "description" in schema:
+        shown["description"] = schema.pop("description")
+    if default is None:
+        schema = schema["anyOf"][0]  # a URL has no null: the parameter is left out
+    elif default is not msgspec.NODEFAULT:
+        schema["default"] = default
+    return {**shown, "schema": schema}

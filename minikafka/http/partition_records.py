@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Mapping
+from collections.abc import Awaitable
 from typing import Any, TypeVar
 
 from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, HttpError
 from minikafka.cluster.client import ProduceResult
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.http.call import Call
+from minikafka.http.routes import Call
+from minikafka.http.structs import NewRecordBody
 
 __all__ = ["append_records", "init_producer", "read_records"]
 
@@ -24,9 +25,9 @@ async def append_records(call: Call) -> dict[str, Any]:
     """Append the records as one batch, with the given producer id, epoch and sequence."""
     body = call.body
     try:
-        result = await _within(body["timeout_ms"], _produced(call))
+        result = await _within(body.timeout_ms, _produced(call))
     except KafkaError as error:
-        if body["acks"] != 0 or error.code != ErrorCode.NETWORK_EXCEPTION:
+        if body.acks != 0 or error.code != ErrorCode.NETWORK_EXCEPTION:
             raise
         message = "the leader rejected the records; set acks to 1 or -1 to get the reason"
         raise HttpError(CONFLICT, ErrorCode.NETWORK_EXCEPTION, message) from error
@@ -42,12 +43,12 @@ def _produced(call: Call) -> Awaitable[ProduceResult]:
     return call.cluster.client().produce(
         given["topic"],
         given["partition"],
-        [_record(each) for each in body["records"]],
-        acks=body["acks"],
-        producer_id=body["producer_id"],
-        producer_epoch=body["producer_epoch"],
-        base_sequence=body["base_sequence"],
-        timeout_ms=body["timeout_ms"],
+        [_record(each) for each in body.records],
+        acks=body.acks,
+        producer_id=body.producer_id,
+        producer_epoch=body.producer_epoch,
+        base_sequence=body.base_sequence,
+        timeout_ms=body.timeout_ms,
     )
 
 
@@ -100,8 +101,7 @@ async def _within(wait_ms: int, work: Awaitable[T]) -> T:
         raise HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from None
 
 
-def _record(given: Mapping[str, Any]) -> Record:
-    headers = tuple((header["key"], header["value"]) for header in given["headers"])
-    stamp = given["timestamp_ms"]
+def _record(given: NewRecordBody) -> Record:
+    headers = tuple((header.key, header.value) for header in given.headers)
     # The broker sets topic, partition and offset.
-    return Record("", 0, 0, stamp, given["key"], given["value"], headers)
+    return Record("", 0, 0, given.timestamp_ms, given.key, given.value, headers)

@@ -14,11 +14,9 @@ from minikafka.http import (
     structs,
     views,
 )
-from minikafka.http.call import Call
 from minikafka.http.feed import Listener
-from minikafka.http.fields import Flag, Property
 from minikafka.http.openapi import describe_api
-from minikafka.http.routes import Route
+from minikafka.http.routes import Call, Route
 
 __all__ = ["ROUTES", "get_events", "get_openapi"]
 
@@ -46,7 +44,7 @@ def _action(name: str, about: str, handler: Any) -> Route:
         f"{name.replace('-', '_')}_broker",
         about,
         handler,
-        answer=structs.BROKER_STATE,
+        answer=structs.BrokerBody,
         errors=(404, 409),
         seconds=None,
     )
@@ -54,33 +52,27 @@ def _action(name: str, about: str, handler: Any) -> Route:
 
 _READING = (
     Route("GET", "/v1/cluster", "cluster", "Show the controller, the brokers and counts.",
-          views.get_cluster, structs.CLUSTER),
+          views.get_cluster, structs.ClusterBody),
     Route("GET", "/v1/brokers", "brokers", "List the brokers.", views.get_brokers,
-          structs.BROKERS),
+          structs.BrokersBody),
     Route("GET", "/v1/brokers/{broker}", "broker", "Show one broker.", views.get_broker,
-          structs.BROKER_STATE, errors=(404,)),
-    Route("GET", "/v1/topics", "topics", "List the topics.", views.get_topics, structs.TOPICS,
-          parameters={"internal": Property(Flag(), "Include Kafka's internal topics.",
-                                           default=False)}),
+          structs.BrokerBody, errors=(404,)),
+    Route("GET", "/v1/topics", "topics", "List the topics.", views.get_topics, structs.TopicsBody,
+          query=structs.TopicsQuery),
     Route("GET", "/v1/topics/{topic}", "topic", "Show a topic, its partitions and replicas.",
-          views.get_topic, structs.TOPIC, errors=(404,)),
+          views.get_topic, structs.TopicBody, errors=(404,)),
     Route("GET", "/v1/groups", "groups", "List all groups with members, offsets and lag.",
-          views.get_groups, structs.GROUPS),
+          views.get_groups, structs.GroupsBody),
     Route("GET", "/v1/transactions", "transactions", "List transactional ids with their state.",
-          views.get_transactions, structs.TRANSACTIONS),
+          views.get_transactions, structs.TransactionsBody),
     Route("GET", "/v1/faults", "faults", "List the faults for requests of clients.",
-          fault_routes.list_faults, structs.FAULTS),
+          fault_routes.list_faults, structs.FaultsBody),
     Route("GET", "/v1/requests", "requests", "List the newest requests of clients, newest last.",
-          fault_routes.list_requests, structs.REQUESTS, parameters=structs.REQUEST_PARAMETERS),
+          fault_routes.list_requests, structs.RequestsBody, query=structs.RequestsQuery),
     Route("GET", "/v1/events", "events", "Receive changes as server-sent events. The first is "
           "hello, with the current state; then leader, isr, replicas, watermark or offsets, "
           "broker, controller, topic_created, topic_deleted, partition and heal.",
-          get_events, kind="events",
-          parameters={"offsets": Property(Flag(), "Receive one offsets event for all replicas "
-                                          "that changed, instead of watermark events.",
-                                          default=False),
-                      "past": Property(Flag(), "First receive the earlier events, at most 5,000. "
-                                       "They come before hello.", default=False)}),
+          get_events, kind="events", query=structs.EventsQuery),
     Route("GET", "/v1/openapi.json", "openapi", "Get this OpenAPI document.", get_openapi),
     Route("GET", "/metrics", "metrics", "Get metrics for Prometheus.", views.get_metrics,
           kind="text"),
@@ -88,10 +80,10 @@ _READING = (
 
 _CHANGING = (
     Route("POST", "/v1/topics", "create_topic", "Create a topic, and wait for its leaders.",
-          actions.create_topic, structs.TOPIC, status=201, body=structs.NEW_TOPIC,
+          actions.create_topic, structs.TopicBody, status=201, body=structs.NewTopicBody,
           errors=(409, 504), seconds=None),
     Route("DELETE", "/v1/topics/{topic}", "delete_topic", "Delete a topic and its records.",
-          actions.delete_topic, structs.DONE, errors=(404, 504), seconds=None),
+          actions.delete_topic, structs.DoneBody, errors=(404, 504), seconds=None),
     _action("stop", "Shut a broker down cleanly.", actions.stop_broker),
     _action("crash", "Kill a broker as SIGKILL does; its stored data stays.",
             actions.crash_broker),
@@ -103,36 +95,36 @@ _CHANGING = (
     _action("isolate", "Disconnect a broker from all others; clients stay connected.",
             actions.isolate_broker),
     Route("POST", "/v1/network/partition", "partition_network", "Cut links between brokers.",
-          actions.cut_links, structs.DONE, body=structs.CUT, errors=(404,)),
+          actions.cut_links, structs.DoneBody, body=structs.CutBody, errors=(404,)),
     Route("POST", "/v1/network/heal", "heal_network", "Restore all links between brokers.",
-          actions.heal_links, structs.DONE),
+          actions.heal_links, structs.DoneBody),
     Route("POST", "/v1/clock/advance", "advance_clock",
           "Let time pass for the brokers at once, and wait until they have done what became due.",
-          actions.advance_clock, structs.DONE, body=structs.ADVANCE, seconds=None),
+          actions.advance_clock, structs.DoneBody, body=structs.AdvanceBody, seconds=None),
     Route("POST", "/v1/faults", "add_fault", "Let requests of clients fail, wait or get lost.",
-          fault_routes.add_fault, structs.FAULT, status=201, body=structs.NEW_FAULT,
+          fault_routes.add_fault, structs.FaultBody, status=201, body=structs.NewFaultBody,
           errors=(404,)),
     Route("DELETE", "/v1/faults", "remove_faults", "Remove all faults for requests.",
-          fault_routes.remove_faults, structs.DONE),
+          fault_routes.remove_faults, structs.DoneBody),
     Route("DELETE", "/v1/faults/{fault}", "remove_fault", "Remove one fault for requests.",
-          fault_routes.remove_fault, structs.DONE, errors=(404,)),
+          fault_routes.remove_fault, structs.DoneBody, errors=(404,)),
     Route("POST", "/v1/snapshots", "take_snapshot", "Save the state of the cluster in memory.",
-          snapshot_routes.take_snapshot, structs.SNAPSHOT, status=201, errors=(409,),
+          snapshot_routes.take_snapshot, structs.SnapshotBody, status=201, errors=(409,),
           seconds=None),
     Route("POST", "/v1/snapshots/{id}/restore", "restore_snapshot",
           "Return the cluster to a saved state, and end all faults.",
-          snapshot_routes.restore_snapshot, structs.DONE, errors=(404, 409, 504), seconds=None),
+          snapshot_routes.restore_snapshot, structs.DoneBody, errors=(404, 409, 504), seconds=None),
 )  # fmt: skip
 
 _RECORDS = (
     Route("POST", "/v1/producers", "init_producer", "Get a new id for an idempotent producer.",
-          partition_records.init_producer, structs.PRODUCER),
+          partition_records.init_producer, structs.ProducerBody),
     Route("POST", _PARTITION, "produce", "Append records as one batch.",
-          partition_records.append_records, structs.APPENDED, body=structs.NEW_RECORDS,
+          partition_records.append_records, structs.AppendedBody, body=structs.NewRecordsBody,
           errors=(404, 409, 504), seconds=None),
     Route("GET", _PARTITION, "fetch", "Fetch records from an offset on, and wait for new ones.",
-          partition_records.read_records, structs.FETCHED,
-          parameters=structs.FETCH_PARAMETERS, errors=(404, 504), seconds=None),
+          partition_records.read_records, structs.FetchedBody,
+          query=structs.FetchQuery, errors=(404, 504), seconds=None),
 )  # fmt: skip
 
 ROUTES = (*_READING, *_CHANGING, *_RECORDS)

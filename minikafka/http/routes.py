@@ -1,33 +1,42 @@
-"""`Route`: the definition of one route, and the search for the route of a request.
+"""`Route`: the definition of one route; `Call`: the checked request that its handler gets.
 
 Routing, validation and the OpenAPI document all use the same definition.
 """
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal, TypeAlias
+from functools import cached_property
+from typing import Annotated, Any, Literal, TypeAlias
 from urllib.parse import unquote
 
-from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request
-from minikafka.core.base.errors import ErrorCode
-from minikafka.http.fields import Field, Property, Struct, Text, Whole
+from msgspec import Meta
+from msgspec.structs import FieldInfo, fields
 
-__all__ = ["Kind", "Route", "find_route", "read_parameters"]
+from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request
+from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.restoring import ClusterSnapshot
+from minikafka.core.base.errors import ErrorCode
+from minikafka.http.feed import Feed
+from minikafka.http.fields import checked_text
+from minikafka.http.structs import Fields, Id, Positive, about
+
+__all__ = ["Call", "Kind", "Route", "ServerState", "find_route", "read_parameters"]
 
 Kind: TypeAlias = Literal["data", "text", "events"]
 
 READ_SECONDS = 30.0
 """Time limit of a handler that does not wait for anything by itself."""
 
-PATH_PARAMETERS: Mapping[str, Property] = {
+PATH_PARAMETERS: Mapping[str, Any] = {
     # 600 characters fit into a request line even if all are percent-encoded.
-    "topic": Property(Text(most=600, least=1), "Name of the topic.", required=True),
-    "partition": Property(Whole(0, 2**31 - 1), "Number of the partition.", required=True),
-    "broker": Property(Whole(0, 2**31 - 1), "Id of the broker.", required=True),
-    "id": Property(Whole(1, 2**31 - 1), "Id of the snapshot.", required=True),
-    "fault": Property(Whole(1, 2**31 - 1), "Id of the fault.", required=True),
+    "topic": Annotated[str, Meta(min_length=1, max_length=600), about("Name of the topic.")],
+    "partition": Annotated[Id, about("Number of the partition.")],
+    "broker": Annotated[Id, about("Id of the broker.")],
+    "id": Annotated[Positive, about("Id of the snapshot.")],
+    "fault": Annotated[Positive, about("Id of the fault.")],
 }
 
 
@@ -40,8 +49,9 @@ class Route:
         name: name of the operation; generated clients use it.
         about: summary for the OpenAPI document.
         handler: takes a `Call` and returns the value of the response.
-        answer: type of a successful response; None if it is neither JSON nor MessagePack.
-        parameters: parameters of the query.
+        answer: type of a successful response; None if it has no fixed type.
+        query: has a field for each parameter of the query.
+        body: type of the body of a request; None if the route has no body.
         errors: error statuses besides those that every route has.
         seconds: time limit of the handler; None if the handler has its own.
     """
@@ -50,12 +60,12 @@ class Route:
     path: str
     name: str
     about: str
-    handler: Callable[[Any], Awaitable[Any]]
-    answer: Field | None = None
+    handler: Callable[[Call], Awaitable[Any]]
+    answer: Any = None
     status: int = 200
     kind: Kind = "data"
-    parameters: Mapping[str, Property] = field(default_factory=dict)
-    body: Struct | None = None
+    query: type[Fields] = Fields
+    body: Any = None
     errors: tuple[int, ...] = ()
     seconds: float | None = READ_SECONDS
 
@@ -64,9 +74,14 @@ class Route:
         """The parts of the path between slashes."""
         return self.path.split("/")
 
+    @cached_property
+    def parameters(self) -> dict[str, FieldInfo]:
+        """The parameters of the query, by name."""
+        return {each.name: each for each in fields(self.query)}
+
     @property
-    def path_parameters(self) -> dict[str, Property]:
-        """The parameters in the path, in their order."""
+    def path_parameters(self) -> dict[str, Any]:
+        """The types of the parameters in the path, in their order."""
         names = [part[1:-1] for part in self.segments if part.startswith("{")]
         return {name: PATH_PARAMETERS[name] for name in names}
 
@@ -122,8 +137,8 @@ def read_parameters(
         HttpError: 400, a parameter is invalid, missing, unknown or repeated.
     """
     given = {
-        name: member.read_text(texts[name], name)
-        for name, member in route.path_parameters.items()
+        name: checked_text(texts[name], kind, name)
+        for name, kind in route.path_parameters.items()
     }
     for name, text in query:
         member = route.parameters.get(name)
@@ -132,10 +147,51 @@ def read_parameters(
             known = ", ".join(route.parameters) or "none"
             message = f"the query parameter {name!a} is {problem}; known are: {known}"
             raise bad_request(message)
-        given[name] = member.read_text(text, name)
+        given[name] = checked_text(text, member.type, name)
     for name, member in route.parameters.items():
         if name not in given:
             if member.required:
                 raise bad_request(f"the query parameter {name} is missing")
             given[name] = member.default
     return given
+
+
+@dataclass
+class ServerState:
+    """State that the handlers of one server share.
+
+    Args:
+        routes: all routes, for the OpenAPI document.
+        broker_lock: serializes changes of brokers: two concurrent starts of one broker would
+            both find it down.
+        answered: number of responses, by route and status.
+        snapshots: by id; the one that was used least recently first.
+        snapshot_count: number of snapshots so far, and the id of the last one.
+    """
+
+    cluster: AsyncCluster
+    feed: Feed
+    routes: Sequence[Route] = ()
+    broker_lock: asyncio.Lock = field(default_factory=asyncio.Lock)
+    answered: dict[tuple[str, int], int] = field(default_factory=dict)
+    snapshots: dict[int, ClusterSnapshot] = field(default_factory=dict)
+    snapshot_count: int = 0
+
+
+@dataclass(frozen=True)
+class Call:
+    """One request whose parameters and body are valid.
+
+    Args:
+        given: parameters of path and query, by name.
+        body: an instance of the route's type of body; None if the route has no body.
+    """
+
+    server: ServerState
+    given: Mapping[str, Any]
+    body: Any
+
+    @property
+    def cluster(self) -> AsyncCluster:
+        """The cluster behind the API."""
+        return self.server.cluster

@@ -23,8 +23,8 @@ if TYPE_CHECKING:
     from aiohttp import web
 
     from minikafka.cluster.sync import Cluster
-    from minikafka.http.call import ServerState
     from minikafka.http.connections import ConnectionFactory
+    from minikafka.http.routes import ServerState
 
 __all__ = ["HttpServer"]
 
@@ -198,10 +198,10 @@ class HttpServer:
         if self._server is None:
             from minikafka.broker.net.http.guard import Admission
             from minikafka.http.app import App
-            from minikafka.http.call import ServerState
             from minikafka.http.connections import ConnectionFactory
             from minikafka.http.feed import Feed
             from minikafka.http.route_table import ROUTES
+            from minikafka.http.routes import ServerState
 
             self._state = ServerState(
                 self._cluster, Feed(self._cluster, self._limits.listeners), ROUTES

@@ -6,7 +6,7 @@ from typing import Any
 
 from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, NOT_FOUND, HttpError
 from minikafka.core.base.errors import ErrorCode
-from minikafka.http.call import Call
+from minikafka.http.routes import Call
 
 __all__ = ["SNAPSHOTS_MAX", "restore_snapshot", "take_snapshot"]
 

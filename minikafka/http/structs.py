@@ -1,29 +1,61 @@
-"""Types of all request and response bodies; fields have Kafka's names if Kafka has them."""
+"""Types of all bodies and parameters; fields have Kafka's names if Kafka has them.
+
+A handler gets the body of a request as one of these types. It returns plain values that fit the
+type of its response. The OpenAPI document has the names of the classes without the suffix `Body`.
+"""
 
 from __future__ import annotations
 
-from minikafka.http.fields import (
-    Blob,
-    Choice,
-    Field,
-    Flag,
-    ListOf,
-    MapOf,
-    Number,
-    OneOf,
-    OrNull,
-    Property,
-    Struct,
-    Text,
-    Whole,
-)
+from typing import Annotated, Literal, TypeAlias
 
-__all__: list[str] = []
+from msgspec import Meta, Struct, defstruct, field
+from msgspec.structs import fields
 
-INT16, INT32, INT64 = Whole(-1, 2**15 - 1), Whole(-1, 2**31 - 1), Whole(-1, 2**63 - 1)
-COUNT = Whole(0, 2**63 - 1)
-BROKER = Whole(0, 2**31 - 1)
-ANY_TEXT = Text(most=100_000)
+from minikafka.http.fields import Blob
+
+__all__ = [
+    "AdvanceBody",
+    "AppendedBody",
+    "AssignedBody",
+    "BrokerBody",
+    "BrokersBody",
+    "ClusterBody",
+    "CutBody",
+    "DoneBody",
+    "ErrorBody",
+    "ErrorDetail",
+    "EventsQuery",
+    "FaultBody",
+    "FaultsBody",
+    "FetchQuery",
+    "FetchedBody",
+    "Fields",
+    "GroupBody",
+    "GroupMemberBody",
+    "GroupOffsetBody",
+    "GroupsBody",
+    "HeaderBody",
+    "NewFaultBody",
+    "NewRecordBody",
+    "NewRecordsBody",
+    "NewTopicBody",
+    "PartitionBody",
+    "ProducerBody",
+    "RecordBody",
+    "RecordedRequestBody",
+    "ReplicaBody",
+    "RequestsBody",
+    "RequestsQuery",
+    "SnapshotBody",
+    "TopicBody",
+    "TopicLineBody",
+    "TopicsBody",
+    "TopicsQuery",
+    "TransactionBody",
+    "TransactionsBody",
+    "about",
+]
+
 RECORDS_MAX = 100_000
 HEADERS_MAX = 1_000
 PARTITIONS_MAX = 1_000
@@ -31,337 +63,432 @@ BROKERS_MAX = 1_000
 WAIT_MS_MAX = 60_000
 FETCH_BYTES_MAX = 16 << 20
 
+Int16: TypeAlias = Annotated[int, Meta(ge=-1, le=2**15 - 1)]
+Int32: TypeAlias = Annotated[int, Meta(ge=-1, le=2**31 - 1)]
+Int64: TypeAlias = Annotated[int, Meta(ge=-1, le=2**63 - 1)]
+Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**63 - 1)]
+Id: TypeAlias = Annotated[int, Meta(ge=0, le=2**31 - 1)]
+Positive: TypeAlias = Annotated[int, Meta(ge=1, le=2**31 - 1)]
+WaitMs: TypeAlias = Annotated[int, Meta(ge=0, le=WAIT_MS_MAX)]
+Name: TypeAlias = Annotated[str, Meta(max_length=1_000)]
+Text: TypeAlias = Annotated[str, Meta(max_length=100_000)]
 
-def _has(field: Field, about: str = "") -> Property:
-    """Return a required member."""
-    return Property(field, about, required=True)
+
+def about(text: str) -> Meta:
+    """Return the description of a field in the OpenAPI document."""
+    return Meta(description=text)
+
+
+class Fields(Struct, forbid_unknown_fields=True):
+    """An object that rejects unknown fields, which are probably typos."""
+
+
+class ErrorDetail(Fields):
+    """An error."""
+
+    name: Annotated[str, about("Kafka's name for the error.")]
+    code: Annotated[int, about("Kafka's code for the error.")]
+    message: Annotated[str, about("The problem, and how to fix it.")]
+
+
+class ErrorBody(Fields):
+    """The response to a request that failed."""
+
+    error: ErrorDetail
 
 
 # --- state -------------------------------------------------------------------------------
 
-CLUSTER = Struct(
-    "Cluster",
-    {
-        "cluster_id": _has(ANY_TEXT),
-        "bootstrap_servers": _has(ANY_TEXT, "Addresses for Kafka clients."),
-        "controller": _has(OrNull(BROKER), "Id of the controller; null if there is none."),
-        "metadata_offset": _has(
-            INT64, "Offset of the newest applied metadata record; -1 if there is none."
-        ),
-        "brokers": _has(ListOf(BROKER), "Ids of all brokers."),
-        "brokers_up": _has(ListOf(BROKER), "Ids of the brokers that are up."),
-        "topics": _has(COUNT),
-        "partitions": _has(COUNT),
-        "leaderless_partitions": _has(COUNT, "Partitions without a leader."),
-        "under_replicated_partitions": _has(
-            COUNT, "Partitions with a replica that is not in sync."
-        ),
-    },
-)
 
-BROKER_STATE = Struct(
-    "Broker",
-    {
-        "id": _has(BROKER),
-        "state": _has(Choice(("up", "paused", "down"))),
-        "fenced": _has(
-            OrNull(Flag()), "Whether the controller fenced it; null before it registers."
-        ),
-        "controller": _has(Flag()),
-        "host": _has(OrNull(ANY_TEXT)),
-        "port": _has(OrNull(Whole(0, 65_535))),
-        "rack": _has(OrNull(ANY_TEXT)),
-        "leads": _has(COUNT, "Number of partitions that it leads."),
-    },
-)
-BROKERS = Struct("Brokers", {"brokers": _has(ListOf(BROKER_STATE))})
+class ClusterBody(Fields):
+    """The controller, the brokers and counts."""
 
-TOPIC_LINE = Struct(
-    "TopicLine",
-    {
-        "name": _has(ANY_TEXT),
-        "topic_id": _has(ANY_TEXT),
-        "internal": _has(Flag(), "Whether it is one of Kafka's internal topics."),
-        "partitions": _has(COUNT),
-        "replication_factor": _has(COUNT),
-    },
-)
-TOPICS = Struct("Topics", {"topics": _has(ListOf(TOPIC_LINE))})
+    cluster_id: str
+    bootstrap_servers: Annotated[str, about("Addresses for Kafka clients.")]
+    controller: Annotated[Id | None, about("Id of the controller; null if there is none.")]
+    metadata_offset: Annotated[Int64, about("Of the newest applied metadata record, or -1.")]
+    brokers: Annotated[list[Id], about("Ids of all brokers.")]
+    brokers_up: Annotated[list[Id], about("Ids of the brokers that are up.")]
+    topics: Count
+    partitions: Count
+    leaderless_partitions: Count
+    under_replicated_partitions: Annotated[Count, about("With a replica that is not in sync.")]
 
-REPLICA = Struct(
-    "Replica",
-    {
-        "broker": _has(BROKER),
-        "log_start_offset": _has(COUNT),
-        "log_end_offset": _has(COUNT, "Offset after the last record."),
-        "high_watermark": _has(COUNT, "As this replica knows it."),
-        "last_stable_offset": _has(COUNT),
-        "log_bytes": _has(COUNT),
-    },
-)
-PARTITION = Struct(
-    "Partition",
-    {
-        "partition": _has(BROKER),
-        "leader": _has(OrNull(BROKER), "Null if there is none."),
-        "leader_epoch": _has(INT32),
-        "partition_epoch": _has(INT32, "Number of changes of leader and ISR."),
-        "replicas": _has(ListOf(BROKER), "The first is the preferred leader."),
-        "isr": _has(ListOf(BROKER), "The in-sync replicas."),
-        "elr": _has(ListOf(BROKER), "The eligible leader replicas (KIP-966)."),
-        "logs": _has(ListOf(REPLICA), "Logs of the replicas that are up."),
-    },
-)
-TOPIC = Struct(
-    "Topic",
-    {
-        "name": _has(ANY_TEXT),
-        "topic_id": _has(ANY_TEXT),
-        "internal": _has(Flag()),
-        "config": _has(MapOf(ANY_TEXT), "Configs that were set for this topic."),
-        "partitions": _has(ListOf(PARTITION)),
-    },
-)
 
-ASSIGNED = Struct("Assigned", {"topic": _has(ANY_TEXT), "partitions": _has(ListOf(BROKER))})
-GROUP_MEMBER = Struct(
-    "GroupMember",
-    {
-        "member_id": _has(ANY_TEXT),
-        "instance_id": _has(
-            OrNull(ANY_TEXT), "group.instance.id of a static member; null for others."
-        ),
-        "client_id": _has(ANY_TEXT),
-        "client_host": _has(ANY_TEXT),
-        "assignment": _has(ListOf(ASSIGNED), "Partitions that the member reads."),
-    },
-)
-GROUP_OFFSET = Struct(
-    "GroupOffset",
-    {
-        "topic": _has(ANY_TEXT),
-        "partition": _has(BROKER),
-        "committed_offset": _has(COUNT),
-        "metadata": _has(OrNull(ANY_TEXT)),
-        "high_watermark": _has(OrNull(COUNT), "Null if the partition has no leader."),
-        "lag": _has(OrNull(COUNT), "High watermark minus committed offset."),
-    },
-)
-GROUP = Struct(
-    "Group",
-    {
-        "group_id": _has(ANY_TEXT),
-        "type": _has(ANY_TEXT, "classic, consumer, share or streams."),
-        "protocol_type": _has(ANY_TEXT),
-        "state": _has(ANY_TEXT),
-        "coordinator": _has(BROKER),
-        "members": _has(ListOf(GROUP_MEMBER)),
-        "offsets": _has(ListOf(GROUP_OFFSET)),
-    },
-)
-GROUPS = Struct(
-    "Groups",
-    {
-        "groups": _has(ListOf(GROUP)),
-        "unanswered": _has(
-            ListOf(BROKER), "Running brokers that did not answer; their entries are missing."
-        ),
-    },
-)
+class BrokerBody(Fields):
+    """A broker."""
 
-TRANSACTION = Struct(
-    "Transaction",
-    {
-        "transactional_id": _has(ANY_TEXT),
-        "state": _has(ANY_TEXT, "For example Ongoing, PrepareCommit or CompleteAbort."),
-        "coordinator": _has(BROKER),
-        "producer_id": _has(COUNT),
-        "producer_epoch": _has(INT16),
-        "timeout_ms": _has(INT32),
-        "start_time_ms": _has(OrNull(INT64), "Null if no transaction has started."),
-        "partitions": _has(ListOf(ASSIGNED), "Partitions that belong to the transaction."),
-    },
-)
-TRANSACTIONS = Struct(
-    "Transactions",
-    {
-        "transactions": _has(ListOf(TRANSACTION)),
-        "unanswered": _has(
-            ListOf(BROKER), "Running brokers that did not answer; their entries are missing."
-        ),
-    },
-)
+    id: Id
+    state: Literal["up", "paused", "down"]
+    fenced: Annotated[bool | None, about("By the controller; null before it registers.")]
+    controller: bool
+    host: str | None
+    port: Annotated[int, Meta(ge=0, le=65_535)] | None
+    rack: str | None
+    leads: Annotated[Count, about("Number of partitions that it leads.")]
+
+
+class BrokersBody(Fields):
+    """All brokers."""
+
+    brokers: list[BrokerBody]
+
+
+class TopicLineBody(Fields):
+    """A topic without its partitions."""
+
+    name: str
+    topic_id: str
+    internal: Annotated[bool, about("Whether it is one of Kafka's internal topics.")]
+    partitions: Count
+    replication_factor: Count
+
+
+class TopicsBody(Fields):
+    """A list of topics."""
+
+    topics: list[TopicLineBody]
+
+
+class TopicsQuery(Fields):
+    """Selects topics."""
+
+    internal: Annotated[bool, about("Include Kafka's internal topics.")] = False
+
+
+class ReplicaBody(Fields):
+    """The log of a replica."""
+
+    broker: Id
+    log_start_offset: Count
+    log_end_offset: Annotated[Count, about("Offset after the last record.")]
+    high_watermark: Annotated[Count, about("As this replica knows it.")]
+    last_stable_offset: Count
+    log_bytes: Count
+
+
+class PartitionBody(Fields):
+    """A partition."""
+
+    partition: Id
+    leader: Annotated[Id | None, about("Null if there is none.")]
+    leader_epoch: Int32
+    partition_epoch: Annotated[Int32, about("Number of changes of leader and ISR.")]
+    replicas: Annotated[list[Id], about("The first is the preferred leader.")]
+    isr: Annotated[list[Id], about("The in-sync replicas.")]
+    elr: Annotated[list[Id], about("The eligible leader replicas (KIP-966).")]
+    logs: Annotated[list[ReplicaBody], about("Logs of the replicas that are up.")]
+
+
+class TopicBody(Fields):
+    """A topic with its partitions."""
+
+    name: str
+    topic_id: str
+    internal: bool
+    config: Annotated[dict[str, str], about("Configs that were set for this topic.")]
+    partitions: list[PartitionBody]
+
+
+class AssignedBody(Fields):
+    """Some partitions of a topic."""
+
+    topic: str
+    partitions: list[Id]
+
+
+class GroupMemberBody(Fields):
+    """A member of a group."""
+
+    member_id: str
+    instance_id: Annotated[str | None, about("group.instance.id of a static member, or null.")]
+    client_id: str
+    client_host: str
+    assignment: Annotated[list[AssignedBody], about("Partitions that the member reads.")]
+
+
+class GroupOffsetBody(Fields):
+    """A committed offset."""
+
+    topic: str
+    partition: Id
+    committed_offset: Count
+    metadata: str | None
+    high_watermark: Annotated[Count | None, about("Null if the partition has no leader.")]
+    lag: Annotated[Count | None, about("High watermark minus committed offset.")]
+
+
+class GroupBody(Fields):
+    """A group."""
+
+    group_id: str
+    type: Annotated[str, about("classic, consumer, share or streams.")]
+    protocol_type: str
+    state: str
+    coordinator: Id
+    members: list[GroupMemberBody]
+    offsets: list[GroupOffsetBody]
+
+
+_Unanswered: TypeAlias = Annotated[
+    list[Id], about("Running brokers that did not answer; their entries are missing.")
+]
+
+
+class GroupsBody(Fields):
+    """All groups."""
+
+    groups: list[GroupBody]
+    unanswered: _Unanswered
+
+
+class TransactionBody(Fields):
+    """A transactional id at its coordinator."""
+
+    transactional_id: str
+    state: Annotated[str, about("For example Ongoing, PrepareCommit or CompleteAbort.")]
+    coordinator: Id
+    producer_id: Count
+    producer_epoch: Int16
+    timeout_ms: Int32
+    start_time_ms: Annotated[Int64 | None, about("Null if no transaction has started.")]
+    partitions: Annotated[list[AssignedBody], about("Partitions in the transaction.")]
+
+
+class TransactionsBody(Fields):
+    """All transactional ids."""
+
+    transactions: list[TransactionBody]
+    unanswered: _Unanswered
+
+
+class EventsQuery(Fields):
+    """Selects events."""
+
+    offsets: Annotated[
+        bool, about("One offsets event for all replicas that changed, not watermark events.")
+    ] = False
+    past: Annotated[bool, about("At most 5,000 earlier events come before hello.")] = False
+
 
 # --- changes -----------------------------------------------------------------------------
 
-_CONFIG_VALUE = OneOf((Text(), Flag(), INT64), "a string, a whole number, true or false")
-NEW_TOPIC = Struct(
-    "NewTopic",
-    {
-        "name": _has(Text(least=1)),
-        "partitions": Property(Whole(1, PARTITIONS_MAX), default=1),
-        "replication_factor": Property(
-            OrNull(Whole(1, BROKERS_MAX)),
-            "Null means 3, or the number of brokers if that is lower.",
-        ),
-        "config": Property(MapOf(_CONFIG_VALUE, 100), "Topic configs under Kafka's names."),
-    },
-)
-_ENDPOINTS = ListOf(BROKER, BROKERS_MAX, least=1)
-CUT = Struct(
-    "Cut",
-    {
-        "a": _has(_ENDPOINTS, "Ids of the brokers on one side."),
-        "b": _has(_ENDPOINTS, "Ids of the brokers on the other side."),
-        "oneway": Property(Flag(), "Cut only the direction from a to b.", default=False),
-    },
-)
-DONE = Struct("Done", {})
-_TIME = Property(Number(0, 2**31 - 1), default=0)
-ADVANCE = Struct("Advance", dict.fromkeys(("seconds", "minutes", "hours", "days"), _TIME))
-SNAPSHOT = Struct("Snapshot", {"id": _has(Whole(1, 2**31 - 1), "Restores the state later.")})
+
+class NewTopicBody(Fields):
+    """A topic to create."""
+
+    name: Annotated[str, Meta(min_length=1, max_length=1_000)]
+    partitions: Annotated[int, Meta(ge=1, le=PARTITIONS_MAX)] = 1
+    replication_factor: Annotated[
+        Annotated[int, Meta(ge=1, le=BROKERS_MAX)] | None,
+        about("Null means 3, or the number of brokers if that is lower."),
+    ] = None
+    config: Annotated[
+        dict[Name, Name | bool | Int64],
+        Meta(max_length=100, description="Topic configs under Kafka's names."),
+    ] = field(default_factory=dict)
+
+
+_Side: TypeAlias = Annotated[list[Id], Meta(min_length=1, max_length=BROKERS_MAX)]
+
+
+class CutBody(Fields):
+    """Links to cut."""
+
+    a: Annotated[_Side, about("Ids of the brokers on one side.")]
+    b: Annotated[_Side, about("Ids of the brokers on the other side.")]
+    oneway: Annotated[bool, about("Cut only the direction from a to b.")] = False
+
+
+class DoneBody(Fields):
+    """The request has taken effect."""
+
+
+_Time: TypeAlias = Annotated[float, Meta(ge=0, le=2**31 - 1)]
+
+
+class AdvanceBody(Fields):
+    """The time to pass: the sum of all fields."""
+
+    seconds: _Time = 0
+    minutes: _Time = 0
+    hours: _Time = 0
+    days: _Time = 0
+
+
+class SnapshotBody(Fields):
+    """A saved state."""
+
+    id: Annotated[Positive, about("Restores the state later.")]
+
 
 # --- faults and requests -------------------------------------------------------------------
 
-_DELAY_MS = Whole(1, 3_600_000)
-_TIMES = Whole(1, 2**31 - 1)
-_RULE: dict[str, tuple[Field, str]] = {
-    "api": (ANY_TEXT, "Name of the API, for example Produce. Null matches every API."),
-    "error": (ANY_TEXT, "Name or number of the error in the response."),
-    "drop": (Flag(), "Close the connection instead of responding."),
-    "delay_ms": (_DELAY_MS, "Wait."),
-    "hold": (Flag(), "Wait until the fault is removed."),
-    "throttle_ms": (_DELAY_MS, "Throttle the client for this time."),
-    "after": (Flag(), "Let the request take effect first."),
-    "topic": (ANY_TEXT, ""),
-    "partition": (BROKER, ""),
-    "broker": (BROKER, "Id of the broker that gets the request."),
-    "group": (ANY_TEXT, ""),
-    "client_id": (ANY_TEXT, ""),
-    "transactional_id": (ANY_TEXT, ""),
-    "times": (_TIMES, "Number of requests that fail; null is no limit, or 1 with nth."),
-    "nth": (_TIMES, "The first matching request that fails."),
-    "chance_percent": (Whole(1, 100), "Probability that a matching request fails."),
-}
-NEW_FAULT = Struct(
-    "NewFault",
-    {
-        name: Property(field, about, default=False)
-        if isinstance(field, Flag)
-        else Property(OrNull(field), about)
-        for name, (field, about) in _RULE.items()
-    },
+_DelayMs: TypeAlias = Annotated[int, Meta(ge=1, le=3_600_000)]
+_Percent: TypeAlias = Annotated[int, Meta(ge=1, le=100)]
+
+
+class NewFaultBody(Fields):
+    """A rule for requests of clients."""
+
+    api: Annotated[Text | None, about("For example Produce. Null matches every API.")] = None
+    error: Annotated[Text | None, about("Name or number of the error in the response.")] = None
+    drop: Annotated[bool, about("Close the connection instead of responding.")] = False
+    delay_ms: Annotated[_DelayMs | None, about("Wait.")] = None
+    hold: Annotated[bool, about("Wait until the fault is removed.")] = False
+    throttle_ms: Annotated[_DelayMs | None, about("Throttle the client for this time.")] = None
+    after: Annotated[bool, about("Let the request take effect first.")] = False
+    topic: Text | None = None
+    partition: Id | None = None
+    broker: Annotated[Id | None, about("Id of the broker that gets the request.")] = None
+    group: Text | None = None
+    client_id: Text | None = None
+    transactional_id: Text | None = None
+    times: Annotated[
+        Positive | None, about("Number of requests that fail; null is no limit, or 1 with nth.")
+    ] = None
+    nth: Annotated[Positive | None, about("The first matching request that fails.")] = None
+    chance_percent: Annotated[_Percent | None, about("For each matching request.")] = None
+
+
+FaultBody = defstruct(
+    "FaultBody",
+    [
+        ("id", Count),
+        ("fired", Annotated[Count, about("Number of requests that it has changed.")]),
+        *((each.name, each.type) for each in fields(NewFaultBody)),
+    ],
+    bases=(Fields,),
 )
-FAULT = Struct(
-    "Fault",
-    {
-        "id": _has(COUNT),
-        "fired": _has(COUNT, "Number of requests that it has changed."),
-        **{
-            name: _has(field if isinstance(field, Flag) else OrNull(field), about)
-            for name, (field, about) in _RULE.items()
-        },
-    },
-)
-FAULTS = Struct("Faults", {"faults": _has(ListOf(FAULT))})
-RECORDED_REQUEST = Struct(
-    "RecordedRequest",
-    {
-        "api": _has(ANY_TEXT),
-        "version": _has(COUNT),
-        "client_id": _has(ANY_TEXT),
-        "broker": _has(BROKER),
-        "topics": _has(ListOf(ANY_TEXT)),
-        "answered": _has(Flag(), "False if the client got no response."),
-        "errors": _has(ListOf(ANY_TEXT), "Names of the errors in the response."),
-        "faults": _has(ListOf(ANY_TEXT), "The faults that changed the request."),
-    },
-)
-REQUESTS = Struct("Requests", {"requests": _has(ListOf(RECORDED_REQUEST))})
-REQUEST_PARAMETERS = {
-    "api": Property(Text(), "Name of the API, for example Produce."),
-    "client_id": Property(Text(), "The client's client.id."),
-    "topic": Property(Text(), "Name of a topic in the request."),
-    "broker": Property(BROKER, "Id of the broker that got the request."),
-    "limit": Property(Whole(1, 1_000), "Return only the newest ones.", default=100),
-}
+
+
+class FaultsBody(Fields):
+    """The rules that can still fire."""
+
+    faults: list[FaultBody]  # type: ignore[valid-type]
+
+
+class RecordedRequestBody(Fields):
+    """A request of a client."""
+
+    api: str
+    version: Count
+    client_id: str
+    broker: Id
+    topics: list[str]
+    answered: Annotated[bool, about("False if the client got no response.")]
+    errors: Annotated[list[str], about("Names of the errors in the response.")]
+    faults: Annotated[list[str], about("The faults that changed the request.")]
+
+
+class RequestsBody(Fields):
+    """Requests of clients, the newest last."""
+
+    requests: list[RecordedRequestBody]
+
+
+class RequestsQuery(Fields):
+    """Selects requests."""
+
+    api: Annotated[Name | None, about("Name of the API, for example Produce.")] = None
+    client_id: Annotated[Name | None, about("The client's client.id.")] = None
+    topic: Annotated[Name | None, about("Name of a topic in the request.")] = None
+    broker: Annotated[Id | None, about("Id of the broker that got the request.")] = None
+    limit: Annotated[int, Meta(ge=1, le=1_000), about("Return only the newest ones.")] = 100
+
 
 # --- records -----------------------------------------------------------------------------
 
-HEADER = Struct("Header", {"key": _has(ANY_TEXT), "value": Property(Blob())})
-NEW_RECORD = Struct(
-    "NewRecord",
-    {
-        "key": Property(Blob()),
-        "value": Property(Blob(), "Null makes a tombstone."),
-        "headers": Property(ListOf(HEADER, HEADERS_MAX), default=()),
-        "timestamp_ms": Property(INT64, "Milliseconds since 1970; -1 means now.", default=-1),
-    },
-)
-NEW_RECORDS = Struct(
-    "NewRecords",
-    {
-        "records": _has(
-            ListOf(NEW_RECORD, RECORDS_MAX, least=1), "Records to append as one batch."
+
+class HeaderBody(Fields):
+    """A header of a record."""
+
+    key: Text
+    value: Blob | None = None
+
+
+class NewRecordBody(Fields):
+    """A record to append."""
+
+    key: Blob | None = None
+    value: Annotated[Blob | None, about("Null makes a tombstone.")] = None
+    headers: Annotated[list[HeaderBody], Meta(max_length=HEADERS_MAX)] = field(
+        default_factory=list
+    )
+    timestamp_ms: Annotated[Int64, about("Milliseconds since 1970; -1 means now.")] = -1
+
+
+_ACKS = {"-1": -1, "0": 0, "1": 1, "all": -1}
+
+
+class NewRecordsBody(Fields):
+    """Records to append as one batch."""
+
+    records: Annotated[list[NewRecordBody], Meta(min_length=1, max_length=RECORDS_MAX)]
+    acks: Annotated[
+        int | str,
+        Meta(extra_json_schema={"enum": [-1, 0, 1, "all"]}),
+        about(
+            "Wait for all in-sync replicas (all or -1), for the leader (1), or for none (0)."
         ),
-        "acks": Property(
-            Choice((-1, 0, 1), (("all", -1),)),
-            "Wait for all in-sync replicas (all or -1), for the leader (1), or for none (0).",
-            default=-1,
-        ),
-        "timeout_ms": Property(Whole(0, WAIT_MS_MAX), default=30_000),
-        "producer_id": Property(
-            INT64, "From POST /v1/producers; -1 means not idempotent.", default=-1
-        ),
-        "producer_epoch": Property(INT16, default=-1),
-        "base_sequence": Property(INT32, "Sequence number of the first record.", default=-1),
-    },
-)
-APPENDED = Struct(
-    "Appended",
-    {
-        "base_offset": _has(INT64, "Offset of the first record; -1 with acks 0."),
-        "log_append_time_ms": _has(
-            INT64, "-1 unless the topic has message.timestamp.type=LogAppendTime."
-        ),
-        "log_start_offset": _has(INT64),
-    },
-)
-RECORD = Struct(
-    "Record",
-    {
-        "offset": _has(COUNT),
-        "timestamp_ms": _has(INT64),
-        "key": _has(Blob()),
-        "value": _has(Blob()),
-        "headers": _has(ListOf(HEADER)),
-    },
-)
-FETCHED = Struct(
-    "Fetched",
-    {
-        "records": _has(ListOf(RECORD)),
-        "next_offset": _has(COUNT, "Offset for the next fetch."),
-        "high_watermark": _has(INT64, "Offset after the last committed record."),
-        "last_stable_offset": _has(INT64),
-        "log_start_offset": _has(INT64),
-    },
-)
-FETCH_PARAMETERS = {
-    "offset": Property(
-        Whole(0, 2**63 - 1), "Offset of the first record to return.", required=True
-    ),
-    "max_wait_ms": Property(Whole(0, WAIT_MS_MAX), "Time to wait for records.", default=500),
-    "min_bytes": Property(Whole(0, FETCH_BYTES_MAX), "Bytes to wait for.", default=1),
-    "max_bytes": Property(
-        Whole(1, FETCH_BYTES_MAX),
-        "Limit for the response; the first batch may be larger.",
-        default=1 << 20,
-    ),
-    "isolation": Property(
-        Choice(("read_uncommitted", "read_committed")), default="read_uncommitted"
-    ),
-}
-PRODUCER = Struct(
-    "Producer", {"producer_id": _has(COUNT), "producer_epoch": _has(Whole(0, 2**15 - 1))}
-)
+    ] = -1
+    timeout_ms: WaitMs = 30_000
+    producer_id: Annotated[Int64, about("From POST /v1/producers; -1: not idempotent.")] = -1
+    producer_epoch: Int16 = -1
+    base_sequence: Annotated[Int32, about("Sequence number of the first record.")] = -1
+
+    def __post_init__(self) -> None:
+        # Kafka's clients have this setting as a text, in any letter case.
+        acks = _ACKS.get(str(self.acks).strip().lower())
+        if acks is None:
+            raise ValueError(f"acks must be one of {', '.join(_ACKS)}, not {self.acks!r}")
+        self.acks = acks
+
+
+class AppendedBody(Fields):
+    """The response of the leader."""
+
+    base_offset: Annotated[Int64, about("Offset of the first record; -1 with acks 0.")]
+    log_append_time_ms: Annotated[Int64, about("-1 unless the topic has LogAppendTime.")]
+    log_start_offset: Int64
+
+
+class RecordBody(Fields):
+    """A stored record."""
+
+    offset: Count
+    timestamp_ms: Int64
+    key: Blob | None
+    value: Blob | None
+    headers: list[HeaderBody]
+
+
+class FetchedBody(Fields):
+    """Records, and the offsets of their partition."""
+
+    records: list[RecordBody]
+    next_offset: Annotated[Count, about("Offset for the next fetch.")]
+    high_watermark: Annotated[Int64, about("Offset after the last committed record.")]
+    last_stable_offset: Int64
+    log_start_offset: Int64
+
+
+class FetchQuery(Fields):
+    """Selects records."""
+
+    offset: Annotated[Count, about("Offset of the first record to return.")]
+    max_wait_ms: Annotated[WaitMs, about("Time to wait for records.")] = 500
+    min_bytes: Annotated[int, Meta(ge=0, le=FETCH_BYTES_MAX), about("Bytes to wait for.")] = 1
+    max_bytes: Annotated[
+        int,
+        Meta(ge=1, le=FETCH_BYTES_MAX),
+        about("Limit for the response; the first batch may be larger."),
+    ] = 1 << 20
+    isolation: Literal["read_uncommitted", "read_committed"] = "read_uncommitted"
+
+
+class ProducerBody(Fields):
+    """The id of an idempotent producer."""
+
+    producer_id: Count
+    producer_epoch: Annotated[int, Meta(ge=0, le=2**15 - 1)]

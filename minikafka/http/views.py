@@ -9,9 +9,9 @@ from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, 
 from minikafka.cluster.overview import Overview, TopicState, partition_states
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.core.base.errors import ErrorCode
-from minikafka.http.call import Call
 from minikafka.http.coordinator_queries import groups_of, transactions_of
 from minikafka.http.metrics import Metrics
+from minikafka.http.routes import Call
 
 __all__ = [
     "get_broker",

@@ -10,7 +10,7 @@ import aiokafka
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.http.fields import Struct
+from minikafka.http.fields import checked
 from minikafka.http.route_table import ROUTES
 from tests.support.http_api import Answer, Api, api_of, serving
 
@@ -22,9 +22,8 @@ def fits(answer: Answer, route_name: str) -> Any:
     """Return the value of an answer, which is what the description says."""
     (route,) = [each for each in ROUTES if each.name == route_name]
     assert answer.status == route.status, answer.value
-    assert isinstance(route.answer, Struct)
-    route.answer.read(answer.value, "the answer")
-    assert set(answer.value) == set(route.answer.members)
+    checked(answer.value, route.answer, "the answer")
+    assert set(answer.value) == set(route.answer.__struct_fields__)
     return answer.value
 
 

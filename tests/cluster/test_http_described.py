@@ -13,6 +13,7 @@ import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
+from minikafka.http.fields import checked
 from minikafka.http.openapi import describe_api
 from minikafka.http.route_table import ROUTES
 from tests.support.http_api import Answer, Api, serving
@@ -25,6 +26,7 @@ OPERATIONS = [
     for method, operation in operations.items()
     if operation["operationId"] != "events"
 ]
+ANSWERS = {route.name: route.answer for route in ROUTES}
 # Drawn so often instead of any name that requests come through to the brokers.
 KNOWN = {"topic": "orders", "partition": 0, "broker": 1}
 # What may be asked for and would only take long.
@@ -125,10 +127,12 @@ def in_media(body: Any, content_type: str) -> dict[str, Any]:
 
 
 def check(operation: Mapping[str, Any], answer: Answer) -> None:
-    """The status is one that is described, and no bug; a refusal has the one shape."""
+    """The status and the body are as described, and the status is no bug."""
     name = operation["operationId"]
     assert str(answer.status) in operation["responses"], (name, answer.status, answer.value)
     assert answer.status != 500
+    if answer.status < 400 and ANSWERS[name] is not None:
+        checked(answer.value, ANSWERS[name], f"the response of {name}")
     if answer.status >= 400:
         assert answer.error[0] == answer.status
 

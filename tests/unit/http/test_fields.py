@@ -1,4 +1,4 @@
-"""Types of values: valid values, errors and JSON schemas."""
+"""Valid values of requests, and the errors for invalid ones."""
 
 from __future__ import annotations
 
@@ -7,136 +7,127 @@ from typing import Any
 import pytest
 
 from minikafka.broker.net.http.errors import HttpError
-from minikafka.http.fields import (
-    Blob,
-    Choice,
-    Field,
-    Flag,
-    ListOf,
-    MapOf,
-    OneOf,
-    OrNull,
-    Property,
-    Struct,
-    Text,
-    Whole,
+from minikafka.http.fields import Blob, checked, checked_text
+from minikafka.http.route_table import ROUTES
+from minikafka.http.structs import (
+    AdvanceBody,
+    Count,
+    CutBody,
+    Fields,
+    Name,
+    NewRecordsBody,
+    NewTopicBody,
 )
 
-PAIR = Struct(
-    "Pair", {"a": Property(Whole(0, 9), required=True), "b": Property(Text(), default="x")}
-)
+FETCH = next(each.parameters for each in ROUTES if each.name == "fetch")
 
 
-@pytest.mark.parametrize(
-    ("field", "value", "read"),
-    [
-        (Whole(-1, 5), 5, 5),
-        (Text(3), "abc", "abc"),
-        (Choice((-1, 0, 1)), 1, 1),
-        (Choice((-1, 0, 1)), "-1", -1),
-        (Choice((-1, 0, 1), (("all", -1),)), " ALL", -1),
-        (Choice(("read_committed",)), "READ_COMMITTED", "read_committed"),
-        (Flag(), True, True),
-        (Blob(), None, None),
-        (Blob(), b"\xff", b"\xff"),
-        (Blob(), "é", "é".encode()),
-        (Blob(), {"base64": "/w=="}, b"\xff"),
-        (Blob(), {"base64": ""}, b""),
-        (OrNull(Flag()), None, None),
-        (ListOf(Whole(0, 9), 2), [1, 2], [1, 2]),
-        (MapOf(Flag()), {"a": True}, {"a": True}),
-        (OneOf((Flag(), Text()), "either"), "x", "x"),
-        (PAIR, {"a": 1}, {"a": 1, "b": "x"}),
-    ],
-)
-def test_value_that_fits_is_read(field: Field, value: object, read: object) -> None:
-    """Handlers receive the value with all defaults."""
-    assert field.read(value, "it") == read
+class Circle(Fields, tag="circle"):
+    """One of two types that a field `type` selects."""
+
+    size: int
 
 
-@pytest.mark.parametrize(
-    ("field", "value"),
-    [
-        (Whole(0, 5), 6),
-        (Whole(0, 5), True),
-        (Whole(0, 5), 1.0),
-        (Whole(0, 5), "1"),
-        (Text(3), "abcd"),
-        (Text(3, 1), ""),
-        (Text(), "\ud800"),
-        (Text(), b"a"),
-        (Choice((-1, 0, 1)), True),
-        (Choice((-1, 0, 1)), "all"),
-        (Choice((-1, 0, 1), (("all", -1),)), "al"),
-        (Choice(("a",)), ["a"]),
-        (Flag(), 1),
-        (Blob(), "\udfff"),
-        (Blob(), 1),
-        (Blob(), {"base64": "!"}),
-        (Blob(), {"base64": "é"}),
-        (Blob(), {"base64": "", "more": 1}),
-        (Blob(), {"base64": None}),
-        (ListOf(Flag()), {}),
-        (ListOf(Flag(), 1), [True, True]),
-        (ListOf(Flag(), least=1), []),
-        (MapOf(Flag()), {1: True}),
-        (MapOf(Flag(), 1), {"a": True, "b": True}),
-        (OneOf((Flag(), Text()), "either"), 1),
-        (PAIR, {"b": "x"}),
-        (PAIR, {"a": 1, "c": 1}),
-        (PAIR, {"a": 1, 2: 1}),
-        (PAIR, []),
-    ],
-)
-def test_value_that_does_not_fit_is_refused_with_400(field: Field, value: object) -> None:
-    """The error is one line of ASCII with the place and the expected value."""
+class Word(Fields, tag="word"):
+    """The other type."""
+
+    size: str
+
+
+def refusal(value: object, kind: Any) -> str:
+    """Return the message for an invalid value, which is one short line of ASCII."""
     with pytest.raises(HttpError) as caught:
-        field.read(value, "it")
+        checked(value, kind, "it")
+    message = caught.value.message
     assert caught.value.status == 400
-    assert "it" in caught.value.message
-    assert caught.value.message.isprintable()
-    assert caught.value.message.isascii()
-
-
-def test_http_error_of_a_long_value_is_short() -> None:
-    """The error has only the beginning of the value."""
-    with pytest.raises(HttpError) as caught:
-        Whole(0, 1).read("x" * 1_000_000, "it")
-    assert len(caught.value.message) < 200
-
-
-def test_refusal_says_where_in_a_list_it_is() -> None:
-    """The error has the path of the invalid value."""
-    with pytest.raises(HttpError, match=r"the body\[1\]\.a must be a whole number"):
-        ListOf(PAIR).read([{"a": 1}, {"a": "x"}], "the body")
+    assert message.isprintable()
+    assert message.isascii()
+    assert len(message) < 300
+    return message
 
 
 @pytest.mark.parametrize(
-    ("field", "text", "read"),
+    ("value", "read"),
+    [(None, None), (b"\xff", b"\xff"), ("é", "é".encode()), ({"base64": "/w=="}, b"\xff")],
+)
+def test_bytes_have_three_forms(value: object, read: object) -> None:
+    """A string is UTF-8, and not Base64 as in msgspec."""
+    assert checked(value, Blob | None, "it") == read
+
+
+@pytest.mark.parametrize(
+    "value", [1, {"base64": "!"}, {"base64": "é"}, {"base64": "", "a": 1}, {"base64": None}]
+)
+def test_other_forms_of_bytes_are_refused(value: object) -> None:
+    """The error names the forms."""
+    assert 'it must be a string, null or {"base64": "..."}, not' in refusal(value, Blob | None)
+
+
+@pytest.mark.parametrize(("given", "acks"), [(1, 1), ("-1", -1), ("0", 0), (" ALL", -1)])
+def test_acks_is_a_number_or_a_text(given: object, acks: int) -> None:
+    """Missing fields have their defaults."""
+    body = checked({"records": [{}], "acks": given}, NewRecordsBody, "it")
+    assert (body.acks, body.timeout_ms, body.records[0].headers) == (acks, 30_000, [])
+
+
+@pytest.mark.parametrize(
+    ("kind", "value", "message"),
     [
-        (Whole(-1, 9), "-1", -1),
-        (Flag(), "true", True),
-        (Flag(), "FALSE", False),
-        (Text(), "true", "true"),
+        (NewTopicBody, [], "it must be object, not []"),
+        (NewTopicBody, {}, "it: object missing required field name; known are: name, "),
+        (NewTopicBody, {"name": "a", "size": 1}, "unknown field size; known are: name, part"),
+        (NewTopicBody, {"name": "a", "é\n" * 999: 1}, "unknown field \\xe9\\n"),
+        (NewTopicBody, {"name": "a", "x - at `$.name`": 1}, "it: object contains unknown"),
+        (NewTopicBody, {"name": "a", 2: 1}, "it has a name that must be str, not 2"),
+        (NewTopicBody, {"name": ""}, "it.name must be str of length >= 1, not ''"),
+        (NewTopicBody, {"name": b"a"}, "it.name must be str, not b'a'"),
+        (NewTopicBody, {"name": "x" * 10**6}, "it.name must be str of length <= 1000, not 'x"),
+        (NewTopicBody, {"name": "a", "partitions": 0}, "it.partitions must be int >= 1, not 0"),
+        (NewTopicBody, {"name": "a", "partitions": True}, "must be int, not True"),
+        (NewTopicBody, {"name": "a", "partitions": 1.0}, "must be int, not 1.0"),
+        (NewTopicBody, {"name": "a", "partitions": "1"}, "must be int, not '1'"),
+        (NewTopicBody, {"name": "a", "config": {"a.b": []}}, "it.config.a.b must be bool |"),
+        (NewTopicBody, {"name": "a", "config": {1: 1}}, "it.config has a name that must be"),
+        (CutBody, {"a": [], "b": [1]}, "it.a must be array of length >= 1, not []"),
+        (CutBody, {"a": [1], "b": [2, 2**70]}, "it.b[1] must be int <= 2147483647"),
+        (AdvanceBody, {"days": float("nan")}, "it.days must be float >= 0.0, not nan"),
+        (NewRecordsBody, {"records": [{}, {"headers": [{}]}]}, "it.records[1].headers[0]: "),
+        (NewRecordsBody, {"records": [{}], "acks": 2}, "acks must be one of -1, 0, 1, all"),
+        (NewRecordsBody, {"records": [{}], "acks": True}, "it.acks must be int | str"),
+        (FETCH["isolation"].type, "x", "known are: read_committed, read_uncommitted"),
+        (Circle | Word, {"type": "word", "size": 1}, "it.size must be str, not 1"),
+        (Circle | Word, {"type": "x"}, "'x'; known are: circle, word"),
+        (Circle | Word, {"size": 1}, "required field type; known are: circle, word"),
+    ],
+    ids=lambda each: each[:40] if isinstance(each, str) else "",
+)
+def test_error_names_the_field_the_problem_and_the_fix(
+    kind: Any, value: object, message: str
+) -> None:
+    """The path has the indexes of lists and the keys of mappings."""
+    assert message in refusal(value, kind)
+
+
+@pytest.mark.parametrize(
+    ("kind", "text", "read"),
+    [
+        (Count | None, "007", 7),
+        (bool, "true", True),
+        (bool, "FALSE", False),
+        (Name | None, "true", "true"),
+        (Name | None, "1", "1"),
+        (FETCH["isolation"].type, "READ_COMMITTED", "read_committed"),
     ],
 )
-def test_text_of_a_url_is_read_as_its_kind(field: Field, text: str, read: object) -> None:
+def test_text_of_a_url_is_read_as_its_type(kind: Any, text: str, read: object) -> None:
     """Parameters in a URL are strings."""
-    assert Property(field).read_text(text, "it") == read
+    assert checked_text(text, kind, "it") == read
 
 
-@pytest.mark.parametrize("text", ["", "+1", "0x1", "1_0", "١", "1e1", " 1", "9" * 20])
+@pytest.mark.parametrize(
+    "text", ["", "+1", "0x1", "1_0", "١", "1e1", " 1", "9" * 20, "null", "\udcff"]
+)
 def test_number_in_a_url_is_decimal_digits(text: str) -> None:
-    """`int` accepts more formats than the API."""
+    """`int` and msgspec accept more formats than the API."""
     with pytest.raises(HttpError):
-        Property(Whole(0, 2**63 - 1)).read_text(text, "it")
-
-
-def test_struct_describes_what_it_reads() -> None:
-    """The schema has required members and defaults, and forbids other members."""
-    schema: dict[str, Any] = PAIR.schema()
-    assert schema["required"] == ["a"]
-    assert schema["properties"]["b"]["default"] == "x"
-    assert schema["additionalProperties"] is False
-    outer = Struct("Outer", {"pairs": Property(ListOf(OrNull(PAIR)))})
-    assert [each.name for each in outer.nested()] == ["Outer", "Pair"]
+        checked_text(text, Count | None, "it")

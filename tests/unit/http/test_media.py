@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from minikafka.broker.net.http.errors import HttpError
-from minikafka.http.fields import Blob
+from minikafka.http.fields import Blob, checked
 from minikafka.http.media import Media, decode, encode, media_asked_for, media_of
 
 BOTH: tuple[Media, Media] = ("json", "msgpack")
@@ -55,7 +55,7 @@ def test_body_in_another_type_gets_415(content_type: str) -> None:
 @given(data=st.none() | st.binary(), media=st.sampled_from(BOTH))
 def test_bytes_come_back_as_they_went(data: bytes | None, media: Media) -> None:
     """Any bytes and null survive both formats."""
-    assert Blob().read(decode(encode({"v": data}, media), media)["v"], "v") == data
+    assert checked(decode(encode(data, media), media), Blob | None, "v") == data
 
 
 @given(body=st.binary(max_size=60), media=st.sampled_from(BOTH))
@@ -77,6 +77,8 @@ def test_any_bytes_are_read_or_refused(body: bytes, media: Media) -> None:
         (b"NaN", "json"),
         (b"[-Infinity]", "json"),
         (b"\xff", "json"),
+        (b'"\xff"', "json"),
+        (b'"\\ud800"', "json"),
         (b"\x91" * 200_000, "msgpack"),
         (b"\x81\x80\x01", "msgpack"),
         (b"\xa1\xff", "msgpack"),

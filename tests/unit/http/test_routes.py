@@ -5,8 +5,15 @@ from __future__ import annotations
 import pytest
 
 from minikafka.broker.net.http.errors import HttpError
-from minikafka.http.fields import Property, Whole
 from minikafka.http.routes import Route, find_route, read_parameters
+from minikafka.http.structs import Fields
+
+
+class Page(Fields):
+    """The parameters of a query."""
+
+    start: int
+    most: int = 5
 
 
 async def _nothing(call: object) -> None:
@@ -16,17 +23,7 @@ async def _nothing(call: object) -> None:
 ROUTES = (
     Route("GET", "/v1/topics", "all", "", _nothing),
     Route("POST", "/v1/topics", "make", "", _nothing),
-    Route(
-        "GET",
-        "/v1/topics/{topic}",
-        "one",
-        "",
-        _nothing,
-        parameters={
-            "most": Property(Whole(1, 9), default=5),
-            "from": Property(Whole(0, 9), required=True),
-        },
-    ),
+    Route("GET", "/v1/topics/{topic}", "one", "", _nothing, query=Page),
 )
 
 
@@ -54,7 +51,7 @@ def test_empty_name_in_a_path_is_400() -> None:
     """After a slash at the end the name is empty."""
     route, texts = find_route(ROUTES, "GET", "/v1/topics/")
     with pytest.raises(HttpError):
-        read_parameters(route, texts, [("from", "1")])
+        read_parameters(route, texts, [("start", "1")])
 
 
 def test_other_method_is_405_and_says_which_there_are() -> None:
@@ -71,9 +68,9 @@ def test_path_that_is_no_utf8_is_400() -> None:
 def test_parameters_of_path_and_query_come_together() -> None:
     """Missing parameters get their defaults."""
     route, texts = find_route(ROUTES, "GET", "/v1/topics/a")
-    assert read_parameters(route, texts, [("from", "3")]) == {
+    assert read_parameters(route, texts, [("start", "3")]) == {
         "topic": "a",
-        "from": 3,
+        "start": 3,
         "most": 5,
     }
 
@@ -82,10 +79,10 @@ def test_parameters_of_path_and_query_come_together() -> None:
     "query",
     [
         [],
-        [("from", "x")],
-        [("from", "1"), ("from", "1")],
-        [("from", "1"), ("other", "1")],
-        [("from", "1"), ("topic", "b")],
+        [("start", "x")],
+        [("start", "1"), ("start", "1")],
+        [("start", "1"), ("other", "1")],
+        [("start", "1"), ("topic", "b")],
     ],
 )
 def test_query_that_does_not_fit_is_400(query: list[tuple[str, str]]) -> None:
