@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+from msgspec.structs import asdict
+
 from minikafka.broker.net.http.errors import (
     CONFLICT,
     GATEWAY_TIMEOUT,
@@ -17,7 +19,7 @@ from minikafka.broker.net.http.errors import (
     unknown_broker,
 )
 from minikafka.core.base.errors import ErrorCode
-from minikafka.http.call import Call
+from minikafka.http.routes import Call
 from minikafka.http.views import get_broker, topic_shape
 
 __all__ = [
@@ -41,14 +43,14 @@ async def create_topic(call: Call) -> dict[str, Any]:
     body = call.body
     try:
         await call.cluster.create_topic(
-            body["name"],
-            partitions=body["partitions"],
-            replication_factor=body["replication_factor"],
-            config=body["config"],
+            body.name,
+            partitions=body.partitions,
+            replication_factor=body.replication_factor,
+            config=body.config,
         )
     except TimeoutError:
         raise _not_everywhere("the topic was created") from None
-    topic = call.cluster.overview().topics.get(body["name"])
+    topic = call.cluster.overview().topics.get(body.name)
     if topic is None:
         message = "the topic was created, but another client has deleted it"
         raise HttpError(CONFLICT, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
@@ -117,11 +119,11 @@ async def cut_links(call: Call) -> dict[str, Any]:
     """Cut the links between brokers."""
     body = call.body
     known = call.cluster.brokers
-    unknown = [each for each in (*body["a"], *body["b"]) if each not in known]
+    unknown = [each for each in (*body.a, *body.b) if each not in known]
     if unknown:
         raise unknown_broker(unknown[0], known)
-    call.cluster.network.partition(body["a"], body["b"], oneway=body["oneway"])
-    call.server.feed.cut(body["a"], body["b"], oneway=body["oneway"])
+    call.cluster.network.partition(body.a, body.b, oneway=body.oneway)
+    call.server.feed.cut(body.a, body.b, oneway=body.oneway)
     return {}
 
 
@@ -129,7 +131,7 @@ async def advance_clock(call: Call) -> dict[str, Any]:
     """Let time pass for the brokers."""
     try:
         async with call.server.broker_lock:
-            await call.cluster.clock.advance(**call.body)
+            await call.cluster.clock.advance(**asdict(call.body))
     except ValueError as error:
         raise bad_request(str(error)) from error
     return {}

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec.structs import asdict
+
 from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request, unknown_broker
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.core.base.errors import ErrorCode
-from minikafka.http.call import Call
+from minikafka.http.routes import Call
 
 __all__ = ["add_fault", "list_faults", "list_requests", "remove_fault", "remove_faults"]
 
@@ -20,7 +22,7 @@ async def list_faults(call: Call) -> dict[str, Any]:
 
 async def add_fault(call: Call) -> dict[str, Any]:
     """Add a rule."""
-    given = dict(call.body)
+    given = asdict(call.body)
     brokers = call.cluster.brokers
     if given["broker"] is not None and given["broker"] not in brokers:
         raise unknown_broker(given["broker"], brokers)
