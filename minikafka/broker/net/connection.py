@@ -11,6 +11,7 @@ import socket
 import sys
 from collections import deque
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import cache
 from struct import Struct
 from typing import Protocol, TypeAlias
@@ -25,7 +26,7 @@ __all__ = ["LENGTH", "Buffer", "Connection", "FrameHandler", "Slot"]
 Buffer: TypeAlias = bytes | bytearray | memoryview
 
 LENGTH = Struct(">i")
-RESET_ON_CLOSE = Struct("ii").pack(1, 0)
+RESET_ON_CLOSE = Struct("HH" if sys.platform == "win32" else "ii").pack(1, 0)
 # Size of the read buffer: small at first, because most connections are idle, and larger after a
 # read has filled it.
 SCRATCH_BYTES_MIN = 8 * 1024
@@ -313,7 +314,9 @@ class Connection(asyncio.BufferedProtocol):
         if self._transport is not None:
             sock = self._transport.get_extra_info("socket")
             if sock is not None:
-                sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
+                # macOS refuses the option after the peer has reset the connection.
+                with suppress(OSError):
+                    sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
             self._transport.abort()
 
     def hold(self) -> None:

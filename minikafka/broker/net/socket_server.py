@@ -7,7 +7,9 @@ import errno
 import logging
 import os
 import socket
+from asyncio.proactor_events import BaseProactorEventLoop
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from functools import partial
 from itertools import count
 from typing import Any, Protocol
@@ -151,10 +153,13 @@ class Server:
     def listener(self) -> socket.socket | None:
         """Return a second reference to the listening socket, which stays open after `stop`.
 
-        None if the host has several addresses, each with a socket of its own.
+        None if the host has several addresses, each with a socket of its own. None on the default
+        loop of Windows, too: a socket and its copies can join a completion port only once.
         """
-        sockets = () if self._server is None else self._server.sockets
-        return socket.socket(fileno=os.dup(sockets[0].fileno())) if len(sockets) == 1 else None
+        if self._server is None or isinstance(self._server.get_loop(), BaseProactorEventLoop):
+            return None
+        sockets = self._server.sockets
+        return sockets[0].dup() if len(sockets) == 1 else None
 
     async def open(self) -> None:
         """Accept connections from now on. Further calls do nothing, or raise the same error.
@@ -284,6 +289,8 @@ async def accept_no_more(server: asyncio.Server) -> None:
     """
     loop = asyncio.get_running_loop()
     for listening in server.sockets:
-        loop.remove_reader(listening.fileno())
+        # The default loop of Windows has no readers, and gives each socket a transport at once.
+        with suppress(NotImplementedError):
+            loop.remove_reader(listening.fileno())
     for _ in range(_ACCEPT_TURNS):
         await asyncio.sleep(0)

@@ -5,6 +5,9 @@ from __future__ import annotations
 import asyncio
 import errno
 import re
+import socket
+import sys
+from unittest.mock import Mock
 
 import pytest
 
@@ -271,3 +274,32 @@ async def test_lack_of_descriptors_is_reported_once(caplog: pytest.LogCaptureFix
         "no file descriptors are left",
         "something else",
     ]
+
+
+async def test_stop_needs_neither_readers_nor_socket_options(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """The loop of Windows has no readers, and macOS refuses SO_LINGER after a reset."""
+    server = await listening(Echo())
+    reader, writer = await asyncio.open_connection(HOST, server.port)
+    writer.write(b"\0\0\0\x01a")
+    await reader.readexactly(5)
+    with monkeypatch.context() as patch:
+        loop = asyncio.get_running_loop()
+        patch.setattr(loop, "remove_reader", Mock(side_effect=NotImplementedError))
+        patch.setattr(socket.socket, "setsockopt", Mock(side_effect=OSError(errno.EINVAL, "")))
+        await server.stop(reset=True)
+    assert server.connection_count == 0
+    writer.close()
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows binds the port again instead")
+async def test_listener_is_copied_as_a_socket(monkeypatch: pytest.MonkeyPatch) -> None:
+    """On Windows a socket is no file descriptor. The copy still listens after `stop`."""
+    monkeypatch.setattr("os.dup", Mock(side_effect=OSError(errno.EBADF, "")))
+    server = await listening(Echo())
+    copy = server.listener()
+    assert copy is not None
+    await server.stop()
+    with copy, socket.create_connection((HOST, server.port)) as client:
+        assert client.getpeername() == copy.getsockname()
