@@ -102,4 +102,4 @@ def test_keys_in_a_simulation() -> None:
         await s.host("shop").spawn(keys_meet_those_of_a_producer(s.cluster))
 
     result = sim.run(scenario, seed=0, brokers=1)
-    assert result.ok, result.text()
+    assert result.error is None, result.text()
