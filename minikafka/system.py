@@ -1,0 +1,554 @@
+"""All that differs between Linux, macOS and Windows: docs/systems.md.
+
+No other module of the package reads `sys.platform`, or uses a name that a system lacks. The module
+imports psutil and the modules of single systems on use, because a cluster needs none of them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import io
+import os
+import shlex
+import shutil
+import signal
+import socket
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from itertools import count
+from pathlib import Path
+from types import FrameType
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    import subprocess
+
+    import psutil
+
+__all__ = [
+    "ENDING_SIGNALS",
+    "END_LOOKS",
+    "HAS_SIGTERM",
+    "IS_LINUX",
+    "IS_WINDOWS",
+    "LOOK_S",
+    "ProcessFamily",
+    "apart",
+    "can_fork",
+    "close_locked",
+    "command_line",
+    "descriptor_limit",
+    "fix_addresses",
+    "fork",
+    "fsync_directory",
+    "hold_folder",
+    "how_it_ended",
+    "is_alive",
+    "is_closed_pipe",
+    "is_device_name",
+    "kill_process",
+    "on_signals",
+    "open_file",
+    "open_locked",
+    "read_at",
+    "reap_children",
+    "receive_descriptors",
+    "release_folder",
+    "send_descriptors",
+    "set_alarm",
+    "split_command",
+    "start_session",
+    "startable",
+    "write_utf8",
+    "written_files",
+]
+
+IS_WINDOWS = os.name == "nt"
+IS_LINUX = sys.platform == "linux"
+
+# --- signals -----------------------------------------------------------------------------------
+
+HAS_SIGTERM = not IS_WINDOWS
+"""False on Windows, where a program cannot handle the SIGTERM of another process."""
+
+if sys.platform == "win32":
+    ENDING_SIGNALS = (signal.SIGINT, signal.SIGBREAK)
+else:
+    ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+    """The signals that ask a process to end in order."""
+
+
+def on_signals(
+    loop: asyncio.AbstractEventLoop,
+    handle: Callable[[int], object],
+    numbers: Iterable[int] = ENDING_SIGNALS,
+) -> None:
+    """Call `handle` in the loop with the number of each signal, until the loop is closed."""
+
+    def outside_the_loop(number: int, _: FrameType | None) -> None:
+        if loop.is_closed():
+            raise KeyboardInterrupt
+        loop.call_soon_threadsafe(handle, number)
+
+    for number in numbers:
+        try:
+            loop.add_signal_handler(number, handle, number)
+        except NotImplementedError:  # the loops of Windows
+            signal.signal(number, outside_the_loop)
+
+
+def set_alarm(
+    seconds: float, handle: Callable[[FrameType | None], object]
+) -> Callable[[], object]:
+    """Call `handle` with the frame of the main thread, each time that the seconds have passed.
+
+    Returns:
+        A function that ends the calls.
+    """
+    if sys.platform == "win32":
+        ended, main = threading.Event(), threading.get_ident()
+
+        def wait() -> None:
+            while not ended.wait(seconds):
+                handle(sys._current_frames().get(main))
+
+        threading.Thread(target=wait, daemon=True).start()
+        return ended.set
+    signal.signal(signal.SIGALRM, lambda _, frame: handle(frame))
+    signal.setitimer(signal.ITIMER_REAL, seconds, seconds)
+    return lambda: signal.setitimer(signal.ITIMER_REAL, 0)
+
+
+def how_it_ended(code: int) -> str:
+    """Return words for the exit code of a process, which is negative for a signal."""
+    with suppress(ValueError):
+        return f"killed by {signal.Signals(-code).name}"
+    return f"exit code {code}"
+
+
+# --- commands ----------------------------------------------------------------------------------
+
+
+def command_line(words: Iterable[str]) -> str:
+    """Return the words as a line for the shell of this system."""
+    if not IS_WINDOWS:
+        return shlex.join(words)
+    from subprocess import list2cmdline
+
+    lines = (list2cmdline([word]) for word in words)
+    # cmd.exe and PowerShell read these characters outside of quotes.
+    return " ".join(
+        f'"{line}"' if '"' not in line and any(each in line for each in "&|<>^();") else line
+        for line in lines
+    )
+
+
+def split_command(line: str) -> list[str]:
+    """Return the words of a line. On Windows a backslash is a part of a path, and no escape.
+
+    Raises:
+        ValueError: a quote is not closed.
+    """
+    words = shlex.shlex(line, posix=True)
+    words.whitespace_split, words.commenters = True, ""
+    if IS_WINDOWS:
+        words.escape = ""
+    return list(words)
+
+
+def startable(
+    command: Sequence[str], environment: Mapping[str, str], folder: str | None = None
+) -> list[str]:
+    """Return a command whose program the system finds as a shell in `folder` would.
+
+    Windows itself does not find `npm.cmd` for `npm`, ignores the folder and the PATH of the new
+    process, and prefers the Python installation to a virtual environment.
+    """
+    program, *arguments = command
+    if IS_WINDOWS:
+        here = os.path.abspath(folder or ".")
+        places = [here, *os.get_exec_path(environment)]
+        endings = os.environ.get("PATHEXT", ".COM;.EXE;.BAT;.CMD").lower().split(";")
+        endings = [""] if program.lower().endswith(tuple(endings)) else endings
+        files = (
+            os.path.join(place, program + ending)
+            for place in (places[:1] if os.path.dirname(program) else places)
+            for ending in endings
+        )
+        program = next(map(os.path.normpath, filter(os.path.isfile, files)), program)
+    return [program, *arguments]
+
+
+def apart() -> dict[str, Any]:
+    """Return the arguments of `Popen` for a process that does not get the terminal's Ctrl-C."""
+    if sys.platform == "win32":
+        from subprocess import CREATE_NEW_PROCESS_GROUP
+
+        return {"creationflags": CREATE_NEW_PROCESS_GROUP}
+    return {"start_new_session": True}
+
+
+# --- a process with its descendants ------------------------------------------------------------
+
+END_LOOKS = 500
+"""A killed process that has not ended after this many looks waits in the kernel, and is left."""
+LOOK_S = 0.01
+
+_FAMILIES = count(1)
+
+
+class ProcessFamily:
+    """One start of a command, with every process that it starts.
+
+    Wrappers such as `timeout`, `setsid` and `npm` move their children into other process groups,
+    and a child can outlive its parent. So each process is found by its parent, or by a variable
+    that it has inherited. Call `start`, or start the command with `variables` and call `add`.
+
+    Attributes:
+        variables: to be added to the environment of the command.
+        known: the processes that `processes` has returned last, by their ids.
+    """
+
+    def __init__(self) -> None:
+        import psutil
+
+        self._mark = f"MINIKAFKA_FAMILY_{os.getpid()}_{next(_FAMILIES)}"
+        self.variables = {self._mark: "1"}
+        self.known: dict[int, psutil.Process] = {}
+        self._foreign = set(psutil.pids())
+        self._first: psutil.Process | None = None
+
+    @staticmethod
+    def gone() -> suppress:
+        """Return a context that ignores the errors of a process that has ended or is closed to us.
+
+        On Windows and macOS psutil also raises plain `OSError` for a process that is ending.
+        """
+        import psutil
+
+        return suppress(psutil.Error, OSError)
+
+    def start(
+        self, command: Sequence[str], environment: Mapping[str, str], **options: Any
+    ) -> subprocess.Popen[Any]:
+        """Start the command, and return its first process.
+
+        Args:
+            environment: all its variables.
+            options: of `Popen`; see also `apart`.
+
+        Raises:
+            OSError: the system cannot start it.
+        """
+        from subprocess import Popen
+
+        words = startable(command, environment, options.get("cwd"))
+        process = Popen(words, env={**environment, **self.variables}, **options)
+        self.add(process.pid)
+        return process
+
+    def add(self, number: int) -> None:
+        """Store the first process."""
+        import psutil
+
+        with self.gone():
+            self._first = self.known[number] = psutil.Process(number)
+
+    def processes(self) -> list[psutil.Process]:
+        """Return the processes that have not ended."""
+        import psutil
+
+        numbers = psutil.pids()
+        self._foreign.intersection_update(numbers)
+        for number in numbers:
+            if number not in self.known and number not in self._foreign:
+                with self.gone():
+                    self._classify(psutil.Process(number))
+        self.known = {number: each for number, each in self.known.items() if is_alive(each)}
+        return list(self.known.values())
+
+    def _classify(self, process: psutil.Process) -> None:
+        parent = self.known.get(process.ppid())
+        # Windows keeps the id of a parent that has ended, and soon gives it to another process.
+        if parent is not None and (not IS_WINDOWS or parent.is_running()):
+            self.known[process.pid] = process
+            return
+        variables = process.environ()
+        if self._mark in variables:
+            self.known[process.pid] = process
+        elif variables:  # a process has none for a moment while it executes a program
+            self._foreign.add(process.pid)
+
+    def send_signal(self, number: int) -> None:
+        """Pass a signal that this process has got on to the first process.
+
+        On Windows the console has already sent Ctrl-C and Ctrl-Break to all of its processes.
+        """
+        if self._first is not None and not IS_WINDOWS:
+            with self.gone():
+                self._first.send_signal(number)
+
+    def each(self, action: str, processes: Iterable[psutil.Process] | None = None) -> None:
+        """Call `suspend`, `resume`, `terminate` or `kill` of some processes, or of all."""
+        for process in self.processes() if processes is None else processes:
+            with self.gone():
+                getattr(process, action)()
+
+    def kill(self) -> None:
+        """Kill all processes, without waiting for their end."""
+        processes = self.processes()
+        if sys.platform != "win32":
+            if self._first is not None and self._first in processes:
+                # This also kills a process that is new since the look. It fails if the first process
+                # leads no group, and on macOS if the group has only zombies.
+                with suppress(OSError):
+                    os.killpg(self._first.pid, signal.SIGKILL)
+        self.each("kill", processes)
+
+    def close(self) -> None:
+        """Kill all processes, and wait for their end."""
+        for _ in range(END_LOOKS):
+            self.kill()
+            if not self.known:
+                return
+            time.sleep(LOOK_S)  # noqa: TID251 - no event reports the end of a grandchild
+
+
+def is_alive(process: psutil.Process) -> bool:
+    """Return True if a process has not ended."""
+    with ProcessFamily.gone():
+        # The first thread of a process can be a zombie while its other threads still run.
+        return bool(
+            process.is_running() and (process.status() != "zombie" or process.num_threads() > 1)
+        )
+    return False
+
+
+def written_files(process: psutil.Process) -> list[str]:
+    """Return the files that a process has open for writing. Only Linux reports the mode."""
+    return [file.path for file in process.open_files() if file.mode != "r"] if IS_LINUX else []
+
+
+# --- forking -----------------------------------------------------------------------------------
+
+_ADDR_NO_RANDOMIZE = 0x0040000
+_ASK_ONLY = 0xFFFFFFFF
+
+
+def can_fork() -> bool:
+    """Return True if the system has `fork`, and the user has not set MINIKAFKA_NO_FORK.
+
+    Only then may the other functions of this section be called.
+    """
+    refused = os.environ.get("MINIKAFKA_NO_FORK", "").strip().lower()
+    return hasattr(os, "fork") and refused in ("", "0", "false", "no")
+
+
+if sys.platform == "win32":
+    _absent: Any = None
+    fork = start_session = kill_process = reap_children = _absent
+    send_descriptors = receive_descriptors = _absent
+else:
+
+    def fork() -> int:
+        """Copy this process; return 0 in the copy, and the copy's id in this process."""
+        return os.fork()
+
+    def start_session() -> None:
+        """Leave the terminal's process group, so that this process does not get its Ctrl-C."""
+        os.setsid()
+
+    def kill_process(number: int) -> None:
+        """Kill a process with SIGKILL."""
+        os.kill(number, signal.SIGKILL)
+
+    def reap_children(*, by_kernel: bool) -> None:
+        """Choose whether the kernel removes the children that have ended, or `os.waitpid`."""
+        signal.signal(signal.SIGCHLD, signal.SIG_IGN if by_kernel else signal.SIG_DFL)
+
+    def send_descriptors(channel: socket.socket, descriptors: Sequence[int]) -> None:
+        """Send descriptors to another process.
+
+        Keep them open until that process has answered: macOS can lose a descriptor that is closed
+        on its way (bpo-14669).
+        """
+        socket.send_fds(channel, [b"+"], descriptors)
+
+    def receive_descriptors(channel: socket.socket, descriptors_max: int) -> list[int]:
+        """Return the descriptors of one call of `send_descriptors`."""
+        return socket.recv_fds(channel, 1, descriptors_max)[1]
+
+
+def fix_addresses() -> None:
+    """Execute this process again without address randomization, if permitted (Linux).
+
+    Sets of plain objects are ordered by address. `hash(None)` is an address before Python 3.12.
+    """
+    import ctypes
+
+    personality = getattr(ctypes.CDLL(None), "personality", None) if IS_LINUX else None
+    if personality is None:
+        return
+    personality.argtypes = [ctypes.c_ulong]
+    now = personality(_ASK_ONLY)
+    # Containers commonly refuse the call. Addresses then stay random.
+    if now == -1 or now & _ADDR_NO_RANDOMIZE or personality(now | _ADDR_NO_RANDOMIZE) == -1:
+        return
+    if personality(_ASK_ONLY) & _ADDR_NO_RANDOMIZE:
+        os.execv(sys.executable, [sys.executable, *sys.orig_argv[1:]])
+
+
+# --- files -------------------------------------------------------------------------------------
+
+_DEVICES = frozenset(
+    ("con", "prn", "aux", "nul", *(f"{port}{n}" for port in ("com", "lpt") for n in range(10)))
+)
+_HELD = ".held"
+
+
+def descriptor_limit() -> int | None:
+    """Return the number of files and sockets that this process may open; None for no limit."""
+    if sys.platform != "win32":
+        import resource
+
+        limit = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+        if limit != resource.RLIM_INFINITY:
+            return limit
+    return None
+
+
+def open_file(path: Path, flags: int = 0) -> int:
+    """Open or create a file to read and to write. Windows would translate line ends by default."""
+    return os.open(path, os.O_RDWR | os.O_CREAT | getattr(os, "O_BINARY", 0) | flags, 0o644)
+
+
+if sys.platform == "win32":
+
+    def read_at(descriptor: int, size: int, position: int, /) -> bytes:
+        """Return at most `size` bytes from a position of a file."""
+        os.lseek(descriptor, position, os.SEEK_SET)
+        return os.read(descriptor, size)
+
+else:
+    read_at = os.pread
+
+
+def fsync_directory(path: Path) -> None:
+    """Make the names in a directory durable. Windows cannot open a directory for this."""
+    if IS_WINDOWS:
+        return
+    descriptor = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def is_device_name(name: str) -> bool:
+    """Return True if the system takes the name of a file for a device, as in `aux.orders-0`."""
+    return IS_WINDOWS and name.partition(".")[0].lower() in _DEVICES
+
+
+def open_locked(path: Path) -> int | None:
+    """Lock a file until `close_locked` or the end of the process; None if it is locked already."""
+    descriptor = open_file(path)
+    try:
+        if sys.platform == "win32":
+            import msvcrt
+
+            msvcrt.locking(descriptor, msvcrt.LK_NBLCK, 1)
+        else:
+            import fcntl
+
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except OSError as error:
+        os.close(descriptor)
+        if isinstance(error, PermissionError if IS_WINDOWS else BlockingIOError):
+            return None
+        raise
+    return descriptor
+
+
+def close_locked(descriptor: int) -> None:
+    """Unlock and close a file. A forked child may have the descriptor, and would keep the lock."""
+    if sys.platform == "win32":
+        import msvcrt
+
+        msvcrt.locking(descriptor, msvcrt.LK_UNLCK, 1)
+    else:
+        import fcntl
+
+        fcntl.flock(descriptor, fcntl.LOCK_UN)
+    os.close(descriptor)
+
+
+def hold_folder(folder: Path) -> int | None:
+    """Keep a folder that processes share until `release_folder`; None if it is gone.
+
+    Raises:
+        PermissionError: it belongs to another user.
+    """
+    try:
+        if sys.platform == "win32":
+            return open_file(folder / _HELD)  # each user has a folder for temporary files
+        import fcntl
+
+        descriptor = os.open(folder, os.O_RDONLY)
+        if os.fstat(descriptor).st_uid != os.getuid():
+            os.close(descriptor)
+            raise PermissionError(errno.EACCES, "it belongs to another user", folder)
+        fcntl.flock(descriptor, fcntl.LOCK_SH)
+        if _is_at(descriptor, folder):
+            return descriptor
+        os.close(descriptor)
+        return None
+    except FileNotFoundError:
+        return None
+
+
+def release_folder(descriptor: int, folder: Path) -> None:
+    """End `hold_folder`; remove the folder if no other process holds it."""
+    if sys.platform == "win32":
+        os.close(descriptor)
+        with suppress(OSError):  # both calls fail while another process has the file open
+            (folder / _HELD).unlink()
+            shutil.rmtree(folder.rename(f"{folder}-{os.getpid()}"), ignore_errors=True)
+    else:
+        import fcntl
+
+        fcntl.flock(descriptor, fcntl.LOCK_UN)
+        with suppress(BlockingIOError):
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            if _is_at(descriptor, folder):
+                shutil.rmtree(folder, ignore_errors=True)
+        os.close(descriptor)
+
+
+def _is_at(descriptor: int, path: Path) -> bool:
+    with suppress(FileNotFoundError):
+        return os.path.samestat(os.fstat(descriptor), path.stat())
+    return False
+
+
+# --- standard output ---------------------------------------------------------------------------
+
+
+def write_utf8() -> None:
+    """Let Windows write UTF-8 to pipes and files. Its default lacks most characters."""
+    for stream in (sys.stdout, sys.stderr):
+        is_default = IS_WINDOWS and not os.environ.get("PYTHONIOENCODING")
+        if is_default and isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(encoding="utf-8", errors=stream.errors)
+
+
+def is_closed_pipe(error: OSError) -> bool:
+    """Return True if an error means that the reader of a pipe has gone."""
+    of_windows = error.errno == errno.EINVAL and error.filename is None
+    # Errors of sockets and of Windows' own calls have a `winerror`; a failed `write` has none.
+    return isinstance(error, BrokenPipeError) or (
+        IS_WINDOWS and of_windows and getattr(error, "winerror", None) is None
+    )

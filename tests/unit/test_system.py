@@ -1,0 +1,130 @@
+"""Each function does the same on every system; `make windows` runs these tests, too."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import psutil
+import pytest
+
+from minikafka import system
+
+WAITS = "import os, time; print(os.getpid(), flush=True); time.sleep(600)"
+STARTS = f"""
+import subprocess, sys, time
+subprocess.Popen([sys.executable, "-c", {WAITS!r}], stdout=1, **{system.apart()!r})
+time.sleep(float(sys.argv[1]))
+"""
+WORDS = ["plain", "two words", "a&b", 'say "no"', r"C:\new folder\x", "test[a|b]", ""]
+
+
+@pytest.mark.parametrize("parent_s", ["0", "600"])
+def test_family_ends_as_a_whole(parent_s: str) -> None:
+    """Also a child in another process group, and one whose parent has ended."""
+    family = system.ProcessFamily()
+    command = [sys.executable, "-c", STARTS, parent_s]
+    with family.start(command, os.environ, stdout=subprocess.PIPE) as first:
+        try:
+            assert first.stdout is not None
+            child = psutil.Process(int(first.stdout.readline()))
+            if parent_s == "0":
+                first.wait()
+            assert child in family.processes()
+            assert os.getpid() not in family.known
+        finally:
+            family.close()
+    assert not system.is_alive(child)
+
+
+def test_errors_of_an_ending_process_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
+    """macOS refuses a signal to a group that has only zombies; the others still get theirs."""
+
+    def refuse(*_: object) -> None:
+        raise PermissionError
+
+    monkeypatch.setattr(os, "killpg", refuse, raising=False)
+    family = system.ProcessFamily()
+    with family.start([sys.executable, "-c", WAITS], os.environ, **system.apart()) as first:
+        family.close()
+    assert first.returncode
+
+
+@pytest.mark.skipif(not system.HAS_SIGTERM, reason="the console of Windows sends the signals")
+def test_signal_reaches_the_first_process() -> None:
+    """Its exit code names the signal."""
+    family = system.ProcessFamily()
+    with family.start([sys.executable, "-c", WAITS], os.environ) as first:
+        family.send_signal(signal.SIGTERM)
+    assert system.how_it_ended(first.returncode) == "killed by SIGTERM"
+
+
+def test_shell_reads_the_words_of_a_command_line() -> None:
+    """The shell of this system, which also runs the commands of `minikafka check`."""
+    echo = [sys.executable, "-c", "import json, sys; print(json.dumps(sys.argv[1:]))"]
+    line = system.command_line([*echo, *WORDS])
+    assert json.loads(subprocess.check_output(line, shell=True)) == WORDS
+
+
+def test_paths_of_windows_keep_their_backslashes(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Elsewhere a backslash escapes the next character."""
+    line = r'bin\shop "a b" #1'
+    monkeypatch.setattr(system, "IS_WINDOWS", False)
+    assert system.split_command(line) == ["binshop", "a b", "#1"]
+    monkeypatch.setattr(system, "IS_WINDOWS", True)
+    assert system.split_command(line) == [r"bin\shop", "a b", "#1"]
+
+
+def test_windows_finds_a_program_as_its_shell_does(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """In the folder and on the PATH of the new process. `npm` itself is a script for Unix."""
+    monkeypatch.setattr(system, "IS_WINDOWS", True)
+    (tmp_path / "bin").mkdir()
+    for name in ("bin/npm", "bin/npm.cmd", "shop.exe"):
+        (tmp_path / name).touch()
+    variables = {"PATH": str(tmp_path / "bin")}
+    for typed, name in {
+        "npm": "bin/npm.cmd",
+        "./shop": "shop.exe",
+        "shop.exe": "shop.exe",
+    }.items():
+        found = system.startable([typed, "test"], variables, str(tmp_path))
+        assert found == [str(tmp_path / name), "test"]
+    assert system.startable(["./npm"], variables, str(tmp_path)) == ["./npm"]
+
+
+def test_file_has_one_lock(tmp_path: Path) -> None:
+    """It is free again after `close_locked`."""
+    for _ in range(2):
+        lock = system.open_locked(tmp_path / "lock")
+        assert lock is not None
+        assert system.open_locked(tmp_path / "lock") is None
+        system.close_locked(lock)
+
+
+def test_last_holder_removes_a_folder(tmp_path: Path) -> None:
+    """A folder that is gone cannot be held."""
+    folder = tmp_path / "shared"
+    folder.mkdir()
+    for holder in [system.hold_folder(folder) for _ in range(2)]:
+        assert holder is not None
+        assert folder.exists()
+        system.release_folder(holder, folder)
+    assert list(tmp_path.iterdir()) == []
+    assert system.hold_folder(folder) is None
+
+
+def test_write_to_a_closed_pipe_is_recognized(tmp_path: Path) -> None:
+    """Windows reports it as an invalid argument."""
+    reader, writer = os.pipe()
+    os.close(reader)
+    with pytest.raises(OSError, match="Errno") as caught:
+        os.write(writer, b"x")
+    os.close(writer)
+    assert system.is_closed_pipe(caught.value)
+    assert not system.is_closed_pipe(OSError(22, "Invalid argument", str(tmp_path)))
