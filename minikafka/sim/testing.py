@@ -8,7 +8,6 @@ pytest collects it like any function. The plugin adds options such as `--sim-see
 from __future__ import annotations
 
 import inspect
-import shlex
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
@@ -24,6 +23,7 @@ from minikafka.sim.runner.replay import Replay, replay
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.scenario import Scenario, run, run_scenario
 from minikafka.sim.situations import named_situations, unreached
+from minikafka.system import command_line
 
 __all__ = ["SimTest", "SimTestFailed", "test"]
 
@@ -154,7 +154,7 @@ class SimTest:
         where = test_id or f"{self._file()}::{self.scenario.__qualname__}"
         lines = [
             f"seed {report.seed}: {printable(report.verdict)}",
-            f"replay with: pytest {shlex.quote(where)} --sim-seed={report.seed}",
+            f"replay with: pytest {command_line([where])} --sim-seed={report.seed}",
             f"versions: {report.versions_line() or f'python {sys.version.split()[0]}'}",
             again.line(),
         ]

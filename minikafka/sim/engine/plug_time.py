@@ -121,16 +121,16 @@ def _calendar(loop: SimLoop, wall_ns: Callable[[], int], patches: Patches) -> di
 
     def clock_gettime_ns(clock: int) -> int:
         patches.guard("time.clock_gettime()", sys._getframe(1))
-        return wall_ns() if clock == time.CLOCK_REALTIME else monotonic_ns()
+        return wall_ns() if clock == vars(time)["CLOCK_REALTIME"] else monotonic_ns()
 
+    of_unix = {"clock_gettime": clock_gettime, "clock_gettime_ns": clock_gettime_ns}
     return {
         time.gmtime: gmtime,
         time.localtime: localtime,
         time.ctime: ctime,
         time.strftime: strftime,
         time.asctime: asctime,
-        time.clock_gettime: clock_gettime,
-        time.clock_gettime_ns: clock_gettime_ns,
+        **{getattr(time, name): new for name, new in of_unix.items() if hasattr(time, name)},
     }
 
 

@@ -1,6 +1,7 @@
-"""Runs many seeds of one job. One worker process forks a child for each seed.
+"""Runs many seeds of one job, each in a process of its own.
 
-`worker.py` and `template.py` describe the processes and their protocol.
+One worker process forks a child for each seed: `worker.py` and `template.py` describe the processes
+and their protocol. A system without `fork` starts a new Python for each seed: `spawned_seeds.py`.
 """
 
 from __future__ import annotations
@@ -9,14 +10,16 @@ import contextlib
 import json
 import os
 import selectors
-import signal
 import socket
 import sys
 from collections.abc import Generator, Iterable
 from dataclasses import asdict
+from queue import Empty, SimpleQueue
 from typing import Any
 
+from minikafka import system
 from minikafka.sim.runner.job import Job, JobRefused, Report
+from minikafka.sim.runner.spawned_seeds import SpawnedSeed
 from minikafka.sim.runner.template import WorkerProcess, environment
 from minikafka.sim.runner.worker import read_line
 
@@ -60,9 +63,14 @@ def run_seeds(
     at_once = jobs or os.cpu_count() or 1
     asked = {"trace_file": trace_file, "wall_limit_s": wall_limit_s}
     waiting = iter(seeds)
-    pool = _Pool(job)
+    order = {
+        "environment": environment(),
+        "path": [str(entry) for entry in (sys.path if path is None else path)],
+        "job": asdict(job),
+    }
+    pool = _ForkingPool(job) if system.can_fork() else _SpawningPool(job)
     try:
-        pool.start(sys.path if path is None else path)
+        pool.start(order)
         while True:
             while pool.size < at_once and (seed := next(waiting, None)) is not None:
                 pool.run({"seed": seed, **asked})
@@ -73,16 +81,73 @@ def run_seeds(
         pool.close()
 
 
-class _Pool:
+def _check_answer(job: Job, line: bytes) -> None:
+    """Raise the error with which a worker has answered a job."""
+    answer = json.loads(line)
+    if "refused" in answer:
+        raise JobRefused(answer["refused"])
+    if "failed" in answer:
+        failure = WorkerFailed(f"cannot load {job.target}: {answer['failed']}")
+        failure.add_note(answer["traceback"])
+        raise failure
+
+
+def _death(code: int) -> WorkerFailed:
+    return WorkerFailed(
+        f"the worker died: {system.how_it_ended(code).removeprefix('killed by ')}"
+    )
+
+
+class _SpawningPool:
+    """The running seeds, each of which imports the target itself."""
+
+    def __init__(self, job: Job) -> None:
+        self._job = job
+        self._order: dict[str, Any] = {}
+        self._running: list[SpawnedSeed] = []
+        self._ended: SimpleQueue[SpawnedSeed] = SimpleQueue()
+
+    @property
+    def size(self) -> int:
+        """The number of running seeds."""
+        return len(self._running)
+
+    def start(self, order: dict[str, Any]) -> None:
+        """Store the description of the job."""
+        self._order = order
+
+    def run(self, asked: dict[str, Any]) -> None:
+        """Run one seed."""
+        self._running.append(SpawnedSeed(self._order, asked, self._ended.put))
+
+    def ended(self) -> list[Report]:
+        """Wait briefly, and return the report of a seed that has ended."""
+        try:
+            seed = self._ended.get(timeout=_POLL_S)  # Ctrl-C interrupts no wait on Windows
+        except Empty:
+            return []
+        self._running.remove(seed)
+        code = seed.close()
+        if not seed.answer:
+            raise _death(code)
+        _check_answer(self._job, seed.answer)
+        return [seed.report()]
+
+    def close(self) -> None:
+        """End every process, and wait for its end."""
+        for seed in self._running:
+            seed.close()
+
+
+class _ForkingPool:
     """A worker, and the running seeds that it has forked."""
 
     def __init__(self, job: Job) -> None:
-        if not hasattr(os, "fork"):
-            raise WorkerFailed("this system has no fork: run one seed at a time, in process")
         self._job = job
         self._ready = False
         self._selector = selectors.DefaultSelector()
         self._running: dict[socket.socket, tuple[int, bytearray]] = {}
+        self._sent: dict[socket.socket, socket.socket] = {}
         self._control, theirs = socket.socketpair()
         with theirs:
             self._process = WorkerProcess(theirs)
@@ -92,24 +157,13 @@ class _Pool:
         """The number of running seeds."""
         return len(self._running)
 
-    def start(self, path: Iterable[str]) -> None:
+    def start(self, order: dict[str, Any]) -> None:
         """Wait until the worker has imported the target."""
-        asked = {
-            "environment": environment(),
-            "path": [str(entry) for entry in path],
-            "job": asdict(self._job),
-        }
-        self._write(json.dumps(asked).encode() + b"\n")
+        self._write(json.dumps(order).encode() + b"\n")
         line = read_line(self._control)
         if not line:
             raise self._died()
-        answer = json.loads(line)
-        if "refused" in answer:
-            raise JobRefused(answer["refused"])
-        if "failed" in answer:
-            failure = WorkerFailed(f"cannot load {self._job.target}: {answer['failed']}")
-            failure.add_note(answer["traceback"])
-            raise failure
+        _check_answer(self._job, line)
         self._ready = True
 
     def run(self, asked: dict[str, Any]) -> None:
@@ -118,8 +172,8 @@ class _Pool:
         self._running[ours] = asked["seed"], bytearray()
         self._selector.register(ours, selectors.EVENT_READ)
         ours.sendall(json.dumps(asked).encode() + b"\n")
-        with theirs:
-            socket.send_fds(self._control, [b"+"], [theirs.fileno()])
+        self._sent[ours] = theirs  # until the supervisor has it, and writes an empty line
+        system.send_descriptors(self._control, [theirs.fileno()])
         self._write(b"+")
 
     def _write(self, data: bytes) -> None:
@@ -131,15 +185,15 @@ class _Pool:
 
     def _died(self) -> WorkerFailed:
         self._ready = False
-        code = self._process.wait()
-        how = signal.Signals(-code).name if code < 0 else f"exit code {code}"
-        return WorkerFailed(f"the worker died: {how}")
+        return _death(self._process.wait())
 
     def ended(self) -> list[Report]:
         """Wait briefly, and return the reports of the seeds that have ended."""
         reports = []
         for key, _ in self._selector.select(_POLL_S):
             stream: Any = key.fileobj
+            if stream in self._sent:
+                self._sent.pop(stream).close()
             data = stream.recv(1 << 20)
             if data:
                 self._running[stream][1].extend(data)
@@ -163,7 +217,7 @@ class _Pool:
         # Close the control socket only now: a new supervisor may still read from it.
         self._control.close()
         self._selector.close()
-        for stream in self._running:
+        for stream in (*self._running, *self._sent.values()):
             stream.close()
 
 

@@ -20,7 +20,6 @@ import contextlib
 import faulthandler
 import gc
 import os
-import signal
 import socket
 import subprocess
 import sys
@@ -29,10 +28,12 @@ from importlib import import_module
 from pathlib import Path
 from typing import IO, NoReturn
 
-from minikafka.sim.runner.worker import fix_addresses, readable, serve_job
+from minikafka import system
+from minikafka.sim.runner.worker import readable, serve_job
 
 __all__ = ["WorkerProcess", "current_template", "environment", "main"]
 
+_KILLED = -9
 _SIMULATOR = "minikafka.sim.scenario"
 _OF_TESTS = ("aiokafka", "pytest")
 """Modules that most simulated tests import, if they are installed. Each such test is a job."""
@@ -45,7 +46,7 @@ sets the other variables itself.
 
 def main() -> None:
     """Import the modules in `argv`, prepare the simulator, and fork until the runner ends."""
-    fix_addresses()
+    system.fix_addresses()
     faulthandler.enable()
     control = socket.socket(fileno=int(sys.argv[1]))
     control.set_inheritable(False)
@@ -55,7 +56,7 @@ def main() -> None:
     for name in sys.argv[2:3]:
         import_module(name).prepare()
     # Let the kernel reap the children: waiting for them would change this process's memory.
-    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    system.reap_children(by_kernel=True)
     chance = sys.modules.get("minikafka.sim.engine.plug_chance")
     if chance is not None:
         chance.made_at_import()
@@ -64,19 +65,19 @@ def main() -> None:
     if chance is not None:
         chance.leave_out_frozen()
     while os.read(0, 1):
-        if not os.fork():
+        if not system.fork():
             _keep(control)
 
 
 def _keep(control: socket.socket) -> NoReturn:
     """Start a worker, and report its process id and its exit code."""
-    signal.signal(signal.SIGCHLD, signal.SIG_DFL)
-    _, descriptors, _, _ = socket.recv_fds(control, 1, 4)
+    system.reap_children(by_kernel=False)
+    descriptors = system.receive_descriptors(control, 4)
     control.close()
     job_control, job_input, output, status = descriptors
-    worker = os.fork()
+    worker = system.fork()
     if worker == 0:
-        os.setsid()  # only the runner gets Ctrl-C, and then ends the worker
+        system.start_session()  # only the runner gets Ctrl-C, and then ends the worker
         os.close(status)
         for descriptor, number in ((job_input, 0), (output, 1), (output, 2)):
             os.dup2(descriptor, number)
@@ -205,9 +206,11 @@ class WorkerProcess:
             with _lock:
                 template = current_template()
                 given = [control.fileno(), theirs, 2, status]
-                socket.send_fds(template.control, [b"+"], given)
+                system.send_descriptors(template.control, given)
                 assert template.process.stdin is not None
                 template.process.stdin.write(b"+")
+                # The descriptors have arrived when the keeper writes. The template may also end.
+                readable(self._status, template.control)
         finally:
             os.close(theirs)
             os.close(status)
@@ -219,7 +222,7 @@ class WorkerProcess:
                 return None
             data = os.read(self._status, 100)
             if not data:  # its keeper was killed
-                return -signal.SIGKILL
+                return _KILLED
             self._lines += data
         return int(self._lines.split()[1])
 
@@ -234,7 +237,7 @@ class WorkerProcess:
         while not self._lines and self.poll() is None:
             readable(self._status)
         if self.poll() is None:
-            os.kill(int(self._lines), signal.SIGKILL)
+            system.kill_process(int(self._lines))
 
     def close(self) -> None:
         """Close the pipes, and wait until the worker has ended."""

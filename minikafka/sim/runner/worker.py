@@ -12,8 +12,8 @@ Standard input is a pipe from the runner: a line
 `{"environment": {...}, "path": [...], "job": {...}}`, then one byte for each seed. On its control
 socket the worker answers with one line: `{}`, `{"refused": why}` or
 `{"failed": why, "traceback": text}`. Later this socket passes each supervisor a socket of its own.
-A supervisor reads `{"seed": 17, "trace_file": null, "wall_limit_s": 120}` from its socket and
-writes the report, one line each. If a socket is closed, its seed ends, so no process survives the
+A supervisor reads `{"seed": 17, "trace_file": null, "wall_limit_s": 120}` from its socket. It
+writes an empty line at once, and later a line with the report. If a socket is closed, its seed ends, so no process survives the
 runner.
 
 Output of the target goes to standard error. `template.py` starts the worker.
@@ -22,22 +22,33 @@ Output of the target goes to standard error. `template.py` starts the worker.
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import gc
 import json
 import os
-import resource
-import select
-import signal
+import selectors
 import socket
 import sys
+import time
 import traceback
+from collections.abc import Callable
+from functools import partial
 from types import FrameType
 from typing import Any, NoReturn
 
+from minikafka import system
 from minikafka.sim.runner.job import Job, JobRefused, Report
 
-__all__ = ["fix_addresses", "read_line", "readable", "serve_job"]
+__all__ = [
+    "crashed",
+    "patience_s",
+    "read_line",
+    "readable",
+    "report_line",
+    "run_seed",
+    "serve_job",
+    "take_job",
+    "unanswered",
+]
 
 _LIMITS_REAL = 3
 """A run's limit of real time, as a multiple of its limit of processor time. The machine may be
@@ -47,45 +58,38 @@ busy with other work, or be suspended for a while.
 _GRACE_S_MAX = 5.0
 """Real seconds in which a hanging child can report its stack, before it is killed."""
 
-_ADDR_NO_RANDOMIZE = 0x0040000
-_ASK_ONLY = 0xFFFFFFFF
+_processor_s = partial(time.process_time)
+"""A run replaces the clocks that a module refers to, but not the one in this object."""
 
 
 def serve_job(control: socket.socket) -> None:
     """Import the target, report this, and fork until the runner has no more seeds."""
     control.set_inheritable(False)
     # Read byte by byte: the bytes after the line are requests for seeds.
-    asked = json.loads(b"".join(iter(lambda: os.read(0, 1), b"\n")))
+    line = bytearray()
+    while (byte := os.read(0, 1)) != b"\n":
+        if not byte:
+            return  # the runner has ended
+        line += byte
+    job = take_job(json.loads(line), control.sendall)
+    if job is not None:
+        _serve(job, control)
+
+
+def take_job(asked: dict[str, Any], send: Callable[[bytes], object]) -> Job | None:
+    """Import the target, and send the answer; return None if the job cannot run."""
     _set_environment(asked["environment"])
     sys.path[:] = asked["path"]
     job = Job(**asked["job"])
     answer = _get_ready(job)
-    control.sendall(json.dumps(answer).encode() + b"\n")
-    if not answer:
-        _serve(job, control)
+    send(json.dumps(answer).encode() + b"\n")
+    return None if answer else job
 
 
 def _set_environment(variables: dict[str, str]) -> None:
     for name in os.environ.keys() - variables.keys():
         del os.environ[name]
     os.environ.update(variables)
-
-
-def fix_addresses() -> None:
-    """Execute this process again without address randomization, if permitted (Linux).
-
-    Sets of plain objects are ordered by address. `hash(None)` is an address before Python 3.12.
-    """
-    personality = getattr(ctypes.CDLL(None), "personality", None)
-    if personality is None:
-        return
-    personality.argtypes = [ctypes.c_ulong]
-    now = personality(_ASK_ONLY)
-    # Containers commonly refuse the call. Addresses then stay random.
-    if now == -1 or now & _ADDR_NO_RANDOMIZE or personality(now | _ADDR_NO_RANDOMIZE) == -1:
-        return
-    if personality(_ASK_ONLY) & _ADDR_NO_RANDOMIZE:
-        os.execv(sys.executable, [sys.executable, *sys.orig_argv[1:]])
 
 
 def _get_ready(job: Job) -> dict[str, str]:
@@ -115,12 +119,12 @@ def _serve(job: Job, control: socket.socket) -> None:
     sys.stdout.flush()
     sys.stderr.flush()
     # Let the kernel reap the children: waiting for them would change this process's memory.
-    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    system.reap_children(by_kernel=True)
     gc.collect()
     # Children share memory pages until they write to them. The collector would write to them.
     gc.freeze()
     while os.read(0, 1):
-        if not os.fork():
+        if not system.fork():
             _supervise(job, control)
     with contextlib.suppress(ChildProcessError):
         os.waitpid(-1, 0)  # until the last one has ended
@@ -129,12 +133,12 @@ def _serve(job: Job, control: socket.socket) -> None:
 def readable(*files: int | socket.socket, timeout_s: float | None = None) -> list[int]:
     """Wait until a file is readable or at its end; return the descriptors of such files.
 
-    `select.select` refuses descriptors above 1,023.
+    `select.select` refuses descriptors above 1,023, and some Pythons for macOS lack `select.poll`.
     """
-    poll = select.poll()
-    for file in files:
-        poll.register(file, select.POLLIN)
-    return [found for found, _ in poll.poll(None if timeout_s is None else timeout_s * 1000)]
+    with selectors.DefaultSelector() as selector:
+        for file in files:
+            selector.register(file, selectors.EVENT_READ)
+        return [key.fd for key, _ in selector.select(timeout_s)]
 
 
 def read_line(stream: socket.socket) -> bytes:
@@ -150,19 +154,22 @@ def read_line(stream: socket.socket) -> bytes:
 
 def _supervise(job: Job, control: socket.socket) -> NoReturn:
     """Fetch a seed and run it in a child; send a report if the child dies or hangs."""
-    signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+    system.reap_children(by_kernel=False)
     with open(os.devnull, "rb") as nothing:
         os.dup2(nothing.fileno(), 0)
-    _, descriptors, _, _ = socket.recv_fds(control, 1, 1)
+    descriptors = system.receive_descriptors(control, 1)
     control.close()
     stream = socket.socket(fileno=descriptors[0])
-    asked: dict[str, Any] = json.loads(read_line(stream) or b"{}")
+    asked: dict[str, Any] = {}
+    with contextlib.suppress(ConnectionError):
+        stream.sendall(b"\n")
+        asked = json.loads(read_line(stream) or b"{}")
     if asked:
         ended, running = os.pipe()
-        child = os.fork()
+        child = system.fork()
         if child == 0:
             os.close(ended)
-            _run(job, stream, **asked)
+            run_seed(job, stream.sendall, **asked)
         os.close(running)
         with contextlib.suppress(ConnectionError):
             _watch(stream, child, ended, asked["seed"], asked["wall_limit_s"])
@@ -172,66 +179,74 @@ def _supervise(job: Job, control: socket.socket) -> NoReturn:
 def _watch(
     stream: socket.socket, child: int, ended: int, seed: int, wall_limit_s: float
 ) -> None:
-    patience_s = _LIMITS_REAL * wall_limit_s + min(wall_limit_s, _GRACE_S_MAX)
     # Wait until the child ends, the runner closes the socket, or the time is over.
-    events = readable(ended, stream, timeout_s=patience_s)
+    events = readable(ended, stream, timeout_s=patience_s(wall_limit_s))
     if ended not in events:
-        os.kill(child, signal.SIGKILL)
+        system.kill_process(child)
     _, status = os.waitpid(child, 0)
     code = os.waitstatus_to_exitcode(status)
     if not events:
-        text = "it used up its real time and did not say where: killed"
-        _send(stream, Report(seed, violations=["wall-clock"], text=text))
+        stream.sendall(report_line(unanswered(seed)))
     elif code != 0:
-        how = f"killed by {signal.Signals(-code).name}" if code < 0 else f"exit code {code}"
-        text = f"the process ended without a report: {how}"
-        _send(stream, Report(seed, violations=["crash"], text=text))
+        stream.sendall(report_line(crashed(seed, code)))
 
 
-def _send(stream: socket.socket, report: Report) -> None:
-    # Start a new line: a killed child may have written a part of its report.
-    stream.sendall(b"\n" + json.dumps(report.as_dict()).encode() + b"\n")
+def patience_s(wall_limit_s: float) -> float:
+    """Return the real seconds after which the process of a seed is killed."""
+    return _LIMITS_REAL * wall_limit_s + min(wall_limit_s, _GRACE_S_MAX)
 
 
-def _run(
-    job: Job, stream: socket.socket, seed: int, trace_file: str | None, wall_limit_s: float
+def unanswered(seed: int) -> Report:
+    """Return the report of a seed whose process was killed after `patience_s`."""
+    text = "it used up its real time and did not say where: killed"
+    return Report(seed, violations=["wall-clock"], text=text)
+
+
+def crashed(seed: int, code: int) -> Report:
+    """Return the report of a seed whose process has ended without a report."""
+    text = f"the process ended without a report: {system.how_it_ended(code)}"
+    return Report(seed, violations=["crash"], text=text)
+
+
+def report_line(report: Report) -> bytes:
+    """Return a report on a new line: a killed child may have written a part of its own report."""
+    return b"\n" + json.dumps(report.as_dict()).encode() + b"\n"
+
+
+def run_seed(
+    job: Job,
+    send: Callable[[bytes], object],
+    seed: int,
+    trace_file: str | None,
+    wall_limit_s: float,
 ) -> NoReturn:
-    """Run one seed, then exit without the interpreter's cleanup."""
-    gc.disable()
-    _limit(stream, seed, wall_limit_s)
-    try:
-        report = job.run(seed, trace_file)
-    except BaseException as error:  # noqa: BLE001 - the child must report and exit
-        name = f"error:{type(error).__name__}"
-        report = Report(seed, violations=[name], text=traceback.format_exc())
-    _leave(stream, report)
+    """Run one seed within its time limit, send the report, and exit without any cleanup."""
+    alarms, began_s = 0, _processor_s()
 
+    def leave(report: Report) -> NoReturn:
+        end_alarms()
+        send(report_line(report))
+        sys.stdout.flush()
+        sys.stderr.flush()
+        os._exit(0)
 
-def _leave(stream: socket.socket, report: Report) -> NoReturn:
-    signal.setitimer(signal.ITIMER_REAL, 0)
-    _send(stream, report)
-    sys.stdout.flush()
-    sys.stderr.flush()
-    os._exit(0)
-
-
-def _limit(stream: socket.socket, seed: int, wall_limit_s: float) -> None:
-    """Set an alarm that reports the stack and exits when the run exceeds its time limit."""
-    alarms = 0
-
-    def on_alarm(_: int, frame: FrameType | None) -> None:
+    def on_alarm(frame: FrameType | None) -> None:
         nonlocal alarms
         alarms += 1
-        spent = resource.getrusage(resource.RUSAGE_SELF)
-        if alarms < _LIMITS_REAL and spent.ru_utime + spent.ru_stime < wall_limit_s:
-            signal.setitimer(signal.ITIMER_REAL, wall_limit_s)
+        if alarms < _LIMITS_REAL and _processor_s() - began_s < wall_limit_s:
             return
         stack = "".join(traceback.format_stack(frame))
         limit = (
             f"{wall_limit_s:g} s of processor time, or {_LIMITS_REAL} times that of real time"
         )
         text = f"not done within {limit}; it was here:\n{stack}"
-        _leave(stream, Report(seed, violations=["wall-clock"], text=text))
+        leave(Report(seed, violations=["wall-clock"], text=text))
 
-    signal.signal(signal.SIGALRM, on_alarm)
-    signal.setitimer(signal.ITIMER_REAL, wall_limit_s)
+    gc.disable()
+    end_alarms = system.set_alarm(wall_limit_s, on_alarm)
+    try:
+        report = job.run(seed, trace_file)
+    except BaseException as error:  # noqa: BLE001 - the child must report and exit
+        name = f"error:{type(error).__name__}"
+        report = Report(seed, violations=[name], text=traceback.format_exc())
+    leave(report)

@@ -1,0 +1,131 @@
+"""A seed in a new Python process, for systems without `fork`.
+
+The process imports the target and runs one seed, so every seed starts from the same state. Its
+standard input has one line, `[order, asked]`, with the two messages that `worker.py` describes. Its
+standard output has the answer and then the report. If its standard input is closed, the process
+ends, so it does not survive the runner. Output of the target goes to standard error.
+"""
+
+from __future__ import annotations
+
+import faulthandler
+import json
+import os
+import subprocess
+import sys
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any
+
+from minikafka import system
+from minikafka.sim.runner.job import Report
+from minikafka.sim.runner.worker import crashed, patience_s, run_seed, take_job, unanswered
+
+__all__ = ["SpawnedSeed", "main"]
+
+
+class SpawnedSeed:
+    """The process of one seed, and a thread that reads its output.
+
+    Args:
+        on_end: called in that thread when the process has ended.
+
+    Attributes:
+        answer: the line about the import of the target; empty if the process ended before it.
+    """
+
+    def __init__(
+        self,
+        order: dict[str, Any],
+        asked: dict[str, Any],
+        on_end: Callable[[SpawnedSeed], object],
+    ) -> None:
+        self.answer = self._output = b""
+        self._seed: int = asked["seed"]
+        self._is_late = False
+        self._process = subprocess.Popen(
+            [sys.executable, "-P", "-m", __name__],  # -P: not from the current directory
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=2,
+            env=order["environment"],
+            **system.apart(),
+        )
+        self._reader = threading.Thread(
+            target=self._read, args=(order, asked, on_end), daemon=True
+        )
+        self._reader.start()
+
+    def _read(
+        self,
+        order: dict[str, Any],
+        asked: dict[str, Any],
+        on_end: Callable[[SpawnedSeed], object],
+    ) -> None:
+        process = self._process
+        assert process.stdin is not None and process.stdout is not None
+        limit = threading.Timer(patience_s(asked["wall_limit_s"]), self._kill_late)
+        limit.daemon = True
+        try:
+            with suppress(OSError):  # the process has ended
+                process.stdin.write(json.dumps([order, asked]).encode() + b"\n")
+                process.stdin.flush()
+            # Python's start may print lines of its own, for example from `sitecustomize`.
+            self.answer = next((line for line in process.stdout if line[:1] == b"{"), b"")
+            limit.start()
+            self._output = process.stdout.read()
+            process.wait()
+        finally:
+            limit.cancel()
+            on_end(self)
+
+    def _kill_late(self) -> None:
+        self._is_late = True
+        self._process.kill()
+
+    def close(self) -> int:
+        """Kill the process if it still runs; return its exit code."""
+        self._process.kill()
+        self._reader.join()
+        with suppress(OSError), self._process:  # closes the pipes
+            pass
+        return self._process.wait()
+
+    def report(self) -> Report:
+        """Return the report of a process that has ended."""
+        with suppress(ValueError):
+            return Report.from_dict(json.loads(self._output.strip().rpartition(b"\n")[2]))
+        return unanswered(self._seed) if self._is_late else crashed(self._seed, self.close())
+
+
+def main() -> None:
+    """Run the seed that standard input names."""
+    faulthandler.enable()
+    lines, reports = open(os.dup(0), "rb"), open(os.dup(1), "wb")  # noqa: SIM115 - until the exit
+    with open(os.devnull, "rb") as nothing:
+        os.dup2(nothing.fileno(), 0)
+    os.dup2(2, 1)
+    line = lines.readline()
+    if not line.endswith(b"\n"):
+        return  # the runner has ended
+    order, asked = json.loads(line)
+
+    def end_with_the_runner() -> None:
+        os.read(lines.fileno(), 1)
+        os._exit(1)
+
+    def send(data: bytes) -> None:
+        reports.write(data)
+        reports.flush()
+
+    threading.Thread(target=end_with_the_runner, daemon=True).start()
+    job = take_job(order, send)
+    if job is not None:
+        run_seed(job, send, **asked)
+    sys.stdout.flush()
+    os._exit(0)  # Windows cannot close a pipe from which a thread reads
+
+
+if __name__ == "__main__":
+    main()
