@@ -1,22 +1,22 @@
 """A broker's data directory: it belongs to one broker, and only one process uses it.
 
 `meta.properties` names the node and the cluster. A running broker locks the file `.lock`, and the
-kernel releases the lock when the process ends. Needs a POSIX system. Counterparts:
+kernel releases the lock when the process ends. Counterparts:
 MetaPropertiesEnsemble, LogManager.lockLogDirs. KIP-858.
 """
 
 from __future__ import annotations
 
-import fcntl
-import os
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
 from typing import Self
 from uuid import UUID
 
-from minikafka.cluster.file_storage import FileStorage, fsync_directory
+from minikafka.cluster.file_storage import FileStorage
 from minikafka.core.base.ids import parse_short_id, short_id
 from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
+from minikafka.system import close_locked, fsync_directory, open_locked
 
 __all__ = ["DataDirectory", "DataDirectoryRefused"]
 
@@ -60,32 +60,31 @@ class DataDirectory:
     ) -> None:
         path.mkdir(parents=True, exist_ok=True)
         self.path = path
-        self._lock = _locked(path)
+        lock = open_locked(path / _LOCK)
+        if lock is None:
+            raise DataDirectoryRefused(f"{path} is in use by another broker")
+        self._lock = lock
+        # Use a storage, so that this file is replaced atomically like the broker's other files.
         try:
-            # Use a storage, so that this file is replaced atomically like the broker's other
-            # files.
-            meta = FileStorage(path, ignored=(_LOCK,))
-            found = read_checkpoint(meta, _META)
-            if found is None:
-                self.cluster_id = cluster_id or default_cluster_id
-                self._refuse_foreign_files(meta)
-                self.id = new_id()
-                write_checkpoint(meta, _META, self._text(node_id, self.id))
-                fsync_directory(path.parent)
-            else:
-                self.cluster_id, self.id = self._check(found, node_id, cluster_id)
-            meta.close()
+            with closing(FileStorage(path, ignored=(_LOCK,))) as meta:
+                found = read_checkpoint(meta, _META)
+                if found is None:
+                    self.cluster_id = cluster_id or default_cluster_id
+                    self._refuse_foreign_files(meta)
+                    self.id = new_id()
+                    write_checkpoint(meta, _META, self._text(node_id, self.id))
+                    fsync_directory(path.parent)
+                else:
+                    self.cluster_id, self.id = self._check(found, node_id, cluster_id)
             self.storage = FileStorage(path, ignored=(_LOCK, _META, f"{_META}.tmp"))
         except BaseException:
-            os.close(self._lock)
+            close_locked(self._lock)
             raise
 
     def close(self) -> None:
         """Close the files and unlock the directory."""
         self.storage.close()
-        # A forked child may still have the descriptor, which would keep the lock.
-        fcntl.flock(self._lock, fcntl.LOCK_UN)
-        os.close(self._lock)
+        close_locked(self._lock)
 
     def __enter__(self) -> Self:
         return self
@@ -137,14 +136,3 @@ class DataDirectory:
         except ValueError as error:
             message = f"{self.path / _META} has an invalid directory.id: {error}"
             raise DataDirectoryRefused(message) from error
-
-
-def _locked(path: Path) -> int:
-    """Return the descriptor that holds the lock until the process ends."""
-    descriptor = os.open(path / _LOCK, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError as error:
-        os.close(descriptor)
-        raise DataDirectoryRefused(f"{path} is in use by another broker") from error
-    return descriptor

@@ -4,6 +4,9 @@
 data is still there; after a power loss, all data that was fsynced, and every truncation, rename
 and deletion. Sizes and names are cached, so only data needs a system call. All calls block, also
 fsync: docs/design/0013. Counterpart: org.apache.kafka.common.record.FileRecords.
+
+Windows and macOS take `Orders-0` and `orders-0` for one directory, and Windows takes `aux.a-0` for a
+device. Such a directory gets `+` before its name, which no topic has.
 """
 
 from __future__ import annotations
@@ -12,18 +15,26 @@ import errno
 import os
 from collections import OrderedDict
 from pathlib import Path
-from resource import RLIM_INFINITY, RLIMIT_NOFILE, getrlimit
 
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.log.storage import Buffer
+from minikafka.system import (
+    descriptor_limit,
+    fsync_directory,
+    is_device_name,
+    open_file,
+    read_at,
+)
 
-__all__ = ["FileStorage", "fsync_directory"]
+__all__ = ["FileStorage"]
 
 DESCRIPTORS_MAX = 256
 """Number of files that are open at a time; beyond it, the least recently used one is closed.
 
 A process with a low limit (`ulimit -n`) uses a quarter of it, and leaves the rest to connections.
 """
+
+_PREFIX = "+"
 
 
 class _File:
@@ -50,17 +61,21 @@ class FileStorage:
 
     def __init__(self, root: Path, *, ignored: tuple[str, ...] = ()) -> None:
         self._root = root
-        limit = getrlimit(RLIMIT_NOFILE)[0]
+        limit = descriptor_limit()
         self._descriptors_max = (
-            DESCRIPTORS_MAX if limit == RLIM_INFINITY else min(DESCRIPTORS_MAX, limit // 4 + 1)
+            DESCRIPTORS_MAX if limit is None else min(DESCRIPTORS_MAX, limit // 4 + 1)
         )
         self._files: dict[str, _File] = {}
         # Names by directory: a broker with thousands of partitions lists one at a time.
         self._directories: dict[str, dict[str, None]] = {}
         self._descriptors: OrderedDict[str, int] = OrderedDict()
+        self._prefixes: dict[str, str] = {}  # by directory
         for path in sorted(root.rglob("*")):
-            name = path.relative_to(root).as_posix()
+            stored = name = path.relative_to(root).as_posix()
             if name not in ignored and path.is_file():
+                if "/" in name and name.startswith(_PREFIX):
+                    name = stored.lstrip(_PREFIX)
+                    self._prefixes[_directory(name)] = stored.removesuffix(name)
                 # The file's writer may have died before making it durable.
                 self._add(name, _File(path.stat().st_size, entry_durable=False))
 
@@ -97,7 +112,7 @@ class FileStorage:
         left = min(size, file.size - position)
         descriptor = self._open(name)
         pieces = []
-        while left and (piece := os.pread(descriptor, left, position)):
+        while left and (piece := read_at(descriptor, left, position)):
             pieces.append(memoryview(piece))
             position += len(piece)
             left -= len(piece)
@@ -159,7 +174,7 @@ class FileStorage:
     # --- inside ---
 
     def _path(self, name: str) -> Path:
-        return self._root / name
+        return self._root / (self._prefixes.get(_directory(name), "") + name)
 
     def _create(self, name: str) -> _File:
         if name.startswith("/") or ".." in name.split("/"):
@@ -170,8 +185,22 @@ class FileStorage:
         return file
 
     def _make_directory(self, name: str) -> None:
-        if _directory(name) not in self._directories:
+        directory = _directory(name)
+        if directory and directory not in self._directories:
+            prefix = _PREFIX if is_device_name(directory[:-1]) else ""
+            while self._is_taken(self._root / (prefix + directory)):
+                prefix += _PREFIX
+            if prefix:
+                self._prefixes[directory] = prefix
             self._path(name).parent.mkdir(parents=True, exist_ok=True)
+
+    def _is_taken(self, path: Path) -> bool:
+        """Return True if the file system takes a new directory for one that has files."""
+        lower = f"{path.name.lstrip(_PREFIX).lower()}/"
+        return path.exists() and any(
+            each.lower() == lower and path.samefile(self._path(each))
+            for each in self._directories
+        )
 
     def _open(self, name: str) -> int:
         """Return the file's descriptor; create the file if it does not exist."""
@@ -182,8 +211,7 @@ class FileStorage:
             return descriptor
         if len(descriptors) >= self._descriptors_max:
             os.close(descriptors.popitem(last=False)[1])
-        flags = os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC
-        descriptor = descriptors[name] = os.open(self._path(name), flags, 0o644)
+        descriptor = descriptors[name] = open_file(self._path(name), os.O_APPEND)
         return descriptor
 
     def _shut(self, name: str) -> None:
@@ -201,8 +229,9 @@ class FileStorage:
 
     def _left(self, directory: str) -> None:
         """Make a deletion durable; delete the directory, too, if it is empty."""
-        path = self._root / directory
+        path = self._path(directory)
         if directory and directory not in self._directories:
+            self._prefixes.pop(directory, None)
             try:
                 path.rmdir()
             except OSError as error:
@@ -223,15 +252,6 @@ class FileStorage:
             del names[name]
             if not names:
                 del self._directories[directory]
-
-
-def fsync_directory(path: Path) -> None:
-    """Make the names in a directory durable."""
-    descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
 
 
 def _directory(name: str) -> str:
