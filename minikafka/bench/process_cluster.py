@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import signal
+import os
 import socket
 import subprocess
 import sys
@@ -27,10 +27,11 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
+from minikafka.system import ProcessFamily
 
 __all__ = ["PROCESS_FAULTS", "ProcessCluster"]
 
-PROCESS_FAULTS = {"kill": signal.SIGKILL, "pause": signal.SIGSTOP}
+PROCESS_FAULTS = ("kill", "pause")
 """The faults that need no control over the network."""
 
 HOST = "127.0.0.1"
@@ -55,6 +56,8 @@ class ProcessCluster:
             for broker, port in zip(IDS, ports[len(IDS) :], strict=True)
         )
         self._processes: dict[int, subprocess.Popen[bytes]] = {}
+        # On Windows the `python` of a virtual environment only starts the real one.
+        self._families: dict[int, ProcessFamily] = {}
         self._connections: dict[int, ClientConnection] = {}
         self._struck: list[int] = []
 
@@ -70,9 +73,8 @@ class ProcessCluster:
         with ExitStack() as stack:
             stack.callback(self._folder.cleanup)
             stack.callback(self._runner.close)
-            for process in self._processes.values():
-                process.kill()
-                process.wait()
+            for broker in self._processes:
+                self._end(broker)
             self._runner.run(self._hang_up())
 
     @property
@@ -102,16 +104,16 @@ class ProcessCluster:
         raise NotImplementedError("links between processes cannot be cut")
 
     def start_fault(self, fault: str, broker: int) -> None:
-        """Start a fault by a signal."""
+        """Kill or suspend the process."""
         self._struck.append(broker)
-        self._processes[broker].send_signal(PROCESS_FAULTS[fault])
+        self._families[broker].each("suspend" if fault == "pause" else "kill")
 
     def end_fault(self, fault: str, broker: int) -> None:
         """Continue the process, or start a new one with the same files."""
         if fault == "pause":
-            self._processes[broker].send_signal(signal.SIGCONT)
+            self._families[broker].each("resume")
         else:
-            self._processes[broker].wait()
+            self._end(broker)
             self._start(broker)
         self._struck.remove(broker)
 
@@ -137,9 +139,14 @@ class ProcessCluster:
             text = str(value).lower() if isinstance(value, bool) else str(value)
             command += ["--set", f"{name}={text}"]
         with self._stderr_path(broker).open("ab") as stderr:
-            self._processes[broker] = subprocess.Popen(
-                command, stdout=subprocess.DEVNULL, stderr=stderr
+            family = self._families[broker] = ProcessFamily()
+            self._processes[broker] = family.start(
+                command, os.environ, stdout=subprocess.DEVNULL, stderr=stderr
             )
+
+    def _end(self, broker: int) -> None:
+        self._families[broker].close()
+        self._processes[broker].wait()
 
     def _stderr_path(self, broker: int) -> Path:
         return Path(self._folder.name, f"{broker}.err")

@@ -7,11 +7,9 @@ has run out of memory would print a traceback for each request.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import gc
 import logging
 import os
-import signal
 import sys
 from collections.abc import Coroutine
 from typing import Any
@@ -20,6 +18,7 @@ from minikafka.broker.net.socket_server import report_lack_of_descriptors
 
 # Imported now, because the first message may report that no more files can be opened.
 from minikafka.cli.output import printable_lines
+from minikafka.system import is_closed_pipe, on_signals
 
 __all__ = ["collect_rarely", "run_until_signal"]
 
@@ -42,7 +41,9 @@ def run_until_signal(work: Coroutine[None, None, int], *, hurry: bool = False) -
         return asyncio.run(_signalled(work, hurry=hurry))
     except (asyncio.CancelledError, KeyboardInterrupt):
         return 0
-    except BrokenPipeError:
+    except OSError as error:
+        if not is_closed_pipe(error):
+            raise
         # Python flushes stdout when it exits, and would report the closed pipe.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 0
@@ -75,10 +76,7 @@ async def _signalled(work: Coroutine[None, None, int], *, hurry: bool) -> int:
         signalled = True
         task.cancel()
 
-    for number in (signal.SIGINT, signal.SIGTERM):
-        # Windows has no signal handlers in the loop; Ctrl-C raises KeyboardInterrupt there.
-        with contextlib.suppress(NotImplementedError):
-            loop.add_signal_handler(number, end, number)
+    on_signals(loop, end)
     return await work
 
 

@@ -13,6 +13,7 @@ from typing import Any, Literal, TypeVar
 
 from msgspec.structs import replace
 
+from minikafka import system
 from minikafka.check.baseline import Baseline
 from minikafka.check.baseline_reading import SHARED_STATE, baseline_of, refuse_old_results
 from minikafka.check.check_impossible import CheckImpossible
@@ -82,6 +83,10 @@ class _ProgramCheck:
     async def verdict(self) -> Verdict:
         """Run the whole check."""
         options = self._options
+        if "stop" in options.fault and not system.HAS_SIGTERM:
+            raise CheckImpossible(
+                "--fault stop needs SIGTERM, which this system lacks: choose other faults"
+            )
         self._progress("finding the input", 0)
         self._input = _stamped(await self._find_input())
         self._progress("without faults", 0)

@@ -1,35 +1,33 @@
-"""A started command, with every process that it starts.
-
-Wrappers such as `timeout`, `setsid` and `npm` move their children into other process groups, and a
-child can outlive its parent. So each process of the tree is found by its parent, or by a variable
-that it has inherited.
-"""
+"""A started command with its output, and the program among its wrappers."""
 
 from __future__ import annotations
 
 import asyncio
 import os
 import re
-import signal
 import subprocess
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from itertools import count
 
 import psutil
 
 from minikafka.check.check_impossible import CheckImpossible
+from minikafka.system import (
+    END_LOOKS,
+    LOOK_S,
+    ProcessFamily,
+    apart,
+    is_alive,
+    startable,
+    written_files,
+)
 
 __all__ = ["LOOK_S", "ProcessTree"]
 
 LINE_BYTES_MAX = 1 << 20
 """Bytes of an unfinished line after which it counts as a line."""
-LOOK_S = 0.01
-END_LOOKS = 500
-"""A killed process that has not ended after this many looks waits in the kernel, and is left."""
 DRAIN_S = 1.0
 
-_NUMBERS = count(1)
 _COLOURS = re.compile(r"\x1b\[[0-9;]*m")
 _NO_SINK = re.compile(r"^/(dev|proc|sys)/|hsperfdata|\.(log|lock|pid)$|/logs?/")
 
@@ -43,10 +41,8 @@ class ProcessTree(asyncio.SubprocessProtocol):
 
     def __init__(self, on_line: Callable[[int, str], None]) -> None:
         self._on_line = on_line
-        self._mark = f"MINIKAFKA_CHECK_{os.getpid()}_{next(_NUMBERS)}"
+        self._family = ProcessFamily()
         self._transport: asyncio.SubprocessTransport | None = None
-        self._known: dict[int, psutil.Process] = {}
-        self._foreign: set[int] = set()
         self._mains: list[psutil.Process] = []
         self._rests = {1: b"", 2: b""}
         self._drained = asyncio.Event()
@@ -63,8 +59,7 @@ class ProcessTree(asyncio.SubprocessProtocol):
             CheckImpossible: the operating system cannot start it.
         """
         loop = asyncio.get_running_loop()
-        env = {**os.environ, **environment, self._mark: "1"}
-        self._foreign = set(psutil.pids())
+        env = {**os.environ, **environment, **self._family.variables}
         if isinstance(command, str):
             making = loop.subprocess_shell(
                 lambda: self,
@@ -72,11 +67,11 @@ class ProcessTree(asyncio.SubprocessProtocol):
                 stdin=subprocess.DEVNULL,
                 env=env,
                 cwd=folder,
-                start_new_session=True,
+                **apart(),
             )
         else:
             making = loop.subprocess_exec(
-                lambda: self, *command, env=env, cwd=folder, start_new_session=True
+                lambda: self, *startable(command, env, folder), env=env, cwd=folder, **apart()
             )
         starting = asyncio.create_task(making)
         try:
@@ -94,8 +89,7 @@ class ProcessTree(asyncio.SubprocessProtocol):
         """Store the first process."""
         self._transport = transport  # type: ignore[assignment]  # of a subprocess
         assert self._transport is not None
-        with suppress(psutil.Error):
-            self._known[self._transport.get_pid()] = psutil.Process(self._transport.get_pid())
+        self._family.add(self._transport.get_pid())
 
     def pipe_data_received(self, fd: int, data: bytes | str) -> None:
         """Pass each whole line on."""
@@ -122,24 +116,7 @@ class ProcessTree(asyncio.SubprocessProtocol):
 
     def processes(self) -> list[psutil.Process]:
         """Return the processes of the tree that have not ended."""
-        numbers = psutil.pids()
-        self._foreign.intersection_update(numbers)
-        for number in numbers:
-            if number not in self._known and number not in self._foreign:
-                with suppress(psutil.Error):
-                    self._classify(psutil.Process(number))
-        self._known = {number: each for number, each in self._known.items() if _is_alive(each)}
-        return list(self._known.values())
-
-    def _classify(self, process: psutil.Process) -> None:
-        if process.ppid() in self._known:
-            self._known[process.pid] = process
-            return
-        variables = process.environ()
-        if self._mark in variables:
-            self._known[process.pid] = process
-        elif variables:  # a process has none for a moment while it executes a program
-            self._foreign.add(process.pid)
+        return self._family.processes()
 
     # --- the program inside its wrappers -------------------------------------------------------
 
@@ -152,14 +129,15 @@ class ProcessTree(asyncio.SubprocessProtocol):
         processes = self.processes()
         found: dict[int, psutil.Process] = {}
         for process in processes:
-            with suppress(psutil.Error):
+            with ProcessFamily.gone():
                 peers = (each.raddr for each in process.net_connections("tcp"))
                 if not any(peer and peer.port in ports for peer in peers):
                     continue
-                while (
-                    parent := self._known.get(process.ppid())
-                ) and parent.exe() == process.exe():
-                    process = parent
+                with ProcessFamily.gone():
+                    while (
+                        parent := self._family.known.get(process.ppid())
+                    ) and parent.exe() == process.exe():
+                        process = parent
                 found[process.pid] = process
         self._mains = list(found.values()) or self._mains
 
@@ -171,39 +149,40 @@ class ProcessTree(asyncio.SubprocessProtocol):
     @property
     def has_program_ended(self) -> bool:
         """True if the program has ended, although a wrapper may still run."""
-        return bool(self._mains) and not any(map(_is_alive, self._mains))
+        return bool(self._mains) and not any(map(is_alive, self._mains))
 
     def _program(self) -> list[psutil.Process]:
         """Return the processes of the program and their children; all if they are not known."""
         processes = self.processes()
         found = {each.pid for each in self._mains}
         for process in processes:
-            with suppress(psutil.Error):
+            with ProcessFamily.gone():
                 found |= {process.pid} if process.ppid() in found else set()
         return [each for each in processes if each.pid in found or not self._mains]
 
     def kill_program(self) -> None:
         """Kill the program. A wrapper such as `tee` can still pass its last lines on."""
-        _each(self._mains, psutil.Process.suspend)
-        _each(self._program(), psutil.Process.kill)
+        self._family.each("suspend", self._mains)
+        self._family.each("kill", self._program())
 
     def terminate(self) -> None:
         """Send SIGTERM to the program. The program must end its own children."""
-        _each(self._mains or self.processes(), psutil.Process.terminate)
+        self._family.each("terminate", self._mains or None)
 
     def pause(self) -> None:
         """Freeze the program, as SIGSTOP does."""
-        _each([*self._mains, *self._program()], psutil.Process.suspend)
+        # Windows counts how often a process is suspended, and `resume` undoes one time.
+        self._family.each("suspend", dict.fromkeys([*self._mains, *self._program()]))
 
     def resume(self) -> None:
         """Let the program continue."""
-        _each(self.processes(), psutil.Process.resume)
+        self._family.each("resume")
 
     def processor_s(self) -> float:
         """Return the processor time of the processes that have not ended."""
         total = 0.0
         for process in self.processes():
-            with suppress(psutil.Error):
+            with ProcessFamily.gone():
                 total += sum(process.cpu_times()[:2])
         return total
 
@@ -214,10 +193,10 @@ class ProcessTree(asyncio.SubprocessProtocol):
             ports: of the servers that belong to the check.
         """
         for process in self._program():
-            with suppress(psutil.Error):
-                for file in process.open_files():
-                    if getattr(file, "mode", "r") != "r" and not _NO_SINK.search(file.path):
-                        yield os.path.basename(file.path)
+            with ProcessFamily.gone():
+                for path in written_files(process):
+                    if not _NO_SINK.search(path):
+                        yield os.path.basename(path)
                 connections = process.net_connections("tcp")
                 own = {*ports, *(each.laddr.port for each in connections if each.laddr)}
                 for each in connections:
@@ -228,11 +207,7 @@ class ProcessTree(asyncio.SubprocessProtocol):
 
     def kill(self) -> None:
         """Kill all processes of the tree."""
-        processes = self.processes()
-        if self._transport is not None and self.exit_code is None and hasattr(os, "killpg"):
-            with suppress(OSError):
-                os.killpg(self._transport.get_pid(), signal.SIGKILL)
-        _each(processes, psutil.Process.kill)
+        self._family.kill()
 
     async def close(self) -> None:
         """Kill all processes, and wait for their end and for their last lines."""
@@ -240,26 +215,9 @@ class ProcessTree(asyncio.SubprocessProtocol):
             return
         for _ in range(END_LOOKS):
             self.kill()
-            if not self._known and self.exit_code is not None:
+            if not self._family.known and self.exit_code is not None:
                 break
             await asyncio.sleep(LOOK_S)
         with suppress(TimeoutError):
             await asyncio.wait_for(self._drained.wait(), DRAIN_S)
         self._transport.close()
-
-
-def _is_alive(process: psutil.Process) -> bool:
-    try:
-        # The first thread of a process can be a zombie while its other threads still run.
-        return bool(
-            process.is_running()
-            and (process.status() != psutil.STATUS_ZOMBIE or process.num_threads() > 1)
-        )
-    except psutil.Error:
-        return False
-
-
-def _each(processes: Sequence[psutil.Process], act: Callable[[psutil.Process], None]) -> None:
-    for process in processes:
-        with suppress(psutil.Error):
-            act(process)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 
 from msgspec import Struct
 
+from minikafka import system
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.fault_names import FAULTS
@@ -147,7 +147,7 @@ def _reasons(
         yield "power-loss", f"the program creates {lone} with one replica, which it would lose"
     if not habits.commits:
         yield "commit", "the program did not commit in time" if habits.groups else ""
-    if os.name != "posix":
+    if not system.HAS_SIGTERM:
         yield "stop", "this system has no SIGTERM"
     yield from _reasons_of_input(given, baseline)
     if not habits.groups:

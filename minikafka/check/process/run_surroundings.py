@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import os
-import shlex
 import socket
-import subprocess
 import sys
 import tempfile
 from collections import deque
@@ -24,6 +21,7 @@ from minikafka.check.user_files import read_text
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_keys import ConfigInput
+from minikafka.system import command_line
 
 __all__ = ["ADDRESS", "BROKERS", "OUTPUT_LINES", "Finished", "Surroundings", "surroundings"]
 
@@ -188,8 +186,7 @@ class Surroundings:
     async def start_command(self, tree: ProcessTree, command: str) -> None:
         """Start a command of the user in the shell. Processes that it leaves end with the run."""
         values = self._values(0)
-        quote = shlex.quote if os.name == "posix" else lambda t: subprocess.list2cmdline([t])
-        text = filled(command, {name: quote(value) for name, value in values.items()})
+        text = filled(command, {name: command_line([value]) for name, value in values.items()})
         self._trees.append(tree)
         await tree.start(text, self._environment(values), self.options.folder)
 
