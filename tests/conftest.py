@@ -35,7 +35,9 @@ from tests.support.shared_run import by_module, run_shared  # noqa: E402
 
 # `asyncio.run` looks here: the loops of tests and of the clusters in them do not take a busy
 # machine for a dead broker.
-asyncio.events.new_event_loop = FairLoop
+# Windows keeps its own loop, which users have, and which alone can start processes.
+if sys.platform != "win32":
+    asyncio.events.new_event_loop = FairLoop
 
 # Dozens of tests start Python anew. Where bytecode is not kept (PYTHONDONTWRITEBYTECODE) each of
 # those processes compiles the whole package, which is most of its time; it is ignored by git.

@@ -14,6 +14,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from minikafka.cli.failures import CommandFailed, UsageFailed
+from minikafka.system import is_closed_pipe, write_utf8
 
 if TYPE_CHECKING:
     from minikafka.cli.up_options import UpOptions
@@ -31,6 +32,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
     0: success, also if SIGINT or SIGTERM ended it; 1: the command failed; 2: invalid usage.
     """
+    write_utf8()
     try:
         code = _run(list(sys.argv[1:] if arguments is None else arguments))
         # Otherwise Python would flush at exit, and report a full disk in its own format.
@@ -48,10 +50,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except MemoryError:
         sys.stderr.write("minikafka: out of memory\n")
         return 1
-    except BrokenPipeError:
-        _drop_output()
-        return 0
     except OSError as error:
+        if is_closed_pipe(error):
+            _drop_output()
+            return 0
         if error.errno not in _EXHAUSTED:
             raise
         where = "" if error.filename is None else f" {error.filename}"

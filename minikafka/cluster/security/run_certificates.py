@@ -20,6 +20,7 @@ from pathlib import Path
 
 from minikafka.cluster.timing.seed_and_clock import wall_ms
 from minikafka.core.base.config import ConfigError
+from minikafka.system import hold_folder, release_folder
 
 __all__ = ["CLIENT_NAME", "RunCertificates", "SharedCertificates", "run_certificates"]
 
@@ -123,26 +124,13 @@ class SharedCertificates:
         Raises:
             OSError: the folder belongs to another user, or cannot be written.
         """
-        import fcntl
-
         for _ in range(_ATTEMPTS_MAX):
             if not self._folder.exists():
                 self._create()
-            with suppress(FileNotFoundError):
-                self._lock = os.open(self._folder, os.O_RDONLY)
-                if os.fstat(self._lock).st_uid != os.getuid():
-                    os.close(self._lock)
-                    self._lock = None
-                    raise PermissionError(
-                        errno.EACCES, "it belongs to another user", self._folder
-                    )
-                fcntl.flock(self._lock, fcntl.LOCK_SH)
-                if os.path.samestat(os.fstat(self._lock), self._folder.stat()):
-                    return RunCertificates(self._folder)
-            # The last process of an earlier cluster has removed the folder meanwhile.
+            # The last process of an earlier cluster may remove the folder meanwhile.
+            self._lock = hold_folder(self._folder)
             if self._lock is not None:
-                os.close(self._lock)
-                self._lock = None
+                return RunCertificates(self._folder)
         raise OSError(errno.EBUSY, "other processes keep removing it", self._folder)
 
     def keep(self) -> None:
@@ -156,18 +144,9 @@ class SharedCertificates:
         """Remove the key of this process, or the folder if no other process uses it."""
         if self._lock is None:
             return
-        import fcntl
-
         for path in self._folder.glob(f"*-{os.getpid()}-*.pem"):
             path.unlink()
-        fcntl.flock(self._lock, fcntl.LOCK_UN)
-        with suppress(BlockingIOError):
-            fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            if self._folder.exists() and os.path.samestat(
-                os.fstat(self._lock), self._folder.stat()
-            ):
-                shutil.rmtree(self._folder, ignore_errors=True)
-        os.close(self._lock)
+        release_folder(self._lock, self._folder)
         self._lock = None
 
     def _create(self) -> None:
