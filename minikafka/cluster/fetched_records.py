@@ -1,4 +1,4 @@
-"""Turns fetched batches into a consumer's records: whole, committed, from its position on.
+"""A consumer's Fetch request, and the records in the response: whole, committed, from its position.
 
 Functions without I/O. Kafka counterpart:
 org.apache.kafka.clients.consumer.internals.CompletedFetch; KIP-98.
@@ -7,26 +7,38 @@ org.apache.kafka.clients.consumer.internals.CompletedFetch; KIP-98.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Literal, TypeAlias
+from typing import Literal, TypeAlias, cast
 
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.arguments import one_of
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import PREFIX_BYTES, Batch, split_batches
 from minikafka.core.records.record_parser import decode_records
+from minikafka.core.wire.fetch import (
+    FetchPartition,
+    FetchPartitionResponse,
+    FetchRequest,
+    FetchTopic,
+)
 
 __all__ = [
+    "FETCH_VERSION",
     "ISOLATION_LEVELS",
     "Isolation",
     "committed",
     "consumer_records",
+    "fetch_request",
     "read_isolation",
+    "read_partition",
     "whole_batches",
 ]
 
 Isolation: TypeAlias = Literal["read_uncommitted", "read_committed"]
 _LEVELS: tuple[Isolation, ...] = ("read_committed", "read_uncommitted")
 ISOLATION_LEVELS: Mapping[str, int] = {"read_uncommitted": 0, "read_committed": 1}
+FETCH_VERSION = 12
+"""The last version that identifies topics by name (KIP-516)."""
+_PARTITION_BYTES_MAX = 1 << 20
 
 
 def read_isolation(text: str) -> Isolation:
@@ -36,6 +48,47 @@ def read_isolation(text: str) -> Isolation:
         ValueError: there is no such level.
     """
     return one_of("isolation", text, _LEVELS)
+
+
+def fetch_request(
+    positions: Mapping[TopicPartition, int],
+    max_wait_ms: int,
+    *,
+    isolation: Isolation = "read_uncommitted",
+    min_bytes: int = 1,
+    max_bytes: int = _PARTITION_BYTES_MAX,
+    partition_bytes_max: int = _PARTITION_BYTES_MAX,
+    rack_id: str = "",
+) -> FetchRequest:
+    """Return the request for the records from each position on."""
+    wanted: dict[str, list[FetchPartition]] = {}
+    for (topic, number), offset in positions.items():
+        each = FetchPartition(number, fetch_offset=offset, max_bytes=partition_bytes_max)
+        wanted.setdefault(topic, []).append(each)
+    return FetchRequest(
+        max_wait_ms=max_wait_ms,
+        min_bytes=min_bytes,
+        max_bytes=max_bytes,
+        isolation_level=ISOLATION_LEVELS[isolation],
+        topics=[FetchTopic(topic, None, parts) for topic, parts in wanted.items()],
+        rack_id=rack_id,
+    )
+
+
+def read_partition(
+    place: TopicPartition,
+    result: FetchPartitionResponse,
+    position: int,
+    isolation: Isolation = "read_uncommitted",
+) -> tuple[list[Record], int]:
+    """Return the records in the response for one partition, and the position after them."""
+    batches = cast("Sequence[Batch]", result.batches)
+    after = max([position, *(batch.next_offset for batch in batches)])
+    if isolation == "read_committed":
+        batches = committed(batches, result.aborted_transactions or ())
+    return [
+        each for batch in batches for each in consumer_records(place, batch, position)
+    ], after
 
 
 def consumer_records(partition: TopicPartition, batch: Batch, from_offset: int) -> list[Record]:

@@ -15,7 +15,7 @@ from aiokafka import TopicPartition as ClientPartition
 from aiokafka.errors import KafkaError as ClientError
 
 from minikafka.bench.matrix.table import CellOutcome, CellScenario
-from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.clients.own_producer import OwnProducer

@@ -13,7 +13,7 @@ from minikafka.bench.matrix.retrying_producer import RetryingProducer
 from minikafka.bench.matrix.situation import REPLICAS, TOPIC, Situation
 from minikafka.bench.matrix.table import CellOutcome, CellScenario
 from minikafka.bench.matrix.without_elr import without_elr
-from minikafka.cluster.remote.remote_cluster import parse_bootstrap_servers
+from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
 from minikafka.core.histories.history import History
 from minikafka.sim.placed_topic import create_placed_topic
 from minikafka.sim.simulation import Simulation

@@ -19,9 +19,9 @@ from collections import deque
 from dataclasses import dataclass
 from random import Random
 
-from minikafka.bench.matrix.produce_link import ProduceLink
-from minikafka.cluster.client_connection import ConnectionLost
-from minikafka.cluster.remote.remote_cluster import RemoteCluster
+from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.histories.history import History, Send
 from minikafka.core.records.batch_builder import build_batch
@@ -32,6 +32,7 @@ from minikafka.core.wire.produce import (
     ProduceRequest,
     ProduceTopic,
 )
+from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["REQUEST_TIMEOUT_S", "RetryingProducer"]
 
@@ -45,6 +46,7 @@ RETRY_S_MAX = 1.0
 """`retry.backoff.max.ms`."""
 CONNECT_S = 1.0
 """`socket.connection.setup.timeout.ms`, a tenth of the default."""
+_VERSION = 11  # the last version with topic names and without the rules of KIP-890
 _GAPS = (ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, ErrorCode.UNKNOWN_PRODUCER_ID)
 _TAKEN = (ErrorCode.NONE, ErrorCode.DUPLICATE_SEQUENCE_NUMBER)
 
@@ -57,12 +59,14 @@ class _Batch:
         sequence: -1 until the first attempt, and without idempotence.
         retry_at_s: virtual time of the next attempt.
         attempts: number of requests so far.
+        link: the connection of the last request.
     """
 
     send: Send
     sequence: int = -1
     retry_at_s: float = 0.0
     attempts: int = 0
+    link: ClientConnection | None = None
 
 
 class RetryingProducer:
@@ -101,7 +105,8 @@ class RetryingProducer:
         self._acknowledged = -1  # the last sequence number
         self._queue: deque[_Batch] = deque()
         self._in_flight: list[_Batch] = []
-        self._links: dict[int, ProduceLink] = {}
+        self._links: dict[int, ClientConnection] = {}
+        self._receivers: list[asyncio.Task[None]] = []
         self._leader = -1
         self._asked: tuple[str, int] | None = None
         self._ready = asyncio.Event()
@@ -122,6 +127,13 @@ class RetryingProducer:
 
     async def run(self) -> None:
         """Send batches from the queue in an endless loop."""
+        try:
+            await self._send_batches()
+        finally:
+            for task in self._receivers:
+                task.cancel()
+
+    async def _send_batches(self) -> None:
         while True:
             batch = self._next_batch()
             if batch is None:
@@ -133,7 +145,7 @@ class RetryingProducer:
                 await asyncio.sleep(pause_s)
                 continue  # another batch may be first now
             link = self._links.get(self._leader)
-            if link is None or link.lost:
+            if link is None or link.is_closed:
                 await self._connect()
                 continue
             self._queue.popleft()
@@ -166,14 +178,15 @@ class RetryingProducer:
             leader = cluster.brokers.get(found.partitions[0].leader)
             if leader is not None:
                 known = self._links.get(leader.broker_id)
-                if known is None or known.lost:
-                    self._links[leader.broker_id] = await ProduceLink.open(
-                        leader.host, leader.port, "producer", CONNECT_S, self._ready.set
+                if known is None or known.is_closed:
+                    link = self._links[leader.broker_id] = await ClientConnection.open(
+                        leader.host, leader.port, "producer", CONNECT_S, handshake=False
                     )
+                    self._receivers.append(self._loop.create_task(self._receive(link)))
                 self._leader = leader.broker_id
                 self._asked = leader.host, leader.port
                 return
-        except (ConnectionLost, KafkaError, OSError):
+        except (ConnectionLost, KafkaError):
             pass
         finally:
             await cluster.close()
@@ -181,7 +194,7 @@ class RetryingProducer:
 
     # --- one request -------------------------------------------------------------------------
 
-    def _transmit(self, link: ProduceLink, batch: _Batch) -> None:
+    def _transmit(self, link: ClientConnection, batch: _Batch) -> None:
         if self._producer_id >= 0 and batch.sequence < 0:
             batch.sequence = self._next_sequence
             self._next_sequence += 1
@@ -199,22 +212,32 @@ class RetryingProducer:
             int(REQUEST_TIMEOUT_S * 1000),
             [ProduceTopic(self._topic, None, [ProducePartition(0, built.view)])],
         )
+        link.send(ApiKey.PRODUCE, _VERSION, request)
         if not self._acks:
-            link.send(request, lambda _: None)
             self._succeeded(batch, None)
             return
         self._in_flight.append(batch)
-        attempt = batch.attempts
-        link.send(request, lambda result: self._answered(link, batch, result))
-        self._loop.call_later(REQUEST_TIMEOUT_S, self._expire, link, batch, attempt)
+        batch.link = link
+        self._loop.call_later(REQUEST_TIMEOUT_S, self._expire, link, batch, batch.attempts)
 
-    def _expire(self, link: ProduceLink, batch: _Batch, attempt: int) -> None:
+    def _expire(self, link: ClientConnection, batch: _Batch, attempt: int) -> None:
         """Close the connection if the response is late, as the Java client does."""
-        if batch in self._in_flight and batch.attempts == attempt and not link.lost:
-            link.close()
+        if batch in self._in_flight and batch.attempts == attempt and not link.is_closed:
+            link.stream.transport.abort()
+
+    async def _receive(self, link: ClientConnection) -> None:
+        """Pass responses to the batches in their order; then fail those without a response."""
+        try:
+            while True:
+                result = (await link.response()).topics[0].partitions[0]
+                oldest = next(each for each in self._in_flight if each.link is link)
+                self._answered(link, oldest, result)
+        except ConnectionLost:
+            for batch in [each for each in self._in_flight if each.link is link]:
+                self._answered(link, batch, None)
 
     def _answered(
-        self, link: ProduceLink, batch: _Batch, result: ProducePartitionResult | None
+        self, link: ClientConnection, batch: _Batch, result: ProducePartitionResult | None
     ) -> None:
         self._in_flight.remove(batch)
         self._ready.set()
@@ -231,7 +254,7 @@ class RetryingProducer:
         if code in _GAPS:
             if batch.sequence == self._acknowledged + 1:
                 self._bump_epoch()
-        elif not link.lost and code != ErrorCode.NOT_ENOUGH_REPLICAS:
+        elif not link.is_closed and code != ErrorCode.NOT_ENOUGH_REPLICAS:
             self._leader = -1  # the leader may have changed
 
     def _succeeded(self, batch: _Batch, offset: int | None) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 
 from minikafka.bench.matrix.table import CellOutcome, CellScenario
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
-from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.fetched_records import Isolation
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition

@@ -9,9 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.cluster.calls import CLIENT_ID, call
+from minikafka.cluster.client.errors import check
 from minikafka.cluster.client.values import (
     Headers,
     Outgoing,
@@ -19,11 +20,12 @@ from minikafka.cluster.client.values import (
     partition_for_key,
 )
 from minikafka.cluster.fetched_records import (
+    FETCH_VERSION,
     ISOLATION_LEVELS,
     Isolation,
-    committed,
-    consumer_records,
+    fetch_request,
     read_isolation,
+    read_partition,
 )
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.partition_state import Record
@@ -31,10 +33,9 @@ from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchResponse, FetchTopic
+from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.produce import (
     ProducePartition,
     ProduceRequest,
@@ -44,20 +45,24 @@ from minikafka.core.wire.produce import (
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.cluster.client.remote_cluster import RemoteCluster
+
 __all__ = [
     "Client",
     "FetchResult",
     "ListOffsetsResult",
     "ProduceResult",
     "ProducerIdResult",
+    "RemoteClient",
     "produce_values",
 ]
 
 # Versions that identify topics by name; later ones use topic ids (KIP-516, KIP-951).
 _PRODUCE_VERSION = 11
-_FETCH_VERSION = 12
 _LIST_OFFSETS_VERSION = 7
 _INIT_PRODUCER_ID_VERSION = 4
+_EARLIEST, _LATEST = -2, -1
 _TIMEOUT_MS = 30_000
 _BATCH_BYTES = 16_384
 """`batch.size` of Kafka's producer."""
@@ -126,11 +131,6 @@ def _acks_number(acks: int | str) -> int:
     if text not in ("all", "-1", "0", "1"):
         raise ValueError(f"acks must be 'all', -1, 0 or 1, not {acks!r}")
     return -1 if text == "all" else int(text)
-
-
-def _check(code: int, message: str | None = None) -> None:
-    if code != ErrorCode.NONE:
-        raise KafkaError(code, message)
 
 
 @checks_arguments
@@ -246,7 +246,7 @@ class Client:
         if answer is None or acks == 0:
             return ProduceResult(-1, -1, -1)
         result = answer.topics[0].partitions[0]
-        _check(result.error_code, result.error_message)
+        check(result.error_code, result.error_message)
         return ProduceResult(
             result.base_offset, result.log_append_time_ms, result.log_start_offset
         )
@@ -277,31 +277,21 @@ class Client:
             KafkaError: for example OFFSET_OUT_OF_RANGE or UNKNOWN_TOPIC_OR_PARTITION.
         """
         isolation = read_isolation(isolation)
-        wanted = FetchPartition(index=partition, fetch_offset=offset, max_bytes=max_bytes)
-        request = FetchRequest(
-            max_wait_ms=max_wait_ms,
+        place = TopicPartition(topic, partition)
+        request = fetch_request(
+            {place: offset},
+            max_wait_ms,
+            isolation=isolation,
             min_bytes=min_bytes,
             max_bytes=max_bytes,
-            isolation_level=ISOLATION_LEVELS[isolation],
-            topics=[FetchTopic(topic, None, [wanted])],
+            partition_bytes_max=max_bytes,
         )
-        place = TopicPartition(topic, partition)
         leader = await self._leader(topic, partition)
-        answer: FetchResponse = await self.call(leader, ApiKey.FETCH, _FETCH_VERSION, request)
-        _check(answer.error_code)
+        answer: FetchResponse = await self.call(leader, ApiKey.FETCH, FETCH_VERSION, request)
+        check(answer.error_code)
         result = answer.topics[0].partitions[0]
-        _check(result.error_code, self._out_of_range(result.error_code, place, offset))
-        found: list[Record] = []
-        next_offset = offset
-        batches = []
-        for batch in result.batches:
-            assert isinstance(batch, Batch), "a local fetch returns the log's own batches"
-            batches.append(batch)
-            next_offset = max(next_offset, batch.last_offset + 1)
-        if isolation == "read_committed":
-            batches = committed(batches, result.aborted_transactions or ())
-        for batch in batches:
-            found += consumer_records(place, batch, offset)
+        check(result.error_code, self._out_of_range(result.error_code, place, offset))
+        found, next_offset = read_partition(place, result, offset, isolation)
         return FetchResult(
             found,
             result.high_watermark,
@@ -385,7 +375,7 @@ class Client:
         leader = await self._leader(topic, partition)
         answer = await self._call(leader, ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
         result = answer.topics[0].partitions[0]
-        _check(result.error_code)
+        check(result.error_code)
         return ListOffsetsResult(result.offset, int(result.timestamp), result.leader_epoch)
 
     async def init_producer_id(self) -> ProducerIdResult:
@@ -405,7 +395,7 @@ class Client:
         answer = await self._call(
             broker, ApiKey.INIT_PRODUCER_ID, _INIT_PRODUCER_ID_VERSION, shape
         )
-        _check(answer.error_code)
+        check(answer.error_code)
         return ProducerIdResult(answer.producer_id, answer.producer_epoch)
 
     def _out_of_range(self, code: int, place: TopicPartition, offset: int) -> str | None:
@@ -438,6 +428,44 @@ class Client:
 
     async def _partition_count(self, topic: str) -> int:
         return len(self._view.partitions(topic))
+
+
+class RemoteClient(Client):
+    """A `Client` of a cluster outside of this process."""
+
+    def __init__(self, cluster: RemoteCluster, clock: Clock) -> None:
+        super().__init__(ClusterView({}), clock)
+        self._cluster = cluster
+
+    async def _send(self, broker_id: int, key: ApiKey, version: int, request: Any) -> Any:
+        return await self._cluster.request(broker_id, key, request, version=version)
+
+    async def read(self, topic: str, partition: int, isolation: Isolation) -> list[Record]:
+        """Return all committed records of a partition."""
+        first = await self.list_offsets(topic, partition, _EARLIEST)
+        end = await self.list_offsets(topic, partition, _LATEST, isolation=isolation)
+        found: list[Record] = []
+        position = first.offset
+        while position < end.offset:
+            fetched = await self.fetch(topic, partition, position, isolation=isolation)
+            found += [record for record in fetched.records if record.offset < end.offset]
+            position = fetched.next_offset
+        return found
+
+    def _any_broker(self) -> int:
+        return min(self._cluster.brokers, default=-1)
+
+    async def _partition_count(self, topic: str) -> int:
+        return len((await self._cluster.topic(topic)).partitions)
+
+    async def _leader(self, topic: str, partition: int) -> int:
+        partitions = (await self._cluster.topic(topic)).partitions
+        if partition not in range(len(partitions)):
+            raise KafkaError(
+                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                f"there is no partition {topic}-{partition}",
+            )
+        return partitions[partition].leader
 
 
 async def produce_values(

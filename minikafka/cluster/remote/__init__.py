@@ -1,1 +1,1 @@
-"""A client of any Kafka cluster over TCP."""
+"""The methods of `Cluster` on a Kafka cluster that runs elsewhere."""

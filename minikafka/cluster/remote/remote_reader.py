@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Coroutine, Iterable, Iterator, Sequence
 from typing import Any, Protocol, TypeVar
 
+from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.remote_cluster import RemoteCluster, RemoteTopic
+from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
-from minikafka.cluster.remote.remote_client import RemoteClient
-from minikafka.cluster.remote.remote_cluster import RemoteCluster, RemoteTopic, check
 from minikafka.cluster.waits.group_view import Group, groups_at, read_group
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
@@ -45,11 +46,7 @@ class RemoteReader:
         Args:
             highest: the newest version to use; None for any.
         """
-
-        async def asked() -> Any:
-            return await (await self._cluster.connection(broker_id)).ask(key, shape, highest)
-
-        return self._run(asked())
+        return self._run(self._cluster.request(broker_id, key, shape, highest))
 
     def group_coordinator(self, group_id: str) -> int:
         """Return the broker that coordinates a group.

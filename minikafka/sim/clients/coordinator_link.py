@@ -1,6 +1,6 @@
-"""Backoff and connections to group and transaction coordinators, for a trial's own clients.
+"""Connections to group and transaction coordinators, for a trial's own clients.
 
-Counterpart: CoordinatorRequestManager, ExponentialBackoff of the Java client.
+Counterpart: CoordinatorRequestManager of the Java client.
 """
 
 from __future__ import annotations
@@ -9,38 +9,20 @@ import asyncio
 from random import Random
 from typing import Any
 
-from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
-from minikafka.cluster.remote.remote_cluster import check, parse_bootstrap_servers
+from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.errors import ConnectionLost, check
+from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
-__all__ = ["LOOK_ELSEWHERE", "TIMEOUT_S", "Backoff", "CoordinatorLink"]
+__all__ = ["LOOK_ELSEWHERE", "TIMEOUT_S", "CoordinatorLink"]
 
 TIMEOUT_S = 3.0
 """Seconds to wait for a response."""
 LOOK_ELSEWHERE = (ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE)
 """The errors after which a client must find the coordinator again."""
 _GROUP_KEY, _TRANSACTION_KEY = 0, 1
-_LEAST_S, _MOST_S = 0.1, 1.0
-
-
-class Backoff:
-    """Exponential backoff with jitter."""
-
-    def __init__(self, draws: Random) -> None:
-        self._draws = draws
-        self._failures = 0
-
-    def over(self) -> None:
-        """Reset to the shortest wait."""
-        self._failures = 0
-
-    async def wait(self) -> None:
-        """Wait, longer each time. Cancellation: safe."""
-        wait_s = min(_MOST_S, _LEAST_S * 2**self._failures)
-        self._failures += 1
-        await asyncio.sleep(wait_s * self._draws.uniform(0.8, 1.2))
 
 
 class CoordinatorLink:

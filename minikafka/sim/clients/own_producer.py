@@ -11,12 +11,9 @@ from collections.abc import Callable, Sequence
 from random import Random
 from typing import Any, NamedTuple
 
-from minikafka.cluster.client_connection import ConnectionLost
-from minikafka.cluster.remote.remote_cluster import (
-    RemoteCluster,
-    check,
-    parse_bootstrap_servers,
-)
+from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
+from minikafka.cluster.client.leaders import TopicLeaders
+from minikafka.cluster.client.remote_cluster import RemoteCluster, parse_bootstrap_servers
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_TIMESTAMP, TopicPartition
 from minikafka.core.records.batch_builder import build_batch
@@ -25,13 +22,7 @@ from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.clients.coordinator_link import (
-    LOOK_ELSEWHERE,
-    TIMEOUT_S,
-    Backoff,
-    CoordinatorLink,
-)
-from minikafka.sim.clients.topic_leaders import TopicLeaders
+from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, TIMEOUT_S, CoordinatorLink
 
 __all__ = ["OwnProducer", "Sent", "committed_offsets"]
 
@@ -198,13 +189,8 @@ class OwnProducer:
             [ProduceTopic(sent.place.topic, None, [part])],
         )
         leader = self._leaders.leader(sent.place)
-        connection = await self._cluster.connection(leader)
-        version = connection.version(ApiKey.PRODUCE, self._highest(ApiKey.PRODUCE) or 12)
-        try:
-            answer = await connection.request(ApiKey.PRODUCE, version, request)
-        except ConnectionLost:
-            await self._cluster.forget(leader)
-            raise
+        highest = self._highest(ApiKey.PRODUCE) or 12
+        answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, highest)
         check(answer.topics[0].partitions[0].error_code)
 
     async def commit_offset(

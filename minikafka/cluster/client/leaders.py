@@ -1,16 +1,18 @@
-"""The leaders of partitions according to the last Metadata response to a trial's own client."""
+"""The leaders of partitions according to the last Metadata response to a client."""
 
 from __future__ import annotations
 
 import uuid
 from collections.abc import Iterable
-from random import Random
+from typing import TYPE_CHECKING
 
-from minikafka.cluster.client_connection import ConnectionLost
-from minikafka.cluster.remote.remote_cluster import RemoteCluster, RemoteTopic, check
+from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
+from minikafka.cluster.client.remote_cluster import RemoteCluster, RemoteTopic
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.sim.clients.coordinator_link import Backoff
+
+if TYPE_CHECKING:
+    from random import Random
 
 __all__ = ["TopicLeaders"]
 
@@ -33,13 +35,17 @@ class TopicLeaders:
         """Drop the stored leaders, so that the client requests metadata again."""
         self._topics = {}
 
-    async def refresh(self) -> None:
-        """Request metadata; raises ConnectionLost, or KafkaError if a topic does not exist."""
-        found = await self._cluster.topics(self._names)
+    async def refresh(self, *, create: bool = False) -> None:
+        """Request metadata; raises ConnectionLost, or KafkaError if a topic does not exist.
+
+        Args:
+            create: let the broker create missing topics, if its config allows it.
+        """
+        found = await self._cluster.topics(self._names, create=create)
         for topic in found.values():
-            check(topic.error)
-            assert topic.topic_id is not None
-            self._ids[topic.name] = uuid.UUID(topic.topic_id)
+            check(topic.error, f"topic {topic.name!r}")
+            if topic.topic_id is not None:  # Kafka has them since 2.8
+                self._ids[topic.name] = uuid.UUID(topic.topic_id)
         self._topics = found
 
     async def learn(self, draws: Random) -> None:
@@ -69,4 +75,11 @@ class TopicLeaders:
         for partition in () if topic is None else topic.partitions:
             if partition.number == place.partition and partition.leader >= 0:
                 return partition.leader
-        raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE)
+        raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{place} has no leader")
+
+    def by_leader(self, places: Iterable[TopicPartition]) -> dict[int, list[TopicPartition]]:
+        """Return the partitions of each leader; raises KafkaError LEADER_NOT_AVAILABLE."""
+        led: dict[int, list[TopicPartition]] = {}
+        for place in places:
+            led.setdefault(self.leader(place), []).append(place)
+        return led

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.cluster.remote.remote_cluster import parse_bootstrap_servers
+from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
 
 
 @pytest.mark.parametrize(

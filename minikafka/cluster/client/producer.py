@@ -9,23 +9,24 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from functools import partial
 
+from minikafka.cluster.client.errors import ConnectionLost, check, retried
+from minikafka.cluster.client.leaders import TopicLeaders
+from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.cluster.client.values import Outgoing, partition_for_key
-from minikafka.cluster.client_connection import ConnectionLost
-from minikafka.cluster.remote.remote_cluster import RemoteCluster, RemoteTopic, check
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
 from minikafka.core.wire.versions import ApiKey
 
-__all__ = ["Outgoing", "RemoteProducer"]
+__all__ = ["RemoteProducer"]
 
 # Later versions name topics by id (KIP-516); zstd needs 7, headers 3.
 _VERSION_MAX = 12
-_RETRIES = 30
-_BACKOFF_S = 0.1
 _TIMEOUT_MS = 30_000
 
 
@@ -52,7 +53,7 @@ class RemoteProducer:
         self._acks = acks
         self._codec = codec
         self._next_keyless = 0
-        self._known: RemoteTopic | None = None
+        self._leaders = TopicLeaders(cluster, [topic])
 
     async def send(self, records: Sequence[Outgoing], timestamp_ms: int) -> None:
         """Write records, in their order within each partition.
@@ -61,75 +62,53 @@ class RemoteProducer:
             KafkaError: the last error, for example MESSAGE_TOO_LARGE or NOT_ENOUGH_REPLICAS.
             ConnectionLost: the leader cannot be reached.
         """
-        topic = await self._find_topic()
+        await retried(self._find_leaders)
+        count = self._leaders.partition_count(self._topic)
         chosen: dict[int, list[DecodedRecord]] = {}
-        keyless = self._keyless_partition(topic)
+        keyless = self._keyless_partition(count)
         for each in records:
             number = keyless
             if self._partition is None and each.key is not None:
-                number = partition_for_key(each.key, len(topic.partitions))
+                number = partition_for_key(each.key, count)
             batch = chosen.setdefault(number, [])
             batch.append(
                 DecodedRecord(len(batch), timestamp_ms, each.key, each.value, each.headers)
             )
-        sends = [self._send_batch(number, batch) for number, batch in sorted(chosen.items())]
+        sends = [
+            retried(partial(self._send_batch, number, batch))
+            for number, batch in sorted(chosen.items())
+        ]
         outcomes = await asyncio.gather(*sends, return_exceptions=True)
         for outcome in outcomes:
             if outcome is not None:
                 raise outcome
 
-    def _keyless_partition(self, topic: RemoteTopic) -> int:
+    def _keyless_partition(self, count: int) -> int:
         if self._partition is not None:
-            if self._partition >= len(topic.partitions):
+            if self._partition >= count:
                 raise KafkaError(
                     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                    f"topic {self._topic!r} has {len(topic.partitions)} partitions",
+                    f"topic {self._topic!r} has {count} partitions",
                 )
             return self._partition
         self._next_keyless += 1
-        return (self._next_keyless - 1) % len(topic.partitions)
+        return (self._next_keyless - 1) % count
 
-    async def _find_topic(self) -> RemoteTopic:
-        """Return the topic; wait while it is being created."""
-        for attempt in range(_RETRIES + 1):
-            if self._known is not None:
-                break
-            try:
-                self._known = await self._cluster.topic(self._topic, create=True)
-            except KafkaError as error:
-                if not error.retriable or attempt == _RETRIES:
-                    raise
-                await asyncio.sleep(_BACKOFF_S)
-        assert self._known is not None
-        return self._known
+    async def _find_leaders(self) -> None:
+        if not self._leaders.known:
+            await self._leaders.refresh(create=True)
 
     async def _send_batch(self, number: int, records: list[DecodedRecord]) -> None:
-        for attempt in range(_RETRIES + 1):
-            topic = await self._find_topic()
-            leader = topic.partitions[number].leader
-            try:
-                await self._send_once(leader, number, records)
-            except (KafkaError, ConnectionLost) as error:
-                passing = isinstance(error, ConnectionLost) or error.retriable
-                if not passing or attempt == _RETRIES:
-                    raise
-                if isinstance(error, ConnectionLost):
-                    await self._cluster.forget(leader)
-                self._known = None
-                await asyncio.sleep(_BACKOFF_S)
-            else:
-                return
-
-    async def _send_once(self, leader: int, number: int, records: list[DecodedRecord]) -> None:
-        connection = await self._cluster.connection(leader)
-        version = connection.version(ApiKey.PRODUCE, _VERSION_MAX)
-        batch = build_batch(records, codec=self._codec)
-        part = ProducePartition(number, batch.view)
+        await self._find_leaders()
+        part = ProducePartition(number, build_batch(records, codec=self._codec).view)
         topic = ProduceTopic(self._topic, None, [part])
         request = ProduceRequest(None, self._acks, _TIMEOUT_MS, [topic])
-        if self._acks == 0:
-            await connection.send_only(ApiKey.PRODUCE, version, request)
-            return
-        answer = await connection.request(ApiKey.PRODUCE, version, request)
-        result = answer.topics[0].partitions[0]
-        check(result.error_code, result.error_message)
+        try:
+            leader = self._leaders.leader(TopicPartition(self._topic, number))
+            answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, _VERSION_MAX)
+            if answer is not None:
+                result = answer.topics[0].partitions[0]
+                check(result.error_code, result.error_message)
+        except (KafkaError, ConnectionLost):
+            self._leaders.forget()
+            raise

@@ -8,7 +8,8 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
+from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.errors import ConnectionLost
 
 
 @asynccontextmanager

@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.serialization import (
     pkcs12,
 )
 
-from minikafka.cluster.remote.client_security import ClientSecurity
+from minikafka.cluster.client.client_security import ClientSecurity
 from minikafka.core.base.config import ConfigError
 from tests.support.tls_files import TlsFiles
 

@@ -1,4 +1,4 @@
-"""RemoteCluster: a client of any Kafka cluster over TCP, for the command line.
+"""RemoteCluster: the connections to the brokers of any Kafka cluster.
 
 It finds brokers and leaders with Metadata requests, has one connection for each broker, and sends
 each request to the right one. It does not retry: call `topics` again after an error. Counterpart:
@@ -11,15 +11,19 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
-from minikafka.cluster.connection_lost import ConnectionClosed
+from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.errors import ConnectionClosed, ConnectionLost, check
+from minikafka.cluster.fetched_records import FETCH_VERSION, whole_batches
 from minikafka.core.base.addresses import check_host
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse
+from minikafka.core.wire.message_fields import changed
+from minikafka.core.wire.shapes import Shape, build_request, optional
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
-    from minikafka.cluster.remote.client_security import ClientSecurity
+    from minikafka.cluster.client.client_security import ClientSecurity
 
 __all__ = [
     "RemoteBroker",
@@ -27,7 +31,6 @@ __all__ = [
     "RemotePartition",
     "RemoteTopic",
     "TopicConfig",
-    "check",
     "parse_bootstrap_servers",
 ]
 
@@ -82,12 +85,6 @@ class TopicConfig:
     name: str
     value: str | None
     given: bool
-
-
-def check(code: int, message: str | None = None) -> None:
-    """Raise `KafkaError` if a response has an error code."""
-    if code != ErrorCode.NONE:
-        raise KafkaError(code, message)
 
 
 def parse_bootstrap_servers(text: str) -> list[tuple[str, int]]:
@@ -214,7 +211,7 @@ class RemoteCluster:
             "configs": [{"name": key, "value": value} for key, value in config.items()],
         }
         shape: Shape = {"topics": [topic], "timeout": _TIMEOUT_MS, "validate_only": False}
-        answer = await (await self._controller()).ask(ApiKey.CREATE_TOPICS, shape)
+        answer = await self.request(self._controller(), ApiKey.CREATE_TOPICS, shape)
         for result in answer.topics:
             check(result.error_code, optional(result, "error_message", None))
 
@@ -229,7 +226,7 @@ class RemoteCluster:
             "topic_names": [name],
             "timeout": _TIMEOUT_MS,
         }
-        answer = await (await self._controller()).ask(ApiKey.DELETE_TOPICS, shape)
+        answer = await self.request(self._controller(), ApiKey.DELETE_TOPICS, shape)
         for result in answer.responses:
             check(result.error_code, optional(result, "error_message", None))
 
@@ -262,20 +259,59 @@ class RemoteCluster:
             "isolation_level": isolation,
             "topics": [{"name": topic, "partitions": wanted}],
         }
-        answer = await (await self.connection(leader)).ask(ApiKey.LIST_OFFSETS, shape)
+        answer = await self.request(leader, ApiKey.LIST_OFFSETS, shape)
         offsets = {}
         for result in answer.topics[0].partitions:
             check(result.error_code)
             offsets[int(result.partition_index)] = int(result.offset)
         return offsets
 
-    async def connection(self, broker_id: int) -> ClientConnection:
-        """Return the connection to a broker; the first call opens it.
+    async def fetch(
+        self, leader: int, request: FetchRequest
+    ) -> dict[TopicPartition, FetchPartitionResponse]:
+        """Send a request of `fetch_request`; return the results, for `read_partition`."""
+        answer: FetchResponse = await self.request(leader, ApiKey.FETCH, request, FETCH_VERSION)
+        check(answer.error_code)
+        return {
+            TopicPartition(topic.name or "", each.index): each
+            for topic in answer.topics
+            for each in topic.partitions
+        }
+
+    async def request(
+        self,
+        broker_id: int,
+        key: ApiKey,
+        request: object,
+        highest: int | None = None,
+        *,
+        version: int | None = None,
+    ) -> Any:
+        """Send a request to a broker, and return the response; None for Produce with acks=0.
+
+        Args:
+            request: a shape, or the request itself.
+            highest: the newest version to use; None for any.
+            version: the only version to use.
 
         Raises:
             KafkaError: LEADER_NOT_AVAILABLE if the broker is unknown, such as -1.
-            ConnectionLost: the broker does not answer.
+            ConnectionLost: the broker does not answer. The next request connects again.
         """
+        try:
+            connection = await self._connection(broker_id)
+            version = connection.version(key, highest) if version is None else version
+            if isinstance(request, Mapping):
+                request = build_request(key, version, request)
+            answer = await connection.request(key, version, request)
+        except ConnectionLost:
+            if broker_id in self._connections:
+                await self._connections.pop(broker_id).close()
+            raise
+        return _with_batches(answer) if key is ApiKey.FETCH else answer
+
+    async def _connection(self, broker_id: int) -> ClientConnection:
+        """Return the connection to a broker; the first call opens it."""
         known = self._connections.get(broker_id)
         if known is not None:
             return known
@@ -290,26 +326,21 @@ class RemoteCluster:
         self._connections[broker_id] = made
         return made
 
-    async def forget(self, broker_id: int) -> None:
-        """Close the connection to a broker; the next use opens a new one."""
-        connection = self._connections.pop(broker_id, None)
-        if connection is not None:
-            await connection.close()
-
-    async def _controller(self) -> ClientConnection:
-        if self.controller in self.brokers:
-            return await self.connection(self.controller)
-        return await self.connection(min(self.brokers, default=-1))
+    def _controller(self) -> int:
+        return (
+            self.controller
+            if self.controller in self.brokers
+            else min(self.brokers, default=-1)
+        )
 
     async def _ask_anyone(self, key: ApiKey, shape: Shape) -> Any:
         """Return the response of the first broker that answers."""
         failure: ConnectionLost | None = None
         for broker_id in [*self._connections, *sorted(self.brokers)]:
             try:
-                return await (await self.connection(broker_id)).ask(key, shape)
+                return await self.request(broker_id, key, shape)
             except ConnectionLost as error:
                 failure = error
-                await self.forget(broker_id)
         for host, port in self._bootstrap:
             try:
                 connection = await self._open(host, port, CLIENT_ID, self._timeout_s)
@@ -345,4 +376,21 @@ def _remote_topic(topic: Any) -> RemoteTopic:
         is_internal=bool(topic.is_internal),
         error=ErrorCode(topic.error_code),
         partitions=tuple(sorted(partitions, key=lambda each: each.number)),
+    )
+
+
+def _with_batches(answer: FetchResponse) -> FetchResponse:
+    """Return a response with the batches parsed, as a response in this process has them."""
+    return changed(
+        answer,
+        topics=[
+            changed(
+                topic,
+                partitions=[
+                    changed(each, batches=whole_batches(each.records))
+                    for each in topic.partitions
+                ],
+            )
+            for topic in answer.topics
+        ],
     )

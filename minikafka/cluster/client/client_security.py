@@ -15,14 +15,9 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from minikafka.cluster.client_connection import ClientConnection
+from minikafka.cluster.client.connection import ClientConnection, ClientLogin, password_login
 from minikafka.cluster.security.config_providers import with_provided
 from minikafka.cluster.security.java_options import java_configs, read_jaas_file
-from minikafka.cluster.security.secure_connection import (
-    ClientLogin,
-    open_secure_connection,
-    password_login,
-)
 from minikafka.cluster.timing.seed_and_clock import wall_ms
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import JAAS_FILE
@@ -86,8 +81,8 @@ class ClientSecurity:
     async def open(
         self, host: str, port: int, client_id: str, timeout_s: float
     ) -> ClientConnection:
-        """Connect to a broker; see `open_secure_connection`."""
-        return await open_secure_connection(
+        """Connect to a broker; see `ClientConnection.open`."""
+        return await ClientConnection.open(
             host, port, client_id, timeout_s, context=self._context, login=self._login
         )
 

@@ -1,0 +1,182 @@
+"""RemoteConsumer: reads a topic of any Kafka cluster, without a consumer group.
+
+It polls all leaders at the same time and follows leaders that move. With read_committed it drops
+the records of aborted transactions, as Kafka's clients do (KIP-98). Counterpart:
+the Java KafkaConsumer with assign().
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, Sequence
+from functools import partial
+from typing import NamedTuple
+
+from minikafka.cluster.client.errors import (
+    RETRIES,
+    RETRY_S,
+    ConnectionLost,
+    TlsRefused,
+    check,
+    is_temporary,
+    retried,
+)
+from minikafka.cluster.client.leaders import TopicLeaders
+from minikafka.cluster.client.remote_cluster import RemoteCluster
+from minikafka.cluster.fetched_records import (
+    ISOLATION_LEVELS,
+    Isolation,
+    fetch_request,
+    read_partition,
+)
+from minikafka.cluster.partition_state import Record
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.fetch import (
+    FetchPartitionResponse,
+)
+
+__all__ = ["RemoteConsumer"]
+
+_MAX_WAIT_MS = 500
+_FETCH_BYTES_MAX = 50 << 20
+_QUEUED_FETCHES_MAX = 16
+_EARLIEST, _LATEST = -2, -1
+_NO_TOPIC = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+
+
+class _Fetched(NamedTuple):
+    """The records of one partition from one fetch, and the position after them."""
+
+    partition: int
+    position: int
+    records: list[Record]
+
+
+class RemoteConsumer:
+    """Consumer of some or all partitions of one topic.
+
+    Args:
+        partitions: None reads all partitions.
+
+    Attributes:
+        positions: next offset after the records that `fetches` has yielded, by partition.
+    """
+
+    def __init__(
+        self,
+        cluster: RemoteCluster,
+        topic: str,
+        *,
+        partitions: Sequence[int] | None = None,
+        isolation: Isolation = "read_uncommitted",
+    ) -> None:
+        self.positions: dict[int, int] = {}
+        self._cluster = cluster
+        self._topic = topic
+        self._leaders = TopicLeaders(cluster, [topic])
+        self._wanted = partitions
+        self._isolation = isolation
+        self._ends: dict[int, int] = {}
+        # Positions that include the records in the queue.
+        self._fetched: dict[int, int] = {}
+
+    async def start(self, *, from_beginning: bool) -> None:
+        """Fetch the start positions: the earliest offsets, or the latest.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
+        """
+        await retried(partial(self._start, from_beginning), unless=_NO_TOPIC)
+        if not from_beginning:
+            self.positions = dict(self._ends)
+        self._fetched = dict(self.positions)
+
+    @property
+    def at_end(self) -> bool:
+        """True after all records have been read that existed at `start`."""
+        return all(self.positions[number] >= end for number, end in self._ends.items())
+
+    async def fetches(self) -> AsyncGenerator[list[Record], None]:
+        """Yield the records of each fetch, without end; an empty list if it had none.
+
+        Raises:
+            KafkaError: an error that a retry does not repair.
+            ConnectionLost: no broker answers after many retries.
+        """
+        queue: asyncio.Queue[_Fetched | Exception] = asyncio.Queue(_QUEUED_FETCHES_MAX)
+        failures = 0
+        while True:
+            led = await retried(self._led, unless=_NO_TOPIC)
+            followers = [
+                asyncio.create_task(self._follow(leader, places, queue))
+                for leader, places in led.items()
+            ]
+            try:
+                while not isinstance(item := await queue.get(), Exception):
+                    failures = 0
+                    self.positions[item.partition] = item.position
+                    yield item.records
+            finally:
+                for task in followers:
+                    task.cancel()
+                await asyncio.gather(*followers, return_exceptions=True)
+            failures += 1
+            if not is_temporary(item) or failures > RETRIES:
+                raise item
+            await asyncio.sleep(RETRY_S)
+
+    async def _start(self, from_beginning: bool) -> None:
+        for leader, places in (await self._led()).items():
+            self._ends |= await self._offsets(leader, places, _LATEST)
+            if from_beginning:
+                self.positions |= await self._offsets(leader, places, _EARLIEST)
+
+    async def _led(self) -> dict[int, list[TopicPartition]]:
+        """Request metadata, and return the partitions of each leader."""
+        await self._leaders.refresh()
+        known = range(self._leaders.partition_count(self._topic))
+        wanted = known if self._wanted is None else self._wanted
+        if any(number not in known for number in wanted):
+            message = f"topic {self._topic!r} has {len(known)} partitions"
+            raise KafkaError(ErrorCode.INVALID_PARTITIONS, message)
+        return self._leaders.by_leader(TopicPartition(self._topic, each) for each in wanted)
+
+    async def _offsets(
+        self, leader: int, places: list[TopicPartition], time: int
+    ) -> dict[int, int]:
+        numbers = [place.partition for place in places]
+        isolation = ISOLATION_LEVELS[self._isolation]
+        return await self._cluster.list_offsets(self._topic, leader, numbers, time, isolation)
+
+    async def _follow(
+        self,
+        leader: int,
+        places: list[TopicPartition],
+        queue: asyncio.Queue[_Fetched | Exception],
+    ) -> None:
+        """Fetch from one leader until an error, and put the error into the queue, too."""
+        try:
+            while True:
+                request = fetch_request(
+                    {place: self._fetched[place.partition] for place in places},
+                    _MAX_WAIT_MS,
+                    isolation=self._isolation,
+                    max_bytes=_FETCH_BYTES_MAX,
+                )
+                for place, result in (await self._cluster.fetch(leader, request)).items():
+                    found, position = await self._read(leader, place, result)
+                    await queue.put(_Fetched(place.partition, position, found))
+                    # After the put: a cancelled put must be fetched again.
+                    self._fetched[place.partition] = position
+        except (ConnectionLost, KafkaError, TlsRefused) as error:
+            await queue.put(error)
+
+    async def _read(
+        self, leader: int, place: TopicPartition, result: FetchPartitionResponse
+    ) -> tuple[list[Record], int]:
+        """Return the records of one partition's response, and the position after them."""
+        if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
+            return [], (await self._offsets(leader, [place], _EARLIEST))[place.partition]
+        check(result.error_code)
+        return read_partition(place, result, self._fetched[place.partition], self._isolation)

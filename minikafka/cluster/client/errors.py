@@ -1,0 +1,91 @@
+"""The errors of this project's own clients, and the waits between their attempts."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING, TypeVar
+
+from minikafka.core.base.errors import ErrorCode, KafkaError
+
+if TYPE_CHECKING:
+    from random import Random
+
+__all__ = [
+    "RETRIES",
+    "RETRY_S",
+    "Backoff",
+    "ConnectionClosed",
+    "ConnectionLost",
+    "TlsRefused",
+    "check",
+    "is_temporary",
+    "retried",
+]
+
+T = TypeVar("T")
+
+RETRIES = 30
+RETRY_S = 0.1
+_RETRY_S_MAX = 1.0
+
+
+class ConnectionLost(ConnectionError):
+    """The connection failed; the broker may have processed the request."""
+
+
+class ConnectionClosed(ConnectionLost):
+    """The broker closed the connection."""
+
+
+class TlsRefused(ConnectionError):
+    """Client and broker cannot agree on TLS, for example on a certificate. No retry helps."""
+
+
+def check(code: int, message: str | None = None) -> None:
+    """Raise `KafkaError` if a response has an error code."""
+    if code != ErrorCode.NONE:
+        raise KafkaError(code, message)
+
+
+def is_temporary(error: Exception) -> bool:
+    """Return True if the same request may succeed later."""
+    return (
+        error.retriable if isinstance(error, KafkaError) else isinstance(error, ConnectionLost)
+    )
+
+
+async def retried(step: Callable[[], Awaitable[T]], *, unless: ErrorCode | None = None) -> T:
+    """Return the result of a step; repeat it after a temporary error, up to `RETRIES` times.
+
+    Args:
+        unless: a retriable error that is raised at once.
+    """
+    for _ in range(RETRIES):
+        try:
+            return await step()
+        except (KafkaError, ConnectionLost) as error:
+            if not is_temporary(error) or (
+                isinstance(error, KafkaError) and error.code == unless
+            ):
+                raise
+        await asyncio.sleep(RETRY_S)
+    return await step()
+
+
+class Backoff:
+    """Exponential backoff with jitter. Counterpart: ExponentialBackoff of the Java client."""
+
+    def __init__(self, draws: Random) -> None:
+        self._draws = draws
+        self._failures = 0
+
+    def over(self) -> None:
+        """Reset to the shortest wait."""
+        self._failures = 0
+
+    async def wait(self) -> None:
+        """Wait, longer each time. Cancellation: safe."""
+        wait_s = min(_RETRY_S_MAX, RETRY_S * 2**self._failures)
+        self._failures += 1
+        await asyncio.sleep(wait_s * self._draws.uniform(0.8, 1.2))
