@@ -28,7 +28,7 @@ from rich.table import Table
 
 from benchmarks.report import write_json
 from benchmarks.systems import ALL, BenchmarkError, Running, run_client
-from minikafka.cluster.client_connection import ClientConnection
+from minikafka.cluster.client.connection import ClientConnection
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
 

@@ -158,7 +158,7 @@ def _count(text: str) -> int:
 
 def _client_settings(text: str) -> dict[str, str]:
     """Read, validate and return the client settings in a properties file."""
-    from minikafka.cluster.remote.client_security import ClientSecurity
+    from minikafka.cluster.client.client_security import ClientSecurity
     from minikafka.core.base.properties import parse_properties
 
     try:

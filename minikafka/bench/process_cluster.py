@@ -20,9 +20,10 @@ from typing import Any
 
 from minikafka.bench.local_cluster import TOPIC, ClusterState, elect_shape
 from minikafka.bench.settings import Setting, cluster_config
-from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
-from minikafka.cluster.remote.remote_cluster import RemoteCluster
-from minikafka.cluster.remote.remote_consumer import RemoteConsumer
+from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.consumer import RemoteConsumer
+from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER
 from minikafka.core.wire.shapes import Shape

@@ -24,11 +24,12 @@ from minikafka.cli.output import (
 )
 from minikafka.cli.parsing import one_of, parse_pairs
 from minikafka.cli.running import run_until_signal
+from minikafka.cluster.client.consumer import RemoteConsumer
+from minikafka.cluster.client.producer import RemoteProducer
+from minikafka.cluster.client.remote_cluster import RemoteCluster, RemoteTopic, TopicConfig
+from minikafka.cluster.client.values import Outgoing
 from minikafka.cluster.fetched_records import ISOLATION_LEVELS, Isolation
 from minikafka.cluster.partition_state import Record
-from minikafka.cluster.remote.remote_cluster import RemoteCluster, RemoteTopic, TopicConfig
-from minikafka.cluster.remote.remote_consumer import RemoteConsumer
-from minikafka.cluster.remote.remote_producer import Outgoing, RemoteProducer
 from minikafka.core.records.compressors import Codec
 from minikafka.http.media import bytes_in_json
 
@@ -83,7 +84,7 @@ class Target(Struct, frozen=True):
             # Imported here because these modules take longer to load than many commands take to
             # run.
             from minikafka.cli.broker_settings import read_properties
-            from minikafka.cluster.remote.client_security import ClientSecurity
+            from minikafka.cluster.client.client_security import ClientSecurity
             from minikafka.core.security.extra import MissingExtra
 
             settings = read_properties(self.command_config, "--command-config")

@@ -12,8 +12,7 @@ import pytest
 from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cli.broker_settings import security_lines
-from minikafka.cluster.security import secure_connection
-from minikafka.cluster.security.secure_connection import ClientLogin, open_secure_connection
+from minikafka.cluster.client.connection import ClientConnection, ClientLogin
 from minikafka.core.security.sasl.client_tokens import ClientTokens, plain_tokens
 from minikafka.core.wire.versions import ApiKey
 from tests.support.tls_files import TlsFiles
@@ -200,7 +199,7 @@ async def test_client_logs_in_again_before_its_session_ends(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """KIP-368: over the same connection. Brokers allow it once per second."""
-    monkeypatch.setattr(secure_connection, "_RENEWED_AFTER", 0)
+    monkeypatch.setattr("minikafka.cluster.client.connection._RENEWED_AFTER", 0)
     logins = []
 
     def tokens() -> ClientTokens:
@@ -209,7 +208,7 @@ async def test_client_logs_in_again_before_its_session_ends(
 
     host, port = cluster.addresses("SASL_PLAINTEXT").split(",")[0].split(":")
     login = ClientLogin("PLAIN", tokens)
-    connection = await open_secure_connection(
+    connection = await ClientConnection.open(
         host, int(port), "test", 30.0, context=None, login=login
     )
     try:

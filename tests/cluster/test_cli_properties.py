@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.cluster.client_connection import ClientConnection
+from minikafka.cluster.client.connection import ClientConnection
 from minikafka.core.wire.versions import ApiKey
 from tests.support.processes import free_ports
 

@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
+from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.wire.versions import ApiKey
 
 

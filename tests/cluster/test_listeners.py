@@ -7,7 +7,7 @@ import socket
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.cluster.client_connection import ClientConnection
+from minikafka.cluster.client.connection import ClientConnection
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 from tests.support.processes import free_ports

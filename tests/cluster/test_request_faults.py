@@ -10,7 +10,8 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, Cluster, ErrorCode, FaultRule, KafkaError
-from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
+from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
 from minikafka.core.wire.shapes import Shape, to_ms
@@ -98,7 +99,7 @@ async def test_rejected_batch_without_acks_closes_the_connection() -> None:
     """A request with acks=0 has no response that could have an error."""
     async with one_broker() as (cluster, client):
         cluster.fail_next("Produce", WRONG, partition=1)
-        await client.send_only(ApiKey.PRODUCE, 11, producing(0, 1, acks=0))
+        await client.request(ApiKey.PRODUCE, 11, producing(0, 1, acks=0))
         with pytest.raises(ConnectionLost):
             await client.ask(ApiKey.LIST_GROUPS, {})
         assert written(cluster) == [0]

@@ -10,7 +10,7 @@ from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from minikafka import sim
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
-from minikafka.cluster.client_connection import ClientConnection
+from minikafka.cluster.client.connection import ClientConnection
 from minikafka.core.metadata.image import GROUP_RESOURCE
 from minikafka.core.wire.versions import ApiKey
 from tests.support.share_member import ShareLedger, share_member

@@ -7,7 +7,8 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from minikafka.cluster.client_connection import ClientConnection, ConnectionLost
+from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import short_id
 from minikafka.core.wire.versions import ApiKey

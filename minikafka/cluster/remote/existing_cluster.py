@@ -13,13 +13,12 @@ from contextlib import contextmanager
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
-from minikafka.cluster.client.single_requests import produce_values
+from minikafka.cluster.client.remote_cluster import RemoteCluster
+from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
 from minikafka.cluster.fetched_records import Isolation
 from minikafka.cluster.loop_thread import LoopThread
 from minikafka.cluster.partition_state import MaybeNone, PartitionState, Record
-from minikafka.cluster.remote.remote_client import RemoteClient
-from minikafka.cluster.remote.remote_cluster import RemoteCluster
 from minikafka.cluster.remote.remote_reader import RemoteReader
 from minikafka.cluster.security.client_settings import (
     ClientAccess,
@@ -47,7 +46,7 @@ from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
-    from minikafka.cluster.remote.client_security import ClientSecurity
+    from minikafka.cluster.client.client_security import ClientSecurity
 
 __all__ = ["ExistingCluster"]
 
@@ -80,7 +79,7 @@ class ExistingCluster:
         self._refuse = refuse
         self._security: ClientSecurity | None = None
         if settings is not None:
-            from minikafka.cluster.remote.client_security import ClientSecurity
+            from minikafka.cluster.client.client_security import ClientSecurity
 
             self._security = ClientSecurity(settings)
         self._thread = LoopThread(self._connect, self._disconnect)

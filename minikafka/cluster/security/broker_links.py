@@ -8,15 +8,9 @@ from __future__ import annotations
 import asyncio
 import logging
 
-from minikafka.cluster.client_connection import ClientConnection
-from minikafka.cluster.connection_lost import ConnectionLost, TlsRefused
+from minikafka.cluster.client.connection import ClientConnection, ClientLogin, password_login
+from minikafka.cluster.client.errors import ConnectionLost, TlsRefused
 from minikafka.cluster.security.cluster_security import ClusterSecurity
-from minikafka.cluster.security.secure_connection import (
-    ClientLogin,
-    SecureConnection,
-    open_secure_connection,
-    password_login,
-)
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.security.sasl.login_modules import module_name
@@ -51,9 +45,9 @@ class LinkOpener:
     async def open(
         self, host: str, port: int, client_id: str, timeout_s: float
     ) -> ClientConnection:
-        """Connect and log in; see `open_secure_connection`. Log each kind of refusal once."""
+        """Connect and log in; see `ClientConnection.open`. Log each kind of refusal once."""
         try:
-            return await open_secure_connection(
+            return await ClientConnection.open(
                 host, port, client_id, timeout_s, context=self._context, login=self._login
             )
         except (KafkaError, TlsRefused) as error:
@@ -65,9 +59,7 @@ class LinkOpener:
 
     async def stream(self, host: str, port: int) -> asyncio.StreamWriter:
         """Return a connection that has logged in; see `net.tcp_channel.Opener`."""
-        connection = await self.open(host, port, "broker", _TIMEOUT_S)
-        assert isinstance(connection, SecureConnection)
-        return connection.stream
+        return (await self.open(host, port, "broker", _TIMEOUT_S)).stream
 
 
 def _login(security: ClusterSecurity) -> ClientLogin:

@@ -10,7 +10,7 @@ import asyncio
 from collections.abc import Callable
 from typing import TypeAlias
 
-from minikafka.cluster.connection_lost import ConnectionLost
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.clock import TimeSource
 from minikafka.core.base.errors import ErrorCode, KafkaError
 

@@ -11,7 +11,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition

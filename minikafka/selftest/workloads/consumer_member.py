@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol
 
-from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.cluster.client.errors import Backoff, ConnectionLost
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition, short_id
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
@@ -23,7 +23,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.workloads.consumer_reading import ConsumerReading
 from minikafka.selftest.workloads.heartbeats import Heartbeats, over
 from minikafka.selftest.workloads.member_views import MemberViews
-from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, Backoff, CoordinatorLink
+from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, CoordinatorLink
 
 if TYPE_CHECKING:
     from minikafka.selftest.profiles import GroupPlan

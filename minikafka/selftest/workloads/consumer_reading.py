@@ -5,32 +5,18 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from random import Random
 
-from minikafka.cluster.client_connection import ConnectionLost
-from minikafka.cluster.fetched_records import consumer_records, whole_batches
+from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.leaders import TopicLeaders
+from minikafka.cluster.client.remote_cluster import RemoteCluster, parse_bootstrap_servers
+from minikafka.cluster.fetched_records import fetch_request, read_partition
 from minikafka.cluster.partition_state import Record
-from minikafka.cluster.remote.remote_cluster import (
-    RemoteCluster,
-    check,
-    parse_bootstrap_servers,
-)
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.wire.fetch import (
-    FetchPartition,
-    FetchPartitionResponse,
-    FetchRequest,
-    FetchResponse,
-    FetchTopic,
-)
-from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.coordinator_link import TIMEOUT_S
-from minikafka.sim.clients.topic_leaders import TopicLeaders
 
 __all__ = ["ConsumerReading"]
 
 WAIT_MS = 700
-BYTES_MAX = 1 << 20
-_VERSION_MAX = 12
 _EARLIEST = -2
 _IDLE_FETCHES = 4
 """The number of fetches without a record after which a member commits its positions again."""
@@ -106,57 +92,26 @@ class ConsumerReading:
             ConnectionLost: the leader does not answer.
             KafkaError: the broker is no longer leader, or there is no leader.
         """
-        leaders: dict[int, list[TopicPartition]] = {}
-        for place in self._positions:
-            if place not in self._paused:
-                leaders.setdefault(self.leaders.leader(place), []).append(place)
+        leaders = self.leaders.by_leader(
+            each for each in self._positions if each not in self._paused
+        )
         if not leaders:
             return {}
         self._next += 1
         leader = sorted(leaders)[self._next % len(leaders)]
         found: dict[TopicPartition, list[Record]] = {}
-        for topic, result in await self._ask(leader, leaders[leader], shared=len(leaders) > 1):
-            place = TopicPartition(topic, result.index)
+        positions = self.positions(leaders[leader])
+        request = fetch_request(positions, WAIT_MS if len(leaders) > 1 else 2 * WAIT_MS)
+        for place, result in (await self._cluster.fetch(leader, request)).items():
             if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
                 await self._reset_to_earliest(leader, place, reset)
                 continue
             check(result.error_code)
-            position = self._positions.get(place, 0)
-            found[place] = [
-                record
-                for batch in whole_batches(result.records)
-                for record in consumer_records(place, batch, position)
-            ]
+            found[place], _ = read_partition(place, result, self._positions.get(place, 0))
         self._idle = 0 if any(found.values()) else self._idle + 1
         if self._idle and self._idle % _IDLE_FETCHES == 0:
             self.has_to_commit = True
         return found
-
-    async def _ask(
-        self, leader: int, places: list[TopicPartition], *, shared: bool
-    ) -> list[tuple[str, FetchPartitionResponse]]:
-        wanted: dict[str, list[FetchPartition]] = {}
-        for topic, number in places:
-            position = self._positions[TopicPartition(topic, number)]
-            each = FetchPartition(number, fetch_offset=position, max_bytes=BYTES_MAX)
-            wanted.setdefault(topic, []).append(each)
-        request = FetchRequest(
-            max_wait_ms=WAIT_MS if shared else 2 * WAIT_MS,
-            min_bytes=1,
-            max_bytes=BYTES_MAX,
-            topics=[FetchTopic(topic, None, parts) for topic, parts in wanted.items()],
-        )
-        try:
-            connection = await self._cluster.connection(leader)
-            version = connection.version(ApiKey.FETCH, _VERSION_MAX)
-            answer: FetchResponse = await connection.request(ApiKey.FETCH, version, request)
-        except ConnectionLost:
-            await self._cluster.forget(leader)
-            raise
-        check(answer.error_code)
-        return [
-            (topic.name or "", each) for topic in answer.topics for each in topic.partitions
-        ]
 
     async def _reset_to_earliest(
         self, leader: int, place: TopicPartition, reset: Callable[[TopicPartition], None]

@@ -10,11 +10,11 @@ from collections.abc import Callable
 from random import Random
 from typing import Any
 
-from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.cluster.client.errors import Backoff, ConnectionLost
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, Backoff, CoordinatorLink
+from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, CoordinatorLink
 
 __all__ = ["Heartbeats", "over"]
 

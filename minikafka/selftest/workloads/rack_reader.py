@@ -9,13 +9,12 @@ import asyncio
 from random import Random
 from typing import TYPE_CHECKING
 
+from minikafka.cluster.fetched_records import FETCH_VERSION, fetch_request
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import (
-    FetchPartition,
     FetchPartitionResponse,
-    FetchRequest,
     FetchResponse,
-    FetchTopic,
 )
 from minikafka.core.wire.versions import ApiKey
 
@@ -24,9 +23,7 @@ if TYPE_CHECKING:
 
 __all__ = ["read_by_rack"]
 
-FETCH_VERSION = 12
 WAIT_MS = 300
-BYTES_MAX = 1 << 20
 GAP_S = 0.1
 
 
@@ -64,15 +61,7 @@ async def read_by_rack(
 async def _fetch(
     simulation: Simulation, broker: int, place: tuple[str, int], offset: int, rack: str
 ) -> FetchPartitionResponse:
-    topic, partition = place
-    asked = FetchPartition(partition, fetch_offset=offset, max_bytes=BYTES_MAX)
-    request = FetchRequest(
-        max_wait_ms=WAIT_MS,
-        min_bytes=1,
-        max_bytes=BYTES_MAX,
-        topics=[FetchTopic(topic, None, [asked])],
-        rack_id=rack,
-    )
+    request = fetch_request({TopicPartition(*place): offset}, WAIT_MS, rack_id=rack)
     client = simulation.cluster.client()
     answer: FetchResponse = await client.call(broker, ApiKey.FETCH, FETCH_VERSION, request)
     if answer.error_code:

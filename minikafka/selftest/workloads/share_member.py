@@ -16,12 +16,9 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from minikafka.cluster.client_connection import ConnectionLost
-from minikafka.cluster.remote.remote_cluster import (
-    RemoteCluster,
-    check,
-    parse_bootstrap_servers,
-)
+from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
+from minikafka.cluster.client.leaders import TopicLeaders
+from minikafka.cluster.client.remote_cluster import RemoteCluster, parse_bootstrap_servers
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, TopicPartition, short_id
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH
@@ -32,8 +29,7 @@ from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.workloads.consumer_member import MemberContext
 from minikafka.selftest.workloads.heartbeats import Heartbeats, over
-from minikafka.sim.clients.coordinator_link import TIMEOUT_S, Backoff, CoordinatorLink
-from minikafka.sim.clients.topic_leaders import TopicLeaders
+from minikafka.sim.clients.coordinator_link import TIMEOUT_S, CoordinatorLink
 
 if TYPE_CHECKING:
     from minikafka.selftest.profiles import GroupPlan
@@ -128,7 +124,6 @@ class ShareGroupClient:
                 # Just after all brokers have restarted, the metadata lists no broker.
                 ids = sorted(self._cluster.brokers) or [NO_LEADER]
                 chosen = ids[self._draws.randrange(len(ids))]
-                connection = await self._cluster.connection(chosen)
                 config = {
                     "name": "share.auto.offset.reset",
                     "config_operation": 0,
@@ -140,7 +135,9 @@ class ShareGroupClient:
                     "configs": [config],
                 }
                 shape = {"resources": [resource], "validate_only": False}
-                answer = await connection.ask(ApiKey.INCREMENTAL_ALTER_CONFIGS, shape)
+                answer = await self._cluster.request(
+                    chosen, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape
+                )
                 check(answer.responses[0].error_code)
             except (ConnectionLost, KafkaError):
                 await self._cluster.close()
@@ -349,12 +346,7 @@ class ShareGroupClient:
             KafkaError: the response has a top-level error.
         """
         epoch, session.epoch = session.epoch, INITIAL_EPOCH
-        try:
-            connection = await self._cluster.connection(session.leader)
-            answer = await connection.ask(key, shape)
-        except ConnectionLost:
-            await self._cluster.forget(session.leader)
-            raise
+        answer = await self._cluster.request(session.leader, key, shape)
         check(answer.error_code)
         session.epoch = epoch + 1 if epoch >= 0 else epoch
         return answer

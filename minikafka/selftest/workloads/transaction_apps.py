@@ -10,7 +10,7 @@ import asyncio
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol
 
-from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2

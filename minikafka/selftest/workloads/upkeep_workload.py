@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from minikafka.cluster.client_connection import ConnectionLost
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition

@@ -15,8 +15,8 @@ from minikafka.cli.client_commands import (
     record_of_line,
     split_lines,
 )
+from minikafka.cluster.client.values import Outgoing
 from minikafka.cluster.partition_state import Record
-from minikafka.cluster.remote.remote_producer import Outgoing
 
 RECORD = Record("orders", 2, 7, 1_700, b"k", b"v", (("h", b"\xff"),))
 

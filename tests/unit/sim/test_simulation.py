@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.cluster.client_connection import ClientConnection
+from minikafka.cluster.client.connection import ClientConnection
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.chaos import kill
 from minikafka.sim.checks import no_acked_lost, no_duplicates, offsets_monotonic

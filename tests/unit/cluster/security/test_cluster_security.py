@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, Cluster, ConfigError, ConfigWarning, KafkaError
-from minikafka.cluster.remote.client_security import ClientSecurity
+from minikafka.cluster.client.client_security import ClientSecurity
 from minikafka.core.security.sasl.bearer_tokens import unsecured_token
 from minikafka.core.security.sasl.login_modules import OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE
 from minikafka.core.wire.versions import ApiKey

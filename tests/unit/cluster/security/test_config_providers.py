@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from minikafka import Cluster, ConfigError
-from minikafka.cluster.remote.client_security import ClientSecurity
+from minikafka.cluster.client.client_security import ClientSecurity
 from minikafka.cluster.security.config_providers import with_provided
 from minikafka.core.security.sasl.login_modules import PLAIN_MODULE
 from tests.support.signed_tokens import accepts_password
