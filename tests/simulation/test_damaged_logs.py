@@ -78,6 +78,33 @@ def test_last_replica_in_sync_gets_its_records_back(
 
 
 @SMALL_AND_LARGE
+def test_damage_to_one_log_costs_no_record_of_another(memory: int | None) -> None:
+    """The damaged broker stays in the ELR, and leads after the last in-sync replica lost power."""
+
+    async def scenario(s: Simulation) -> list[bytes | None]:
+        config = {"min.insync.replicas": 2}
+        for topic in ("t", "other"):
+            await s.cluster.create_topic(topic, replication_factor=1, config=config)
+            await s.cluster.reassign(topic, 0, [2, 3])
+            for value in VALUES:
+                await s.cluster.client().produce(topic, 0, [value])
+        last, damaged = s.broker(2), s.broker(3)
+        await damaged.shut_down()
+        damaged.disk.rot(FILE.replace("t-0", "other-0"), damaged.disk.size(FILE) - 1, 0)
+        for name in last.disk.list("other-0/"):
+            last.disk.fsync(name)
+        s.network.partition(last.host, damaged.host)
+        damaged.restart()
+        await s.until(lambda: damaged.running)
+        last.crash("power")
+        s.network.heal()
+        last.restart()
+        return await repaired(s)
+
+    assert outcome(scenario, memory) == VALUES
+
+
+@SMALL_AND_LARGE
 def test_replicas_that_are_all_damaged_repair_each_other(memory: int | None) -> None:
     """Each batch has one good copy."""
 

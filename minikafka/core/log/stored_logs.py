@@ -1,15 +1,15 @@
 """The logs on a broker's disk, read before the broker registers with the controller.
 
-A broker that shut down cleanly keeps its place in ISRs, because it has lost no records. So the
-broker looks for damage before it registers, and a replica with all records leads if there is one.
+A broker that shut down cleanly keeps its place in each ELR, because its logs have all their
+offsets. That holds for a log with a hole, too, which any replica can fill.
 DIVERGENCE(damaged-log): Kafka cuts a damaged log, and does not notice a missing file.
 
 A broker with partitions and without its metadata log does not start: it would be an empty
 cluster. Counterpart: LogManager.loadLogs.
 
 Rules of this file
-    durable-loss-is-unclean: If durable data of any partition is gone, the shutdown counts as
-        unclean, and the broker leaves every ISR and ELR (KIP-966).
+    durable-loss-is-unclean: A clean shutdown counts as unclean exactly if a log has lost offsets
+        since, or has other records. The broker then leaves every ISR and ELR (KIP-966).
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ class StoredLogs:
 
     Attributes:
         previous_broker_epoch: the broker epoch of the last shutdown; -1 if it was unclean, or if
-            durable data is gone since then.
+            a log has lost offsets since then.
 
     Raises:
         DamagedFile: the broker must not start.
@@ -79,7 +79,7 @@ class StoredLogs:
     def _load(
         self, storage: Storage, name: str, memory: LogMemory | None, known: LogExtent | None
     ) -> bool:
-        """Load one log; return False if it has lost data."""
+        """Load one log; return False if it may have lost offsets."""
         from minikafka.core.log.checking.mended_start import (
             MendedStart,  # a new broker has no logs
         )
@@ -90,7 +90,7 @@ class StoredLogs:
         self._topic_ids[name] = claimed_by(storage, name)
         if known is not None:
             segments.committed_below = known.high_watermark
-        changed = "" if start.is_mended else _change(known, segments)
+        changed = _change(known, segments, is_mended=start.is_mended)
         if changed and known is not None and not _lacks_only_its_end(known, segments):
             mark_missing_records(storage, name, changed)
         if changed and not segments.lost:
@@ -99,7 +99,7 @@ class StoredLogs:
                 name,
                 changed,
             )
-        return not (start.is_mended or segments.lost or changed)
+        return not changed and (known is not None or not segments.lost)
 
     def take(self, name: str, topic_id: TopicId) -> Segments | None:
         """Return the segments of a log once; None if it was not on the disk or of another topic."""
@@ -130,13 +130,19 @@ class StoredLogs:
         self._segments[_METADATA_LOG] = segments
 
 
-def _change(known: LogExtent | None, segments: Segments) -> str:
-    """Describe how a log has changed since the last clean shutdown; "" if it has not."""
+def _change(known: LogExtent | None, segments: Segments, *, is_mended: bool = False) -> str:
+    """Describe how a log has changed since the last clean shutdown; "" if it has not.
+
+    Args:
+        is_mended: the log has got a hole, which changes its bytes and not its offsets.
+    """
     if known is None:
         return ""
     end = segments.active.next_offset if segments else 0
     if known.log_end_offset != end:
         return f"ended at offset {known.log_end_offset}, and now at {end}"
+    if is_mended:
+        return ""
     last = segments.last_header
     if (known.size, known.checksum) != (segments.size_bytes, 0 if last is None else last.crc):
         return f"had {known.size} bytes, and has {segments.size_bytes} others now"

@@ -16,6 +16,25 @@ def _cuts_damaged_logs() -> list[Patch]:
     return [(mended_start, "set_damage_aside", lambda *arguments: False)]
 
 
+def _overlooks_holes() -> list[Patch]:
+    from minikafka.core.log import partition_log, segments
+
+    return [
+        (each, "read_holes", lambda storage, name: ()) for each in (partition_log, segments)
+    ]
+
+
+def _counts_damage_as_unclean() -> list[Patch]:
+    from minikafka.core.log.stored_logs import StoredLogs
+
+    real = StoredLogs._load
+
+    def load(self: Any, storage: Any, name: str, *more: Any) -> bool:
+        return real(self, storage, name, *more) and not self._segments[name].holes
+
+    return [(StoredLogs, "_load", load)]
+
+
 def _deletes_whole_directories() -> list[Patch]:
     from minikafka.broker.replicas import replica_manager
 
@@ -63,6 +82,19 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
         ancestor="Protocol-Aware Recovery for Consensus-Based Storage, FAST 2018",
         profile="disks",
         config={"min.insync.replicas": 1},
+    ),
+    "damage-unnoticed": Mutation(
+        "a broker takes the empty batches of a hole for its records",
+        ("R1", "R14"),
+        _overlooks_holes,
+        ("changed_log", "short_log", "missing_segment"),
+    ),
+    "damage-unclean": Mutation(
+        "a broker with one damaged log leaves the ELR of all its partitions",
+        ("S6",),
+        _counts_damage_as_unclean,
+        ("changed_log", "short_log", "missing_segment"),
+        ancestor="KIP-966",
     ),
     "backup-deleted": Mutation(
         "a starting broker deletes a user's copy of a log",

@@ -31,21 +31,6 @@ def _commits_by_restarting() -> list[Patch]:
     return [(PartitionLog, "_open", open_log)]
 
 
-def _trusts_the_last_shutdown() -> list[Patch]:
-    from minikafka.core.log.clean_shutdown import read_clean_shutdown
-    from minikafka.core.log.stored_logs import StoredLogs
-
-    real = StoredLogs.__init__
-
-    def init(self: Any, storage: Any, *more: Any, **named: Any) -> None:
-        shutdown = read_clean_shutdown(storage)
-        real(self, storage, *more, **named)
-        if shutdown is not None:
-            self.previous_broker_epoch = shutdown.broker_epoch
-
-    return [(StoredLogs, "__init__", init)]
-
-
 def _keeps_dangling_epochs() -> list[Patch]:
     from minikafka.core.log.partition_log import PartitionLog
 
@@ -193,13 +178,6 @@ MUTATIONS: dict[str, Mutation] = {
         _goes_on_after_an_error,
         ("disk_error", "kill"),
         ancestor="KAFKA-10778",
-    ),
-    "damage-unnoticed": Mutation(
-        "a broker with a damaged log stays in sync after a clean shutdown",
-        ("R18", "R3", "R2", "R1"),
-        _trusts_the_last_shutdown,
-        ("changed_log", "short_log", "missing_segment"),
-        ancestor="KIP-966",
     ),
     "lost-fsync": Mutation(
         "fsync returns without making data durable",

@@ -70,36 +70,53 @@ def test_killed_broker_has_no_previous_epoch() -> None:
     assert StoredLogs(_stopped(clean=False)).previous_broker_epoch == -1
 
 
-def test_damaged_byte_is_reported_and_makes_the_shutdown_unclean(
+def test_damaged_byte_is_reported_and_leaves_the_shutdown_clean(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     """The message has the file, the position and the offset."""
     storage = _stopped()
     _change(storage, _segments(storage)[0], 65)
     with caplog.at_level(logging.WARNING):
-        assert StoredLogs(storage).previous_broker_epoch == -1
+        assert StoredLogs(storage).previous_broker_epoch == 7
     assert f"{FIRST} is damaged at byte 0" in caplog.text
     assert "offsets 0 to 1 are unreadable" in caplog.text
 
 
 @pytest.mark.parametrize("segment", [0, -1])
-def test_missing_segment_makes_the_shutdown_unclean(
+def test_missing_segment_leaves_the_shutdown_clean(
     segment: int, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Even the last one, after which the other files look whole."""
     storage = _stopped()
     storage.delete(_segments(storage)[segment])
-    assert StoredLogs(storage).previous_broker_epoch == -1
+    assert StoredLogs(storage).previous_broker_epoch == 7
     assert "orders-0" in caplog.text
 
 
-def test_missing_directory_makes_the_shutdown_unclean(caplog: pytest.LogCaptureFixture) -> None:
+def test_missing_directory_leaves_the_shutdown_clean(caplog: pytest.LogCaptureFixture) -> None:
     """The broker had this partition."""
     storage = _stopped()
     for name in storage.list("orders-0/"):
         storage.delete(name)
-    assert StoredLogs(storage).previous_broker_epoch == -1
+    assert StoredLogs(storage).previous_broker_epoch == 7
     assert "offsets 4 to 5 are unreadable" in caplog.text
+
+
+def test_bytes_after_the_last_batch_leave_the_shutdown_clean() -> None:
+    """The log has all its records."""
+    storage = _stopped()
+    storage.append(_segments(storage)[-1], b"\n")
+    assert StoredLogs(storage).previous_broker_epoch == 7
+
+
+@pytest.mark.parametrize("is_damaged", [False, True])
+def test_log_that_ends_earlier_makes_the_shutdown_unclean(is_damaged: bool) -> None:
+    """A user has put the files of a replica in that was behind."""
+    storage = _stopped()
+    write_clean_shutdown(storage, 7, {"orders-0": LogExtent(4, 8, 1, 1)})
+    if is_damaged:
+        _change(storage, _segments(storage)[0], 65)
+    assert StoredLogs(storage).previous_broker_epoch == -1
 
 
 def test_swapped_files_make_the_shutdown_unclean() -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Coroutine
-from random import Random
 from typing import Any
 
 import aiokafka  # noqa: F401 - clients are plugged if they are loaded before the run
@@ -13,7 +12,6 @@ from msgspec.structs import replace
 
 from minikafka.broker.partition import Partition
 from minikafka.core.log.log_memory import DamagedRecords
-from minikafka.selftest.faults.disk import changed_log
 from minikafka.selftest.profiles import PROFILES
 from minikafka.selftest.trial import Trial, drawn_trial
 from minikafka.sim.model.log_chains import Entry
@@ -263,21 +261,6 @@ def test_damage_that_a_start_does_not_read_is_found_and_repaired() -> None:
 
     config = {"log.memory.max.bytes": 2000}
     assert run(scenario, seed=1, topics={"t": 1}, config=config).error is None
-
-
-def test_damage_that_a_start_finds_counts_as_an_unclean_shutdown() -> None:
-    """The broker leaves each ELR, so the controller may elect the last known leader (C6)."""
-
-    async def scenario(s: Simulation) -> bool:
-        await s.cluster.client().produce("t", 0, [b"x" * 200])
-        await s.converged()
-        model = s.invariants.model
-        await changed_log(s, Random(0))
-        [damaged] = model.unread_damage
-        return model.unclean_starts[model.living[damaged]]
-
-    result = run(scenario, seed=1, topics={"t": 1}, config={"log.memory.max.bytes": 100_000})
-    assert (result.error, result.value) == (None, True)
 
 
 def test_trial_waits_for_the_repair_of_damage_after_the_last_fault() -> None:
