@@ -10,7 +10,6 @@ import re
 import shutil
 import signal
 import struct
-import time
 from contextlib import ExitStack, closing
 from functools import partial
 from pathlib import Path
@@ -246,9 +245,6 @@ def test_nothing_acknowledged_is_missing(
                 partial(has_all, tmp_path / str(node), stored), f"broker {node} lacks records"
             )
         until(lambda: len(isr(admin)) == len(REPLICAS), "a replica is not in sync")
-        time.sleep(
-            2 if "txnindex" in chosen.files else 0
-        )  # nothing shows the verification's end
         write_last(client)
         assert read(client) == (committed, 5)
         for broker in brokers:

@@ -43,6 +43,10 @@ class LogObserver(Protocol):
         """Compaction replaced `sources` by `batches`."""
         ...
 
+    def filled(self, log: PartitionLog, start: Offset, end: Offset) -> None:
+        """A copy from another replica replaced these offsets of a hole, `end` exclusive."""
+        ...
+
     def deleted(self, log: PartitionLog) -> None:
         """The log was deleted: its topic was, or the replica moved to another broker."""
         ...

@@ -38,7 +38,6 @@ from minikafka.core.log.damage.holes import (
 )
 from minikafka.core.log.damage.own_files import delete_log
 from minikafka.core.log.epoch_cache import EpochCache
-from minikafka.core.log.files.aborted_transactions import AbortedTransaction
 from minikafka.core.log.log_memory import DamagedRecords, LogMemory
 from minikafka.core.log.log_observer import LogObserver
 from minikafka.core.log.opening import OpenedLog, batches_from, loaded_segments, open_log
@@ -428,10 +427,14 @@ class PartitionLog(ReadableLog):
         before = placeholders(hole.start, first, self.epochs)
         rest = placeholders(after, hole.end, self.epochs)
         self._splice(hole, chain(before, batches, rest), first)
+        if first < hole.start:  # the first segment has another name now
+            self._segments.save_indexes(0, self.producers)
         close_holes(self._storage, self.name, hole.start, after)
         self.compacted_to = 0  # the copy may have records that this log had removed
         self._note_holes()
         self._replay()
+        if self._observer is not None:
+            self._observer.filled(self, first, after)
 
     def allow_gaps(self, offset: Offset) -> None:
         """Accept gaps below an offset, because another replica has compacted its log so far."""
@@ -441,12 +444,6 @@ class PartitionLog(ReadableLog):
         """Start the log at an offset in its first hole, or at the end of that hole."""
         self.high_watermark = max(self.high_watermark, offset)
         self.advance_log_start(offset)
-
-    def correct_aborts(self, aborted: Iterable[AbortedTransaction]) -> None:
-        """Replace the aborted transactions, and store them."""
-        self.producers.transactions.restore(aborted)
-        for index in range(len(self._segments)):
-            self._segments.save_indexes(index, self.producers)
 
     def _mend(self, segment: Segment, end: Offset) -> None:
         from minikafka.core.log.damage.damage_scan import KnownFile

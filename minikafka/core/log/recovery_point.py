@@ -10,16 +10,12 @@ Logs in memory have no recovery points.
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from minikafka.core.base.ids import LeaderEpoch, Offset
 from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
-from minikafka.core.log.files.aborted_transactions import (
-    AbortedTransaction,
-    decode_aborted_transactions,
-    encode_aborted_transactions,
-)
 from minikafka.core.log.files.offset_checkpoints import (
     decode_epoch_checkpoint,
     encode_epoch_checkpoint,
@@ -32,6 +28,7 @@ from minikafka.core.log.files.unreadable_file import UnreadableFile
 from minikafka.core.log.producer_snapshots import restored_producers, snapshot_entries
 from minikafka.core.log.producer_state import ProducerStates
 from minikafka.core.log.storage import Storage
+from minikafka.core.log.stored_aborts import read_aborted
 
 __all__ = [
     "RecoveryPoint",
@@ -39,9 +36,10 @@ __all__ = [
     "delete_points",
     "latest_point",
     "offsets_of",
-    "write_aborted",
     "write_point",
 ]
+
+logger = logging.getLogger(__name__)
 
 _SNAPSHOT = ".snapshot"
 _ABORTED = ".txnindex"
@@ -61,12 +59,16 @@ def latest_point(
 ) -> RecoveryPoint | None:
     """Return the last readable recovery point up to `end_offset`, or None."""
     names = storage.list(f"{log_name}/")
+    reported = ""
     for offset in reversed([*offsets_of(names, _SNAPSHOT)]):
         if end_offset is not None and offset > end_offset:
             continue
         try:
             return _read(storage, log_name, offset, names)
-        except UnreadableFile:
+        except UnreadableFile as error:
+            if str(error) != reported:
+                reported = str(error)
+                logger.warning("%s. This broker builds it again from the log.", reported)
             storage.delete(_name(log_name, offset, _SNAPSHOT))
     return None
 
@@ -105,30 +107,16 @@ def delete_orphans(storage: Storage, log_name: str, base_offsets: Collection[Off
                 storage.delete(_name(log_name, offset, suffix))
 
 
-def write_aborted(
-    storage: Storage, log_name: str, base_offset: Offset, aborted: list[AbortedTransaction]
-) -> None:
-    """Store the aborted transactions whose markers are in a segment, durably."""
-    name = _name(log_name, base_offset, _ABORTED)
-    data = encode_aborted_transactions(aborted)
-    if data != b"".join(storage.read(name, 0, storage.size(name))):
-        write_checkpoint(storage, name, data)
-
-
 def _read(storage: Storage, log_name: str, offset: Offset, names: list[str]) -> RecoveryPoint:
     name = _name(log_name, offset, _SNAPSHOT)
     entries = decode_producer_snapshot(_data(storage, name), name)
-    aborted: list[AbortedTransaction] = []
-    for base_offset in offsets_of(names, _ABORTED):
-        if base_offset < offset:
-            name = _name(log_name, base_offset, _ABORTED)
-            aborted += decode_aborted_transactions(_data(storage, name), name)
+    aborted = read_aborted(storage, log_name, list(offsets_of(names, ".log")), offset)
     name = f"{log_name}/{_EPOCHS}"
     epochs = decode_epoch_checkpoint(read_checkpoint(storage, name) or "", name)
     return RecoveryPoint(
         offset,
         [(epoch, start) for epoch, start in epochs if start < offset],
-        restored_producers(entries, [each for each in aborted if each.last_offset < offset]),
+        restored_producers(entries, aborted),
     )
 
 

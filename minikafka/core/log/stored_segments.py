@@ -15,12 +15,12 @@ from minikafka.core.log.recovery_point import (
     delete_orphans,
     delete_points,
     latest_point,
-    write_aborted,
     write_point,
 )
 from minikafka.core.log.segment import Segment
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
+from minikafka.core.log.stored_aborts import write_aborted
 from minikafka.core.log.stored_segment import StoredSegment
 
 __all__ = ["StoredSegments"]
@@ -131,4 +131,4 @@ class StoredSegments(Segments):
         start, end = segment.base_offset, segment.next_offset
         aborted = producers.transactions.aborted
         mine = [each for each in aborted if start <= each.last_offset < end]
-        write_aborted(self._storage, self._log_name, start, mine)
+        write_aborted(self._storage, self._log_name, self._base_offsets, start, mine)

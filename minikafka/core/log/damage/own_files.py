@@ -18,8 +18,8 @@ _DIRECTORY = r"[a-zA-Z0-9._-]+-(0|[1-9][0-9]*)"
 _FILE = (
     r"([0-9]{20}\.(log|log\.cleaned|index|timeindex|txnindex|snapshot|cut)"
     r"|[0-9]{20}-[0-9]{20}\.damaged"
-    r"|(log-start-offset|leader-epoch|compaction)-checkpoint|partition\.metadata|missing-records"
-    r"|replica\.copy"
+    r"|(log-start-offset|leader-epoch|compaction|aborts)-checkpoint|partition\.metadata"
+    r"|missing-records|replica\.copy"
     r")(\.tmp)?"
 )
 

@@ -197,6 +197,31 @@ def test_files_beside_the_records_are_built_again() -> None:
             assert not disk.log.holes
 
 
+@pytest.mark.parametrize("change", ["flip", "cut", "delete"])
+def test_start_has_all_aborted_transactions_before_any_verification(change: str) -> None:
+    """A read_committed consumer may fetch at once. The second start finds whole files."""
+    for seed in range(40):
+        draws, disk = Random(seed), Disk(is_large=True)
+        disk.fill()
+        aborted = disk.log.producers.transactions.aborted
+        if seed % 2:
+            disk.stop()
+        name = draws.choice(disk.files(".txnindex", "aborts-checkpoint"))
+        if change == "flip":
+            disk.flip(name, draws.randrange(disk.storage.size(name)), draws.randrange(8))
+        elif change == "cut":
+            disk.storage.truncate(name, max(0, disk.storage.size(name) - 34))
+        else:
+            disk.storage.delete(name)
+        log = disk.start()
+        assert log.producers.transactions.aborted == aborted, (seed, name)
+        log.advance_high_watermark(log.log_end_offset)
+        disk.stop()
+        points = disk.files(".snapshot")
+        assert disk.start().producers.transactions.aborted == aborted
+        assert disk.files(".snapshot") == points != []
+
+
 @pytest.mark.parametrize("is_clean", [False, True])
 def test_raised_epoch_at_the_end_of_a_file_does_not_spread_to_the_next_file(
     is_clean: bool,

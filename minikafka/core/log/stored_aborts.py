@@ -1,0 +1,93 @@
+"""The aborted transactions of a log on the disk: `.txnindex` files, and their checksums.
+
+Kafka's format has no checksum, and a changed or missing entry shows aborted records to
+read_committed consumers. So one more file has a line for each `.txnindex`, with its base offset
+and its CRC. A log without aborted transactions has none of these files.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from minikafka.core.base.ids import Offset
+from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
+from minikafka.core.log.files.aborted_transactions import (
+    AbortedTransaction,
+    decode_aborted_transactions,
+    encode_aborted_transactions,
+)
+from minikafka.core.log.files.unreadable_file import UnreadableFile
+from minikafka.core.log.storage import Storage
+from minikafka.core.records.crc import crc32c
+
+__all__ = ["read_aborted", "write_aborted"]
+
+_CHECKSUMS = "aborts-checkpoint"
+
+
+def read_aborted(
+    storage: Storage, log_name: str, base_offsets: Sequence[Offset], end: Offset
+) -> list[AbortedTransaction]:
+    """Return the aborted transactions whose markers lie before `end`.
+
+    Args:
+        base_offsets: of the log's segments.
+
+    Raises:
+        UnreadableFile: a file is not the one that the broker has written, or is missing.
+    """
+    checksums, first = _checksums(storage, log_name), min(base_offsets, default=end)
+    aborted: list[AbortedTransaction] = []
+    for base_offset in sorted({*base_offsets, *checksums}):
+        if first <= base_offset < end:
+            name = _name(log_name, base_offset)
+            data = _data(storage, name)
+            if _checksum(data) != checksums.get(base_offset):
+                raise UnreadableFile(name, f"does not match its checksum in {_CHECKSUMS}")
+            aborted += decode_aborted_transactions(data, name)
+    return [each for each in aborted if each.last_offset < end]
+
+
+def write_aborted(
+    storage: Storage,
+    log_name: str,
+    base_offsets: Sequence[Offset],
+    base_offset: Offset,
+    aborted: list[AbortedTransaction],
+) -> None:
+    """Store the aborted transactions whose markers are in one segment, durably.
+
+    Args:
+        base_offsets: of the log's segments.
+    """
+    name, data = _name(log_name, base_offset), encode_aborted_transactions(aborted)
+    if data != _data(storage, name):
+        write_checkpoint(storage, name, data)
+    stored = _checksums(storage, log_name)
+    wanted = {each: stored[each] for each in base_offsets if each in stored} if stored else {}
+    if (checksum := _checksum(data)) is None:
+        wanted.pop(base_offset, None)
+    else:
+        wanted[base_offset] = checksum
+    if wanted != stored:
+        text = "".join(f"{base} {crc}\n" for base, crc in sorted(wanted.items()))
+        write_checkpoint(storage, f"{log_name}/{_CHECKSUMS}", text)
+
+
+def _checksums(storage: Storage, log_name: str) -> dict[Offset, int]:
+    """Return the checksums by base offset. The file of a damaged line then has none."""
+    text = read_checkpoint(storage, f"{log_name}/{_CHECKSUMS}") or ""
+    return {int(base): int(crc) for base, crc in re.findall(r"(?m)^([0-9]+) ([0-9]+)$", text)}
+
+
+def _checksum(data: bytes) -> int | None:
+    return crc32c(memoryview(data)) if data else None
+
+
+def _data(storage: Storage, name: str) -> bytes:
+    return b"".join(storage.read(name, 0, storage.size(name)))
+
+
+def _name(log_name: str, base_offset: Offset) -> str:
+    return f"{log_name}/{base_offset:020d}.txnindex"
