@@ -24,6 +24,7 @@ from minikafka.core.histories.history import History
 from minikafka.selftest.faults.group import GROUP_KINDS
 from minikafka.selftest.faults.quorum import QUORUM_KINDS, no_node_can_lead, restore_voters
 from minikafka.selftest.faults.transaction import TRANSACTION_KINDS
+from minikafka.selftest.lost_records import give_up_lost_records
 from minikafka.selftest.mutations.all_mutations import planted_bug
 from minikafka.selftest.profiles import (
     PROFILES,
@@ -244,11 +245,7 @@ class Trial:
             changes_voters: the faults change the voters of the metadata quorum.
         """
         simulation = self._simulation
-        simulation.down_at_once = self._shape.down_at_once
-        slowest = simulation.rng.choice((0.02, 0.05, 0.1))
-        simulation.network.default = Link(latency=(0.0005, slowest))
-        if self._shape.compacted:
-            await self._compact_offsets()
+        await self._prepare()
         end_s = simulation.now + seconds
         workload = self._start_clients(end_s)
         groups = GroupWorkload(simulation, self._shape.topics, self._shape.groups, end_s)
@@ -266,6 +263,8 @@ class Trial:
             await transactions.stop()
             groups.stop()
             return
+        if simulation.invariants.model.has_had_damage:
+            await self._wait_repaired()
         if self._shape.core:
             await self._check_core()
         try:
@@ -288,6 +287,15 @@ class Trial:
                 raise Violation(*wrong)
         await self._judge(upkeep)
 
+    async def _prepare(self) -> None:
+        """Set the limit of faults and the latency, and create `__consumer_offsets` if needed."""
+        simulation = self._simulation
+        simulation.down_at_once = self._shape.down_at_once
+        slowest = simulation.rng.choice((0.02, 0.05, 0.1))
+        simulation.network.default = Link(latency=(0.0005, slowest))
+        if self._shape.compacted:
+            await self._compact_offsets()
+
     def _restart_if_halted(self, broker: BrokerHost) -> None:
         """Restart a broker that halts on disk damage from an earlier fault."""
         simulation = self._simulation
@@ -295,13 +303,17 @@ class Trial:
             simulation.at(simulation.now + IDLE_S, broker.restart)
 
     async def _wait_repaired(self) -> None:
-        """Wait until the brokers have found and repaired all damage on their disks (L12)."""
+        """Wait until the brokers have found and repaired all damage on their disks (L12).
+
+        The trial gives up the records that no replica has, as a user would.
+        """
         simulation = self._simulation
         until_s = simulation.now + self._patience_s
         while (problem := unrepaired(simulation)) is not None:
             if simulation.now > until_s:
                 raise Violation("L12", f"{problem}, after {self._patience_s:g} s")
             await simulation.sleep(IDLE_S)
+            await give_up_lost_records(simulation)
 
     async def _start_upkeep(self, end_s: float) -> UpkeepWorkload:
         """Start the clients whose data expires, and the checks of retention and expiry."""

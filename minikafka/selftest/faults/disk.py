@@ -13,9 +13,9 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.log.damage.own_files import is_own_file
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, split_batches
-from minikafka.sim.model.disk_contents import damaged_files
 from minikafka.sim.rules.convergence import unrepaired
 
 if TYPE_CHECKING:
@@ -31,13 +31,12 @@ __all__ = [
     "damage_after_all_stop",
     "is_topic_log",
     "missing_segment",
-    "secure_copy",
     "short_log",
 ]
 
 
-# Not `.txnindex`: consumers can get aborted records until the broker has verified a changed one.
-_DERIVED = (".index", ".timeindex", ".snapshot", "/leader-epoch-checkpoint")
+_METADATA = f"{METADATA_PARTITION}/"
+_DERIVED = ("index", ".snapshot", "/leader-epoch-checkpoint", "/aborts-checkpoint")
 
 
 async def changed_log(simulation: Simulation, draws: Random) -> None:
@@ -71,26 +70,23 @@ async def copied_log(simulation: Simulation, draws: Random) -> None:
 
 
 def _flip(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
-    name = _replicated_file(simulation, broker, draws)
+    name = _log_file(broker, draws)
     if name is not None:
         # Half of the flips hit the first header, whose offset and epoch have no checksum.
         size = draws.choice((ATTRIBUTES_POSITION, broker.disk.size(name)))
         broker.disk.rot(name, draws.randrange(size), draws.randrange(8))
-        if simulation.hosting.reads_all_records:
-            simulation.invariants.model.disk_damaged(broker.id)
-        else:
-            simulation.invariants.model.unread_damage[broker.id] = None
+        simulation.invariants.model.disk_damaged(broker.id)
 
 
 def _cut(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
-    name = _replicated_file(simulation, broker, draws)
+    name = _log_file(broker, draws)
     if name is not None:
         broker.disk.cut(name, draws.randrange(broker.disk.size(name)))
         simulation.invariants.model.disk_damaged(broker.id)
 
 
 def _lose(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
-    name = _replicated_file(simulation, broker, draws)
+    name = _log_file(broker, draws)
     if name is not None:
         broker.disk.lose(name)
         simulation.invariants.model.disk_damaged(broker.id)
@@ -123,40 +119,15 @@ def _copy(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
             files[copy] = disk.size(copy), partial(disk.size, copy)
 
 
-def _replicated_file(simulation: Simulation, broker: BrokerHost, draws: Random) -> str | None:
-    """Return a file with records that another replica has, too, or None."""
+def _log_file(broker: BrokerHost, draws: Random) -> str | None:
+    """Return a file with records of any partition, which no other replica may have, or None."""
     disk = broker.disk
     names = [
         name
         for name in filter(is_own_file, disk.list(""))
-        if name.endswith(".log") and disk.size(name) > 100
+        if name.endswith(".log") and disk.size(name) > 100 and not name.startswith(_METADATA)
     ]
-    drawn = draws.sample(names, len(names))
-    return next((name for name in drawn if secure_copy(simulation, broker, name)), None)
-
-
-def secure_copy(simulation: Simulation, broker: BrokerHost, name: str) -> bool:
-    """Make another replica's copy of a file's records durable; return False if there is none.
-
-    Damage to the only copy would stop the partition until a user gives up the records.
-    """
-    model, log = simulation.invariants.model, name.rpartition("/")[0]
-    for key, partition in model.partitions.items():
-        own, state = partition.chains.get(broker.id), model.state(*key)
-        if partition.name != log or partition.internal or own is None or state is None:
-            continue
-        ends = [each.next_offset for each in own.log.segments if each.name == name]
-        last = own.at(ends[0] - 1) if ends else None
-        for other in state.replicas:
-            chain, disk = partition.chains.get(other), simulation.broker(other).disk
-            if other == broker.id or last is None or chain is None or other in partition.kept:
-                continue
-            is_whole = not any(each.startswith(f"{log}/") for each in damaged_files(disk))
-            starts_early = chain.log.log_start_offset <= own.log.log_start_offset
-            if is_whole and starts_early and chain.holds(last):
-                disk.write_back(f"{log}/")
-                return True
-    return False
+    return draws.choice(names) if names else None
 
 
 def is_topic_log(name: str) -> bool:

@@ -12,7 +12,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
-from minikafka.selftest.faults.disk import checked_position, is_topic_log, secure_copy
+from minikafka.selftest.faults.disk import checked_position, is_topic_log
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import BrokerHost, Simulation
@@ -242,7 +242,7 @@ async def narrow_link(simulation: Simulation, draws: Random) -> None:
 async def bit_rot(simulation: Simulation, draws: Random) -> None:
     """Kill a broker's process and flip one bit of a topic's data on its disk.
 
-    The batch's checksum covers the bit, and another replica has the batch.
+    The batch's checksum covers the bit.
     """
     up = [broker for broker in simulation.brokers if broker.running]
     if len(up) < len(simulation.brokers):
@@ -253,11 +253,12 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
         return
     name = names[draws.randrange(len(names))]
     position = checked_position(broker.disk, name, draws)
-    if position is None or not secure_copy(simulation, broker, name):
+    if position is None:
         return
     simulation.faults += 1
     broker.crash("kill")
     broker.disk.rot(name, position, draws.randrange(8))
+    simulation.invariants.model.disk_damaged(broker.id)
     await asyncio.sleep(draws.uniform(0.2, 2))
     if not broker.up:
         broker.restart()

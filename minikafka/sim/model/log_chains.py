@@ -35,8 +35,6 @@ class Chain:
     Attributes:
         log: the log of the running broker, or of the last process if the broker is down.
         disk_losses: how often the disk had lost data when the log was opened.
-        is_mixed: the log was opened with damage. The copy that repairs it may be compacted
-            differently, so `remaining` does not hold.
     """
 
     __slots__ = (
@@ -44,7 +42,6 @@ class Chain:
         "_gone",
         "disk_losses",
         "entries",
-        "is_mixed",
         "log",
         "root",
         "root_hash",
@@ -55,7 +52,6 @@ class Chain:
     ) -> None:
         self.log = log
         self.disk_losses = disk_losses
-        self.is_mixed = False
         self.root = root
         self.root_hash = root_hash
         self.entries: list[Entry] = []
@@ -77,11 +73,7 @@ class Chain:
     def append(self, batch: Batch) -> Entry:
         """Add a batch at the end; return its entry."""
         before = self.entries[-1].prefix_hash if self.entries else self.root_hash
-        # Python's hash of integers is the same in every process.
-        mixed = hash(
-            (before, batch.base_offset, batch.last_offset, batch.leader_epoch, batch.crc)
-        )
-        entry = Entry(batch.base_offset, batch.next_offset, batch.leader_epoch, mixed)
+        entry = _entry(before, batch)
         self.entries.append(entry)
         self._base_offsets.append(entry.base_offset)
         return entry
@@ -92,6 +84,23 @@ class Chain:
         self.entries += entries
         self._base_offsets += offsets
         self._gone.update(dict.fromkeys(offsets if all_gone else offsets[:-1]))
+
+    def resume(self, old: Chain, end: Offset) -> None:
+        """Add the entries up to `end` that this log had before a restart, and cannot read now."""
+        entries = old.between(self.end, end)
+        self.take(entries, all_gone=True)
+        for entry in entries:
+            if entry.base_offset not in old._gone:
+                del self._gone[entry.base_offset]
+
+    def has_batch(self, batch: Batch, *, is_compacted: bool) -> bool:
+        """Return True if an entry stands for this batch; a compacted one has another CRC."""
+        index = bisect_left(self._base_offsets, batch.base_offset)
+        before = self.entries[index - 1].prefix_hash if index else self.root_hash
+        fields = 3 if is_compacted else 4
+        return [each[:fields] for each in self.entries[index : index + 1]] == [
+            _entry(before, batch)[:fields]
+        ]
 
     def thin(self, start: Offset, end: Offset, left: Iterable[Offset]) -> None:
         """Store that only the batches at `left` remain between `start` and `end`.
@@ -145,6 +154,14 @@ class Chain:
         first = bisect_left(self._base_offsets, start)
         last = bisect_left(self._base_offsets, end)
         return [entry for entry in self.entries[first:last] if entry.next_offset <= end]
+
+
+def _entry(hash_before: int, batch: Batch) -> Entry:
+    # Python's hash of integers is the same in every process.
+    mixed = hash(
+        (hash_before, batch.base_offset, batch.last_offset, batch.leader_epoch, batch.crc)
+    )
+    return Entry(batch.base_offset, batch.next_offset, batch.leader_epoch, mixed)
 
 
 def readable_batches(log: PartitionLog) -> tuple[list[Batch], bool]:

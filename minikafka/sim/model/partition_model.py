@@ -19,6 +19,7 @@ from minikafka.core.base.ids import (
     TopicId,
 )
 from minikafka.core.base.java_hash import java_hash
+from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.records.batch import Batch
 from minikafka.sim.model.group_model import GroupModel
 from minikafka.sim.model.log_chains import Chain, Entry
@@ -94,6 +95,7 @@ class PartitionModel:
             records below it still represents the committed log. The compaction itself is
             checked separately.
         forgotten: offsets of tombstones that a compaction has removed.
+        given_up: the offsets of holes that a user has given up, as ranges with an exclusive end.
         revived: a replica has copied the log after such a tombstone was removed, and has kept
             the records that the tombstone deleted.
     """
@@ -124,6 +126,7 @@ class PartitionModel:
     unclean_epoch: LeaderEpoch | None = None
     compacted_below: Offset = 0
     forgotten: list[Offset] = field(default_factory=list)
+    given_up: list[tuple[Offset, Offset]] = field(default_factory=list)
     revived: bool = False
 
     def followed(self, chain: Chain, batch: Batch, source: Chain | None = None) -> list[Entry]:
@@ -135,6 +138,10 @@ class PartitionModel:
             source: the log that the batch comes from: the leader's, or the replica's own log
                 before a crash. It may contain records that are not committed.
         """
+        if source is not None and self.is_given_up(batch.base_offset) and is_placeholder(batch):
+            entries = source.between(chain.end, batch.next_offset)
+            chain.take(entries, all_gone=True)
+            return entries
         if batch.base_offset >= self.compacted_below:
             missing = self._skipped(chain, batch.base_offset, source)
             return [*missing, chain.append(batch)]
@@ -263,6 +270,15 @@ class PartitionModel:
         self.permitted_losses += len(entries)
         self.lost += [(entry.base_offset, entry.next_offset) for entry in entries]
 
+    def give_up(self, chain: Chain, start: Offset, end: Offset) -> None:
+        """Store that a user has deleted the damaged bytes of a hole that no replica can fill."""
+        self.given_up.append((start, end))
+        self.permit_loss(chain.between(start, end))
+
+    def is_given_up(self, offset: Offset) -> bool:
+        """Return True if an empty batch stands for the record at this offset, for good."""
+        return any(start <= offset < end for start, end in self.given_up)
+
     def lost_with_first_file(self, broker: BrokerId) -> list[Entry]:
         """Return the committed batches before a replica's log that its disk has lost."""
         if broker not in self.losses:
@@ -309,7 +325,8 @@ class ClusterModel:
         unclean_asked: partitions for which the scenario requests unclean elections
             (ElectLeaders).
         unclean_starts: by incarnation of a broker, whether the previous one ended uncleanly.
-        unread_damage: brokers with a flipped bit in a file that they may not read at startup.
+        damaged: brokers whose logs a fault has damaged after a clean shutdown, until they start.
+        has_had_damage: a fault has damaged a log in this run.
         user_files: by broker and name, the files that a user has put on a disk: the size then,
             and a function that returns the present size.
         living: the latest incarnation of each broker.
@@ -339,7 +356,8 @@ class ClusterModel:
         self.asked: dict[tuple[BrokerId, BrokerId, int], Any] = {}
         self.unclean_asked: dict[Key, None] = {}
         self.unclean_starts: dict[uuid.UUID, bool] = {}
-        self.unread_damage: dict[BrokerId, None] = {}
+        self.damaged: dict[BrokerId, None] = {}
+        self.has_had_damage = False
         self.user_files: dict[BrokerId, dict[str, tuple[int, Callable[[], int]]]] = {}
         self.living: dict[BrokerId, uuid.UUID] = {}
         self.producer_blocks: list[tuple[int, int]] = []
@@ -356,13 +374,12 @@ class ClusterModel:
         self.shares = ShareModel()
         self.transactions = TransactionModel()
         self._stopped: dict[BrokerId, bool] = {}
-        self._damaged: dict[BrokerId, bool] = {}
 
     def started(self, broker: BrokerId, incarnation_id: uuid.UUID) -> None:
         """Store a start, and whether the previous process ended without a clean shutdown."""
         unclean = not self._stopped.get(broker, True)
         self._stopped[broker] = False
-        self.unclean_starts[incarnation_id] = self._damaged.pop(broker, False) or unclean
+        self.unclean_starts[incarnation_id] = unclean
         self.living[broker] = incarnation_id
         for partition in self.partitions.values():
             chain = partition.chains.get(broker)
@@ -382,15 +399,15 @@ class ClusterModel:
         self.replaced[self.disks.pop(broker)] = self.metadata_log(broker).durable_end_offset
         self.quorum_epochs.pop(broker, None)
         self.user_files.pop(broker, None)
+        self.damaged.pop(broker, None)
         for partition in self.partitions.values():
             partition.closed_at.pop(broker, None)
 
     def disk_damaged(self, broker: BrokerId) -> None:
-        """Store that a stopped broker has lost data: it must leave every ISR.
-
-        Damage permits no loss, unlike an unclean shutdown.
-        """
-        self._damaged[broker] = True
+        """Store that a stopped broker's logs are damaged. That permits no loss."""
+        self.has_had_damage = True
+        if self.is_stopped_cleanly(broker):
+            self.damaged[broker] = None
 
     def stopped(self, broker: BrokerId) -> None:
         """Store a clean shutdown."""

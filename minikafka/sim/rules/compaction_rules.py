@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.sim.model.compacted_records import gone
 from minikafka.sim.rules.invariants import CompactedLog, check
 from minikafka.sim.rules.subjects import Problem
@@ -59,11 +60,10 @@ def _compaction_spares_the_newest(event: CompactedLog) -> str | None:
 def _compaction_changes_no_other_batch(event: CompactedLog) -> str | None:
     """The log has exactly the batches that no compaction has removed (KAFKA-6264)."""
     segments = event.log.segments
-    if event.chain is None or event.chain.is_mixed:
+    if event.chain is None:
         return None
-    if not all(segment.is_in_memory for segment in segments):
-        return None
-    found = [batch.base_offset for segment in segments for batch in segment.batches]
+    batches = [batch for segment in segments for batch in segment.all_batches()]
+    found = [batch.base_offset for batch in batches if not is_placeholder(batch)]
     expected = event.chain.remaining(segments[0].base_offset)
     if found == expected:
         return None

@@ -216,8 +216,8 @@ def wrong_replicas(simulation: Simulation) -> Unmet | None:
             if not same or (compacted and _values(log, kept) != _values(first, kept)):
                 text = f"{name} differs between the brokers {first_broker} and {broker}"
                 return "R21", Problem(text, name)
-            same = model.forgets_producers or _producers(log, start) == _producers(first, start)
-            if not same:
+            may_differ = model.forgets_producers or partition.given_up
+            if not may_differ and _producers(log, start) != _producers(first, start):
                 return "R21", (
                     f"{name}: broker {first_broker} has the producer state {first.producers}, "
                     f"broker {broker} {log.producers}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.sim.rules.invariants import Applied, Opened, Replica, check
+from minikafka.sim.rules.invariants import Applied, Filled, Opened, Replica, Started, check
 
 __all__: list[str] = []
 
@@ -19,6 +19,33 @@ def _damage_shortens_no_log(opened: Opened) -> str | None:
             f"broker {opened.broker} had closed {opened.expected.name} at offset {end}, but "
             f"opens it with an end of {opened.log.log_end_offset}"
         )
+    return None
+
+
+@check("S6", "started")
+def _damage_leaves_a_shutdown_clean(started: Started) -> str | None:
+    """A broker with a damaged log registers as after the clean shutdown that it had.
+
+    Otherwise it leaves the ELR of its intact partitions, whose last good copy it may have.
+    """
+    broker = started.broker
+    if broker.node_id in started.model.damaged and broker.lifecycle.previous_broker_epoch < 0:
+        return (
+            f"broker {broker.node_id} counts its shutdown as unclean because of a damaged log"
+        )
+    return None
+
+
+@check("S6", "filled")
+def _repair_restores_the_same_batches(filled: Filled) -> str | None:
+    """A repair copies the batches that the log had, and none of another history."""
+    for batch in filled.batches:
+        is_compacted = batch.base_offset < filled.expected.compacted_below
+        if not filled.chain.has_batch(batch, is_compacted=is_compacted):
+            return (
+                f"broker {filled.broker} repairs {filled.expected.name} with {batch!r}, but had "
+                f"{filled.chain.at(batch.base_offset)}"
+            )
     return None
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from itertools import takewhile
 from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
@@ -10,6 +11,8 @@ from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import BrokerId, Offset
+from minikafka.core.log.damage.holes import is_placeholder
+from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.records.batch import Batch
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.compacted_records import gone, misses
@@ -25,6 +28,7 @@ from minikafka.sim.rules.invariants import (
     CompactedLog,
     Coordinated,
     Failed,
+    Filled,
     Hook,
     Invariants,
     IsrConsidered,
@@ -76,10 +80,9 @@ class InvariantObserver:
         self._broker = broker
         self._model.brokers[self._id] = broker
         self._model.disks[self._id] = broker.directory_id
-        if self._id in self._model.unread_damage and broker.lifecycle.previous_broker_epoch < 0:
-            self._model.disk_damaged(self._id)  # the broker has found the damage
         self._model.started(self._id, broker.lifecycle.incarnation_id)
         self._run("started", Started(broker, self._model))
+        self._model.damaged.pop(self._id, None)
 
     def stopped(self) -> None:
         """Store a clean shutdown."""
@@ -97,9 +100,8 @@ class InvariantObserver:
         self._note(log, expected, chain, batches, old)
         if damaged and old is not None:
             # The log still stands for the damaged records: the broker copies them later.
-            chain.take(old.between(chain.end, log.log_end_offset))
+            chain.resume(old, log.log_end_offset)
             chain.disk_losses -= 1
-            chain.is_mixed = True
         self._run("opened", Opened(self._id, log, expected, chain, old))
         expected.kept.pop(self._id, None)
         if old is not None and chain.end < old.end:
@@ -165,24 +167,24 @@ class InvariantObserver:
         if replica.leads and log.high_watermark > expected.true_watermark:
             self._note_promise(expected, log)
             expected.committed += chain.between(expected.true_watermark, log.high_watermark)
-            log = _readable(log, expected)
-            if log.partition.topic == OFFSETS_TOPIC:
-                self._model.groups.committed(
-                    log, expected.true_watermark, may_have_lost=expected.may_have_lost
+            try:
+                self._replay(
+                    _readable(log, expected), expected, is_lossy=expected.may_have_lost
                 )
-            elif log.partition.topic == SHARE_STATE_TOPIC:
-                self._model.shares.committed(
-                    log, expected.true_watermark, may_have_lost=expected.may_have_lost
-                )
-            elif log.partition.topic == TRANSACTIONS_TOPIC:
-                self._transacted(log, expected)
+            except DamagedRecords:  # the only copy of these records
+                self._replay(log, expected, is_lossy=True)
 
-    def _transacted(self, log: PartitionLog, expected: PartitionModel) -> None:
-        """Apply and check the newly committed records of `__transaction_state`."""
-        transactions = self._model.transactions
-        transactions.note_loss(may_have_lost=expected.may_have_lost)
-        for step in transactions.committed(log, expected.true_watermark):
-            self._run("transacted", Transacted(*step[:4], self._model, step.idle_ms))
+    def _replay(self, log: PartitionLog, expected: PartitionModel, *, is_lossy: bool) -> None:
+        """Apply and check the newly committed records of a coordinator's partition."""
+        model, topic, end = self._model, log.partition.topic, expected.true_watermark
+        if topic == OFFSETS_TOPIC:
+            model.groups.committed(log, end, may_have_lost=is_lossy)
+        elif topic == SHARE_STATE_TOPIC:
+            model.shares.committed(log, end, may_have_lost=is_lossy)
+        elif topic == TRANSACTIONS_TOPIC:
+            model.transactions.note_loss(may_have_lost=is_lossy)
+            for step in model.transactions.committed(log, end):
+                self._run("transacted", Transacted(*step[:4], model, step.idle_ms))
 
     def _note_promise(self, expected: PartitionModel, log: PartitionLog) -> None:
         broker = self._broker
@@ -205,6 +207,17 @@ class InvariantObserver:
         expected.forgotten += [record.offset for _, record in gone(log, sources)]
         event = CompactedLog(self._id, log, sources, batches, self._broker.clock, chain)
         self._run("compacted", event)
+
+    def filled(self, log: PartitionLog, start: Offset, end: Offset) -> None:
+        """Check the copy that a repair has taken from a replica, which may have compacted it."""
+        expected = self._model.partition(log)
+        chain = expected.chains[self._id]
+        segment = next(each for each in log.segments if each.next_offset > start)
+        inside = takewhile(lambda batch: batch.base_offset < end, segment.batches_from(start))
+        batches = [each for each in inside if each.base_offset >= start]
+        batches = [each for each in batches if not is_placeholder(each)]
+        chain.thin(start, end, [batch.base_offset for batch in batches])
+        self._run("filled", Filled(self._id, expected, chain, batches))
 
     def deleted(self, log: PartitionLog) -> None:
         """Remove a replica that was reassigned. If it returns, it starts with an empty log."""

@@ -50,6 +50,7 @@ __all__ = [
     "CompactedLog",
     "Coordinated",
     "Failed",
+    "Filled",
     "Hook",
     "Invariants",
     "IsrConsidered",
@@ -70,6 +71,7 @@ Hook: TypeAlias = Literal[
     "appended",
     "truncated",
     "compacted",
+    "filled",
     "watermark",
     "transacted",
     "led",
@@ -154,6 +156,16 @@ class CompactedLog:
     batches: Sequence[Batch]
     clock: Clock
     chain: Chain | None = None
+
+
+@dataclass(frozen=True)
+class Filled:
+    """The batches that a repair has just copied into a hole of a log."""
+
+    broker: BrokerId
+    expected: PartitionModel
+    chain: Chain
+    batches: Sequence[Batch]
 
 
 @dataclass(frozen=True)

@@ -16,6 +16,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import HEADER_BYTES, Batch
 from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.answer_rules import acknowledged
 from minikafka.sim.rules.invariants import Answer, Opened, Replica, check
 
@@ -80,7 +81,7 @@ def earlier_batches(log: PartitionLog, batch: Batch) -> Iterator[Batch]:
     """Yield the earlier batches of a batch's producer, newest first."""
     for segment in reversed(log.segments):
         for each in reversed(list(segment.all_batches())):
-            if log.holes and is_placeholder(each):
+            if is_placeholder(each):
                 raise DamagedRecords(segment.name, 0)
             if each.last_offset < log.log_start_offset:
                 return
@@ -142,21 +143,27 @@ def _producers_are_those_of_the_log(replica: Replica) -> str | None:
     """The producer state of a new leader, or of a truncated replica, matches its log."""
     if replica.expected.internal or replica.model.forgets_producers:
         return None
-    return _wrong_producers(replica.broker, replica.log)
+    return _wrong_producers(replica.broker, replica.log, replica.expected)
 
 
 @check("P4", "opened")
 def _producers_are_recovered(opened: Opened) -> str | None:
     """The producer state of a recovered log matches its batches."""
-    return None if opened.expected.internal else _wrong_producers(opened.broker, opened.log)
+    if opened.expected.internal:
+        return None
+    return _wrong_producers(opened.broker, opened.log, opened.expected)
 
 
-def _wrong_producers(broker: BrokerId, log: PartitionLog) -> str | None:
+def _wrong_producers(
+    broker: BrokerId, log: PartitionLog, expected: PartitionModel
+) -> str | None:
     """Return how a log's producer state differs from its batches, or None.
 
     State from before the log start offset, or from compacted batches, is optional. The state
-    has the last five batches of each producer.
+    has the last five batches of each producer. It may have those that a user has given up.
     """
+    if expected.given_up:
+        return None
     start = max(log.log_start_offset, log.gaps_below)
     in_log, known = _folded(log.batches()), log.producers.entries
     for producer_id, entry in known.items():

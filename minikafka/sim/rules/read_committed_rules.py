@@ -77,7 +77,10 @@ def _results(answer: Answer) -> Iterator[tuple[Partition, FetchPartitionResponse
             if name is None or result.error_code:
                 continue
             partition = answer.broker.replicas.partition(TopicPartition(name, result.index))
-            if partition is not None and partition.log.producers.entries:
+            if partition is None or not partition.log.producers.entries:
+                continue
+            # A broker may still know the markers that a user has given up.
+            if not answer.model.partition(partition.log).given_up:
                 yield partition, result
 
 
