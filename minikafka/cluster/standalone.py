@@ -28,6 +28,7 @@ from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, address_text
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
+from minikafka.core.base.config_authorizer import authorizer_config
 from minikafka.core.base.config_listeners import secured_link
 from minikafka.core.base.config_unused import concerns_security
 from minikafka.core.base.errors import KafkaError
@@ -106,6 +107,22 @@ def _broker_address(options: StandaloneOptions) -> tuple[Address, Address]:
     return bound, own or (socket.gethostname() if bound[0] in EVERY_INTERFACE else bound[0], 0)
 
 
+def _refuse_anonymous_brokers(config: Mapping[str, str]) -> None:
+    """Raise ConfigError if the authorizer denies brokers on a plaintext controller listener.
+
+    Kafka's brokers cannot register then. This listener checks no permissions, so it would be open.
+    """
+    authorizer, name = authorizer_config(config), config.get("controller.listener.names")
+    if authorizer is None or not name or authorizer.allow_everyone_if_no_acl_found:
+        return
+    if "User:ANONYMOUS" not in authorizer.super_users:
+        raise ConfigError(
+            f"the controller listener {name.partition(',')[0].strip()} is plaintext, and the "
+            "authorizer denies its User:ANONYMOUS, as in Kafka: give it SASL_SSL in "
+            "listener.security.protocol.map, or add User:ANONYMOUS to super.users"
+        )
+
+
 class StandaloneSecurity:
     """TLS and SASL of a broker's process; `close` removes the keys that it has made.
 
@@ -130,6 +147,8 @@ class StandaloneSecurity:
             raise ConfigError(
                 "--user needs a listener with SASL: add --security sasl_plaintext"
             )
+        if link is None:
+            _refuse_anonymous_brokers(options.config)
         if link is None and (not any(is_open) or options.config.get("authorizer.class.name")):
             self.warnings.append(
                 f"the controller listener {address_text(*bound)} has no TLS and SASL, and a client "

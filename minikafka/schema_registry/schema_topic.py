@@ -145,6 +145,9 @@ class SchemaTopic:
 
     async def _read(self) -> None:
         client = self._cluster.client()
+        # A new leader serves fetches up to an old high watermark, but refuses this (KIP-207).
+        if (await client.list_offsets(SCHEMAS_TOPIC, 0)).offset == self._position:
+            return
         while True:
             found = await client.fetch(
                 SCHEMAS_TOPIC, 0, self._position, max_wait_ms=0, max_bytes=_BYTES

@@ -76,7 +76,8 @@ def no_duplicates(simulation: Simulation) -> str | None:
 def offsets_monotonic(simulation: Simulation) -> str | None:
     """Check that offsets have no gaps, and that no offset was acknowledged for two records.
 
-    Gaps are allowed in compacted topics and for transaction markers.
+    Gaps are allowed in compacted topics and for transaction markers, and where a user has given
+    up damaged records.
     """
     for topic in _topics(simulation):
         last: dict[int, int] = {}
@@ -86,7 +87,7 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
             last[record.partition] = record.offset
             gap = range(before + 1, record.offset)
             if record.offset <= before or (gap and not compacted):
-                if gap and set(gap) <= _markers(simulation, topic, record.partition):
+                if gap and set(gap) <= _without_records(simulation, topic, record.partition):
                     continue
                 text = f"{topic}-{record.partition}: offset {record.offset} follows {before}"
                 return Problem(text, TopicPartition(topic, record.partition), record.offset)
@@ -127,13 +128,14 @@ def _topics(simulation: Simulation) -> list[str]:
     return [] if image is None else sorted(image.topics)
 
 
-def _markers(simulation: Simulation, topic: str, index: int) -> set[int]:
-    """Return the offsets of the transaction markers in the log of a partition's leader."""
+def _without_records(simulation: Simulation, topic: str, index: int) -> set[int]:
+    """Return the offsets of a partition that have a transaction marker, or were given up."""
     leader = simulation.cluster.describe(topic, index).leader
     if leader is None:
         return set()
     found = split_batches(memoryview(simulation.cluster.log_bytes(leader, topic, index)))
-    return {batch.base_offset for batch in found if batch.is_control}
+    lost = [range(*each) for each in _models(simulation, topic)[index].given_up]
+    return {batch.base_offset for batch in found if batch.is_control}.union(*lost)
 
 
 def _models(simulation: Simulation, topic: str) -> dict[int, PartitionModel]:

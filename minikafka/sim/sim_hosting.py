@@ -115,7 +115,6 @@ class SimHosting:
     Attributes:
         ports: the ports on which brokers listen; empty before the first broker starts.
         halts: the disk error that halted a broker's latest process, by broker id.
-        reads_all_records: brokers read all records at startup, and so detect a flipped bit.
     """
 
     def __init__(
@@ -125,7 +124,6 @@ class SimHosting:
         log_memory_max_bytes: int | None = None,
     ) -> None:
         self._log_memory_max_bytes = log_memory_max_bytes
-        self.reads_all_records = log_memory_max_bytes is None
         self.network = SimLinks(loop)
         self.clock = SimClock(loop)
         self.time: TimeSource = loop

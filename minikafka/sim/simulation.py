@@ -451,7 +451,7 @@ class Simulation:
             if left:
                 self.violated("D3", f"{broker.host.name} left tasks behind: {left[0]!r}")
             for host, message, error in self.loop.unhandled:
-                if host == broker.host.name and not _is_halt(error) and not _is_foreign(error):
+                if host == broker.host.name and not _is_halt(error):
                     self.violated("D3", f"unhandled on {host}: {message}: {error!r}")
         await asyncio.sleep(0)  # a violation ends the run here
 
@@ -581,14 +581,6 @@ def _check_chaos(kinds: Sequence[object], every: object) -> None:
 def _named(error: BaseException) -> str:
     """Return type and message of an error in one line."""
     return " ".join(f"{type(error).__name__}: {error}".split())
-
-
-def _is_foreign(error: BaseException | None) -> bool:
-    """Return True for an error of aiokafka, which no broker uses.
-
-    A future reports its error when it is collected, on whichever host runs then.
-    """
-    return type(error).__module__.startswith("aiokafka.")
 
 
 def _is_halt(error: BaseException | None) -> bool:

@@ -102,11 +102,22 @@ def combined(protocols: str, port: int) -> dict[str, Any]:
 def test_option_for_the_address_keeps_sasl(start: Start, arguments: tuple[str, ...]) -> None:
     """The users are those of the JAAS file in KAFKA_OPTS."""
     config = combined("CLIENTS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT", *free_ports(1))
+    config["super.users"] += ";User:ANONYMOUS"
     process = start(config | {"advertised.listeners": "CLIENTS://127.0.0.1:1"}, *arguments)
     servers = printed(process)["bootstrap.servers"]
     assert accepts_password(servers, "shop", "s")
     assert not accepts_password(servers, "app", "secret")
     assert ("has no TLS and SASL" in stop(process)) == (arguments[0] == "broker")
+
+
+def test_authorizer_refuses_a_plaintext_controller_listener(start: Start) -> None:
+    """Kafka's brokers cannot register there, so no client can use that port either."""
+    config = combined("CLIENTS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT", *free_ports(1))
+    process = start(config, "broker")
+    [line] = process.communicate()[1].splitlines()
+    assert "listener CONTROLLER is plaintext" in line
+    assert "User:ANONYMOUS to super.users" in line
+    assert process.returncode
 
 
 @pytest.mark.parametrize(

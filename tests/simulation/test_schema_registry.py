@@ -63,3 +63,48 @@ def test_registry_survives_a_crash_and_a_pause_of_its_own() -> None:
     assert first.error is None, first.text()
     assert first.value == [1, 2, 1, True]
     assert first.hash == second.hash
+
+
+@pytest.mark.parametrize("memory", [None, 0], ids=["read", "unread"])
+@pytest.mark.parametrize("size", [None, 0], ids=["flipped", "emptied"])
+def test_registry_gives_no_id_twice_while_its_topic_is_damaged(
+    size: int | None, memory: int | None
+) -> None:
+    """The only running replica is damaged. The registry waits, and then has every schema."""
+    texts = ['"int"', '"long"', '"double"']
+
+    async def register(s: Simulation, *subjects: str) -> list[int]:
+        """Start a registry, and return the id or the error code of each subject's schema."""
+        found = []
+        async with (
+            SchemaRegistryServer(s.cluster, host="registry", port=8081),
+            aiohttp.ClientSession("http://registry:8081") as session,
+        ):
+            for subject in subjects:
+                path, body = f"/subjects/{subject}/versions", {"schema": texts[int(subject)]}
+                async with session.post(path, json=body, headers=JSON) as answer:
+                    result = await answer.json(content_type=None)
+                found.append(result.get("id") or result["error_code"])
+        return found
+
+    async def damaged(s: Simulation) -> list[int]:
+        ids = await s.host("registry").spawn(register(s, "0"))
+        await s.cluster.reassign("_schemas", 0, [2, 3])
+        ids += await s.host("registry").spawn(register(s, "1"))
+        await s.converged()
+        whole, last = s.broker(2), s.broker(3)
+        for broker in (whole, last):
+            await broker.shut_down()
+        name = f"_schemas-0/{0:020}.log"
+        last.disk.rot(name, 70, 0) if size is None else last.disk.cut(name, size)
+        last.restart()
+        await s.until(lambda: s.cluster.leader("_schemas", 0) == last.id)
+        ids += await s.host("registry").spawn(register(s, "2"))
+        whole.restart()
+        await s.converged()
+        return ids + await s.host("registry").spawn(register(s, "2", "1", "0"))
+
+    config = CONFIG if memory is None else CONFIG | {"log.memory.max.bytes": memory}
+    result = run(damaged, seed=3, voters=1, config=config, keep_trace=False)
+    assert result.error is None, result.text()
+    assert result.value == [1, 2, 50002, 3, 2, 1]

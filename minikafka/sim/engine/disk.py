@@ -177,11 +177,6 @@ class SimDisk:
         self._store.append(name, data)
         self._store.fsync(name)
 
-    def write_back(self, prefix: str) -> None:
-        """Make the files whose names start with `prefix` durable, as the operating system does."""
-        for name in self._store.list(prefix):
-            self._store.fsync(name)
-
     def _lost(self) -> None:
         self.losses += 1
         self.on_loss()

@@ -15,6 +15,7 @@ __all__ = ["SimFuture", "SimTask"]
 
 class _Numbered:
     _number = 0  # not assigned yet: a loop counts from 1
+    owner: str | None = None  # the host that is to blame if no code retrieves the exception
 
     def __hash__(self) -> int:
         number = self._number
@@ -25,6 +26,11 @@ class _Numbered:
 
 class SimFuture(_Numbered, asyncio.Future[Any]):
     """A future numbered by its loop."""
+
+    def set_exception(self, exception: type | BaseException, /) -> None:
+        """Let the future fail, and store on which host."""
+        self.owner = self.get_loop().here.host.name  # type: ignore[attr-defined]
+        super().set_exception(exception)
 
 
 class SimTask(_Numbered, asyncio.Task[Any]):

@@ -326,6 +326,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
             if context.get(HOST, None) is not owner:
                 context.run(HOST.set, owner)
         task = SimTask(coro, loop=self, name=label, context=context)  # type: ignore[arg-type]
+        task.owner = owner.host.name
         owner.keep(number, task)
         return task
 
@@ -531,7 +532,8 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
 
     def _note_unhandled(self, context: dict[str, Any]) -> None:
         error = context.get("exception")
-        host = self.current.host.name
+        # A future reports its exception when it is collected, on whichever host runs then.
+        host = getattr(context.get("future"), "owner", None) or self.current.host.name
         self.unhandled.append((host, str(context.get("message")), error))
         self.trace.record(self.now_ns, "unhandled", f"{host} {type(error).__name__}")
         if isinstance(error, SimError):

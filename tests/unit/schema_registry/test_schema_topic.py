@@ -22,7 +22,7 @@ class _Watched:
         return self
 
     def __getattr__(self, name: str) -> Any:
-        owner = self._cluster.client() if name == "produce" else self._cluster
+        owner = self._cluster.client() if name in ("produce", "list_offsets") else self._cluster
         return getattr(owner, name)
 
     async def fetch(self, *place: Any, **options: Any) -> Any:

@@ -233,3 +233,26 @@ def test_unhandled_exceptions_are_kept_with_their_host() -> None:
     assert host == "h"
     assert "Exception in callback" in message
     assert isinstance(error, ZeroDivisionError)
+
+
+@pytest.mark.parametrize("is_task", [False, True])
+def test_unretrieved_exception_belongs_to_the_host_of_its_future(is_task: bool) -> None:
+    """Another host drops the last reference."""
+
+    async def main(loop: SimLoop) -> None:
+        failed: list[asyncio.Future[None]] = []
+
+        async def divide() -> None:
+            raise ZeroDivisionError
+
+        async def fail() -> None:
+            failed.append(loop.create_task(divide()) if is_task else loop.create_future())
+            if not is_task:
+                failed[0].set_exception(ZeroDivisionError())
+            await asyncio.sleep(1)
+
+        await loop.network.host("h").spawn(fail())
+        loop.network.host("h").incarnation.tasks.clear()
+        failed.clear()
+
+    assert [host for host, _, _ in run(main).unhandled] == ["h"]
