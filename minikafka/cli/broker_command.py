@@ -15,13 +15,14 @@ from minikafka.cli.broker_settings import (
     access_lines,
     broker_properties,
     note_without_effect,
+    read_image,
     show_warnings,
 )
 from minikafka.cli.failures import CommandFailed, UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import parse_address, parse_pairs, parse_voters
 from minikafka.cli.running import collect_rarely, run_until_signal
-from minikafka.cluster.cluster_config import provided_config
+from minikafka.cluster.cluster_config import first_id, provided_config
 from minikafka.cluster.data_directory import DataDirectoryRefused
 from minikafka.cluster.importing.import_refused import ImportRefused
 from minikafka.cluster.listeners.cluster_listeners import listeners_at, security_protocol
@@ -38,6 +39,7 @@ from minikafka.core.base.config_listeners import (
     controller_listener,
     secured_link,
 )
+from minikafka.core.base.config_own import REGISTERS
 from minikafka.core.wire.releases import release_name
 
 __all__ = ["BrokerArguments", "broker"]
@@ -45,6 +47,8 @@ __all__ = ["BrokerArguments", "broker"]
 COMMAND = "minikafka broker"
 HOST, PORT = "127.0.0.1", 9092
 _OF_THIS_NODE = ("node.id", "broker.id")
+SOLE_VOTER = ("127.0.0.1", 9193)
+"""The address of a broker whose variables name no voters, as in a cluster with ZooKeeper."""
 PATIENCE_S = 3.0
 """Time until a broker that has not found its controller prints a note."""
 
@@ -66,6 +70,7 @@ class BrokerArguments:
     import_from: Sequence[str] = ()
     security: str | None = None
     users: Sequence[str] = ()
+    from_env: bool = False
 
 
 def broker(typed: BrokerArguments) -> int:
@@ -92,18 +97,24 @@ def _options(typed: BrokerArguments) -> StandaloneOptions:
     if typed.cluster_id is not None and not typed.cluster_id.strip():
         raise ValueError("--cluster-id must not be empty")
     check_host("--advertised-host", typed.advertised_host or "")
+    image = read_image(COMMAND) if typed.from_env else None
     config = broker_properties(
         typed.properties,
         parse_pairs("--set", typed.config),
         has_address=typed.listen is not None,
         has_security=typed.security is not None,
+        variables=image.config if image else None,
     )
     config = provided_config(config)
     node_id = _node_id(typed, config)
     broker_listen = typed.broker_listen
     directories = config.get("log.dirs") or config.get("log.dir") or ""
     data = typed.data or directories.split(",")[0].strip()
-    note_without_effect(COMMAND, config)
+    note_without_effect(COMMAND, config, image.without_effect if image else ())
+    if typed.from_env and config.get("process.roles", "").strip() == "controller":
+        # Clients could not reach it: a compose file publishes no port of a controller.
+        config.setdefault(REGISTERS, "false")
+    users = parse_pairs("--user", typed.users, "NAME=PASSWORD")
     voters = _voters(typed, config, node_id)
     configured = controller_listener(config)
     if typed.listen is not None and configured == ("", 0):
@@ -116,12 +127,12 @@ def _options(typed: BrokerArguments) -> StandaloneOptions:
         if broker_listen is None
         else parse_address("--broker-listen", broker_listen),
         data=Path(data) if data else None,
-        cluster_id=typed.cluster_id,
+        cluster_id=typed.cluster_id or (image.cluster_id if image else None),
         config={name: text for name, text in config.items() if name not in _OF_THIS_NODE},
         listeners=_listeners(typed, config),
         release=NEWEST_RELEASE if typed.version is None else release_name(typed.version),
         import_from=tuple(Path(each) for each in typed.import_from),
-        users=parse_pairs("--user", typed.users, "NAME=PASSWORD") or None,
+        users=users or (image.users if image else None) or None,
     )
 
 
@@ -129,6 +140,8 @@ def _node_id(typed: BrokerArguments, config: Mapping[str, str]) -> int:
     text = config.get("node.id") or config.get("broker.id") or ""
     if typed.node_id is not None:
         return typed.node_id
+    if typed.from_env:
+        return first_id(config)
     if not (text.isascii() and text.isdecimal()):
         raise ValueError("--node-id is missing; give it, or --properties FILE with node.id")
     return int(text)
@@ -164,6 +177,9 @@ def _voters(
         return parse_voters(text)
     servers = config.get("controller.quorum.bootstrap.servers", "").split(",")
     alone = "controller" in config.get("process.roles", "controller")
+    if typed.from_env and alone and servers == [""]:
+        given = typed.broker_listen and parse_address("--broker-listen", typed.broker_listen)
+        return {node_id: given or SOLE_VOTER}
     if not alone or servers == [""]:
         return {}
     if len(servers) > 1:
@@ -227,10 +243,7 @@ async def _serve(options: StandaloneOptions, servers: list[Address]) -> int:
         show_warnings(COMMAND, running.security.warnings)
         await _start(running)
         collect_rarely()
-        _, *others = running.addresses.items()
-        lines = [f"bootstrap.servers.{name}={address}\n" for name, address in others]
-        lines.append(access_lines(COMMAND, running.access))
-        sys.stdout.write(f"bootstrap.servers={running.address}\n{''.join(lines)}")
+        sys.stdout.write(_ready_lines(running))
         sys.stdout.flush()
         try:
             await running.failed
@@ -240,6 +253,15 @@ async def _serve(options: StandaloneOptions, servers: list[Address]) -> int:
     finally:
         await running.stop()
     return 0
+
+
+def _ready_lines(running: StandaloneBroker) -> str:
+    if not running.node.config.broker_registration_enable:
+        return f"controller={running.options.node_id}\n"
+    _, *others = running.addresses.items()
+    lines = [f"bootstrap.servers.{name}={address}\n" for name, address in others]
+    lines.append(access_lines(COMMAND, running.access))
+    return f"bootstrap.servers={running.address}\n{''.join(lines)}"
 
 
 async def _start(running: StandaloneBroker) -> None:

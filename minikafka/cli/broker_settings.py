@@ -21,12 +21,14 @@ from minikafka.core.base.config_unused import unused_configs
 from minikafka.core.base.properties import parse_properties
 
 if TYPE_CHECKING:
+    from minikafka.cli.image_variables import ImageSettings
     from minikafka.cluster.security.client_settings import ClientAccess
 
 __all__ = [
     "access_lines",
     "broker_properties",
     "note_without_effect",
+    "read_image",
     "read_properties",
     "security_lines",
     "show_warnings",
@@ -53,13 +55,19 @@ def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
 
 
 def broker_properties(
-    path: str | None, typed: Mapping[str, str], *, has_address: bool, has_security: bool
+    path: str | None,
+    typed: Mapping[str, str],
+    *,
+    has_address: bool,
+    has_security: bool,
+    variables: Mapping[str, str] | None = None,
 ) -> dict[str, str]:
-    """Return the configs in `KAFKA_OPTS`, in a file and in options; the last one wins.
+    """Return the configs in `KAFKA_OPTS`, in a file, in variables and in options; the last one wins.
 
     Args:
         has_address: True if an option replaces the addresses of the file's listeners.
         has_security: True if an option replaces their protocols, too.
+        variables: the configs of `--from-env`.
 
     Raises:
         ValueError: the file cannot be read, or a config is malformed.
@@ -70,6 +78,7 @@ def broker_properties(
 
         config = java_configs(os.environ)
     config |= read_properties(path) if path else {}
+    config |= variables or {}
     if has_address:
         needed = ("listeners", "listener.security.", "controller.listener.", "config.providers")
         both = {
@@ -83,6 +92,24 @@ def broker_properties(
             names = (each.partition(":")[0].strip() for each in found["listeners"].split(","))
             config["listeners"] = ",".join(f"{name}://:0" for name in names if name)
     return config | {**typed}
+
+
+def read_image(command: str) -> ImageSettings:
+    """Return the settings of `--from-env`, and warn if they need ZooKeeper to form a cluster.
+
+    Raises:
+        ValueError: a variable is invalid, or its file cannot be read.
+    """
+    from minikafka.cli.image_variables import image_settings
+
+    image = image_settings(os.environ)
+    if "zookeeper.connect" in image.config and not image.voters:
+        line = (
+            "minikafka has no ZooKeeper, so this is a cluster of its own; the brokers of several "
+            "containers need KAFKA_CONTROLLER_QUORUM_VOTERS"
+        )
+        show_warnings(command, [line])
+    return image
 
 
 def show_warnings(command: str, lines: Iterable[str]) -> None:

@@ -7,6 +7,7 @@ from typing import Annotated, Any
 
 import typer
 import typer.main
+from msgspec.structs import replace
 
 from minikafka import __version__
 from minikafka.cli.bench_options import bench_app
@@ -23,8 +24,10 @@ from minikafka.cli.topics_options import (
 from minikafka.cli.typer_commands import (
     CONTEXT_SETTINGS,
     CheckCommand,
+    group_commands,
     leave_out_types_of_flags,
     typed_command,
+    with_options_of,
 )
 from minikafka.cli.up_options import UpOptions
 
@@ -86,7 +89,8 @@ HttpPort = Annotated[
     str | None,
     typer.Option(
         metavar="PORT|off",
-        help="Port of the HTTP API. Default: 8080, or a free port if 8080 is in use.",
+        help="Port of the HTTP API. Default of up: 8080, or a free port if 8080 is in use. "
+        "Default of run: a free port.",
     ),
 ]
 AllowedHosts = Annotated[
@@ -167,7 +171,7 @@ ClientPort = Annotated[
     typer.Option(
         min=0,
         max=65_535,
-        help="Port of broker 1; each further broker uses the next port. 0 picks free ports. "
+        help="Port of the first broker; each further broker uses the next port. 0 picks free ports. "
         "Default: 9092.",
     ),
 ]
@@ -227,6 +231,62 @@ BrokerSettings = Annotated[
         help="Broker config under Kafka's name; repeatable.",
     ),
 ]
+Brokers = Annotated[
+    int | None,
+    typer.Option(
+        min=1, help="Number of brokers. Default: 3, or as many as --from-env describes."
+    ),
+]
+Inputs = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--input",
+        metavar="TOPIC=@FILE",
+        help="Records that the topic has from the start: one value a line, or the lines of "
+        "minikafka consume --format json; repeatable.",
+    ),
+]
+FromEnv = Annotated[
+    bool,
+    typer.Option(
+        "--from-env",
+        help="Read broker configs from KAFKA_* and KAFKA_CFG_*, as the container images of "
+        "Apache, Confluent and Bitnami do.",
+    ),
+]
+Defaults = Annotated[
+    str | None,
+    typer.Option(
+        metavar="minikafka|kafka",
+        help="kafka: every config has Kafka's default. Default: minikafka, with shorter times "
+        "for groups and failovers.",
+    ),
+]
+Registry = Annotated[
+    bool,
+    typer.Option(
+        "--schema-registry",
+        help="Start a schema registry on port 8081, or a free port if 8081 is in use.",
+    ),
+]
+RegistryPort = Annotated[
+    int | None,
+    typer.Option(
+        metavar="PORT",
+        min=0,
+        max=65_535,
+        help="Start a schema registry on this port; 0 picks a free port.",
+    ),
+]
+COMMANDS_BY_JOB = {
+    "Start a cluster": ("up", "run", "broker"),
+    "Topics and records of any Kafka cluster": ("topics", "produce", "consume"),
+    "Watch and break a running cluster": (
+        "status", "top", "crash", "stop", "restart", "pause", "resume", "isolate", "heal", "faults",
+    ),
+    "Find what is lost, and what faults cost": ("check", "matrix", "bench"),
+    "Test minikafka itself": ("trial", "trials"),
+}  # fmt: skip
 UP = UpOptions()
 DEFAULT_URL = "http://127.0.0.1:8080"
 HTTP_SECONDS = 60.0
@@ -237,6 +297,7 @@ def _command() -> Any:
     """Return `app` as a callable command. Building it takes longer than many commands run."""
     command = typer.main.get_command(app)
     leave_out_types_of_flags(command)
+    group_commands(command, COMMANDS_BY_JOB)
     return command
 
 
@@ -285,9 +346,8 @@ def _root(
 # --- starting a cluster ---------------------------------------------------------------------
 
 
-@app.command()
-def up(
-    brokers: Annotated[int, typer.Option(min=1, help="Number of brokers.")] = UP.brokers,
+def _cluster_options(
+    brokers: Brokers = UP.brokers,
     host: ClientHost = UP.host,
     port: ClientPort = UP.port,
     http_port: HttpPort = UP.http_port,
@@ -295,21 +355,51 @@ def up(
     http_allowed_host: AllowedHosts = None,
     http_without_token: WithoutToken = False,
     topic: TopicSpecs = None,
+    input_: Inputs = None,
     config: UpConfig = None,
     properties: Properties = None,
+    from_env: FromEnv = False,
+    defaults: Defaults = None,
     seed: ClusterSeed = None,
     advertised_host: AdvertisedHost = None,
     version: Release = None,
     import_from: Imports = None,
     security: Security = None,
     user: Users = None,
-    schema_registry: Annotated[
-        bool,
-        typer.Option(
-            "--schema-registry",
-            help="Start a schema registry on port 8081, or a free port if 8081 is in use.",
-        ),
-    ] = False,
+    schema_registry: Registry = False,
+    schema_registry_port: RegistryPort = None,
+) -> UpOptions:
+    """Return the options that `up` and `run` have in common."""
+    return UpOptions(
+        brokers,
+        host,
+        port,
+        http_port,
+        tuple(topic or ()),
+        tuple(config or ()),
+        seed,
+        advertised_host,
+        http_host,
+        properties,
+        http_without_token,
+        version,
+        tuple(import_from or ()),
+        tuple(http_allowed_host or ()),
+        security,
+        tuple(user or ()),
+        schema_registry,
+        schema_registry_port,
+        tuple(input_ or ()),
+        defaults,
+        from_env,
+    )
+
+
+@app.command()
+@with_options_of(_cluster_options)
+def up(
+    options: UpOptions,
+    in_container: Annotated[bool, typer.Option("--in-container", hidden=True)] = False,
 ) -> int:
     """Run a cluster until Ctrl-C.
 
@@ -319,27 +409,44 @@ def up(
     """
     from minikafka.cli import up as command
 
-    return command.up(
-        UpOptions(
-            brokers,
-            host,
-            port,
-            http_port,
-            tuple(topic or ()),
-            tuple(config or ()),
-            seed,
-            advertised_host,
-            http_host,
-            properties,
-            http_without_token,
-            version,
-            tuple(import_from or ()),
-            tuple(http_allowed_host or ()),
-            security,
-            tuple(user or ()),
-            schema_registry,
-        )
-    )
+    return command.up(replace(options, in_container=in_container))
+
+
+@app.command("run", context_settings={"allow_interspersed_args": False})
+@with_options_of(_cluster_options)
+def _run(
+    options: UpOptions,
+    command: Annotated[
+        list[str] | None,
+        typer.Argument(metavar="-- COMMAND", help="The program and its arguments."),
+    ] = None,
+    env: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="NAME=VALUE",
+            help="Variable for the command, for example BROKERS={address}; repeatable.",
+        ),
+    ] = None,
+) -> int:
+    """Run a command beside a new cluster, and exit with its exit code.
+
+    The command finds the cluster in KAFKA_BOOTSTRAP_SERVERS. Its arguments
+    and --env can have the placeholders {address}, {host}, {port}, {registry},
+    {http}, {dir} and {free_port}.
+    """
+    from minikafka.cli.run_command import run_beside
+
+    return run_beside(options, env or (), command or ())
+
+
+@app.command(hidden=True)
+def health(
+    address: Annotated[str, typer.Argument(metavar="HOST:PORT")] = DEFAULT_SERVERS,
+) -> int:
+    """Exit with 0 if the broker of this container accepts connections."""
+    from minikafka.cli import container
+
+    return container.health(address)
 
 
 @app.command()
@@ -371,6 +478,7 @@ def broker(
     import_from: Imports = None,
     security: Security = None,
     user: Users = None,
+    from_env: FromEnv = False,
 ) -> int:
     """Run one broker of a cluster that has one process per broker, until Ctrl-C.
 
@@ -394,6 +502,7 @@ def broker(
             tuple(import_from or ()),
             security,
             tuple(user or ()),
+            from_env,
         )
     )
 

@@ -75,6 +75,6 @@ BROKER_OPTIONS = PlainOptions(
         "--import": "import_from",
         "--user": "users",
     },
-    flags={},
+    flags={"--from-env": "from_env"},
 )
 """Names as in `BrokerArguments`."""

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import inspect
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import typer
@@ -11,8 +12,10 @@ from typer.core import TyperCommand
 __all__ = [
     "CONTEXT_SETTINGS",
     "CheckCommand",
+    "group_commands",
     "leave_out_types_of_flags",
     "typed_command",
+    "with_options_of",
 ]
 
 # The case of commands and options does not matter.
@@ -30,6 +33,35 @@ def leave_out_types_of_flags(command: Any) -> None:
             parameter.metavar = ""
     for each in getattr(command, "commands", {}).values():
         leave_out_types_of_flags(each)
+
+
+def group_commands(root: Any, groups: Mapping[str, Sequence[str]]) -> None:
+    """Let the help list commands under these titles, and in this order."""
+    for title, names in groups.items():
+        for name in names:
+            root.commands[name] = root.commands.pop(name)
+            root.commands[name].rich_help_panel = title
+
+
+def with_options_of(
+    shared: Callable[..., Any],
+) -> Callable[[Callable[..., int]], Callable[..., int]]:
+    """Give a command the options of `shared`, whose result is the command's first argument."""
+
+    def decorate(command: Callable[..., int]) -> Callable[..., int]:
+        common = inspect.signature(shared, eval_str=True).parameters
+        _, *own = inspect.signature(command, eval_str=True).parameters.values()
+
+        def combined(**values: Any) -> int:
+            return command(shared(**{name: values.pop(name) for name in common}), **values)
+
+        parameters = [*own, *common.values()]
+        combined.__name__, combined.__doc__ = command.__name__, command.__doc__
+        combined.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
+        combined.__annotations__ = {each.name: each.annotation for each in parameters}
+        return combined
+
+    return decorate
 
 
 def typed_command(command: Any, arguments: Sequence[str]) -> str:

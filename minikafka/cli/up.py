@@ -8,7 +8,11 @@ import errno
 import os
 import sys
 import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from msgspec import Struct
+from msgspec.structs import replace
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.cli.failures import CommandFailed, UsageFailed
@@ -27,9 +31,13 @@ from minikafka.core.wire.codec import preload
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.server import HttpServer
 
-__all__ = ["up"]
+if TYPE_CHECKING:
+    from minikafka.cli.image_variables import ImageSettings
+    from minikafka.cli.up_input import StartInput
 
-COMMAND = "minikafka up"
+__all__ = ["StartedCluster", "serving", "up"]
+
+BROKERS = 3
 HOST, PORT = "127.0.0.1", 9092
 HTTP_PORT = "8080"
 REGISTRY_PORT = 8081
@@ -54,12 +62,37 @@ _OF_ONE_PROCESS = ("log.dir", "log.dirs", "metadata.log.dir")
 """Settings of a node with files; `up` keeps all logs in memory."""
 
 
+class StartedCluster(Struct, frozen=True):
+    """A cluster that accepts clients, with the addresses of its servers; None if one is off."""
+
+    cluster: AsyncCluster
+    http_url: str | None
+    registry_url: str | None
+
+
+_Work = Callable[[StartedCluster], Awaitable[None]]
+
+
 def up(options: UpOptions) -> int:
     """Run a cluster until a signal; 0 after a controlled shutdown.
 
     Raises:
         UsageFailed: an option or a config is invalid.
         CommandFailed: a port is in use, files cannot be imported, or a topic could not be created.
+    """
+    if options.in_container:
+        from minikafka.cli.container import container_up
+
+        return container_up(replace(options, in_container=False), up)
+    return run_until_signal(serving(options, _announce))
+
+
+def serving(options: UpOptions, work: _Work) -> Coroutine[None, None, int]:
+    """Check the options; return a coroutine that runs the cluster until `work` has ended.
+
+    Raises:
+        UsageFailed: an option or a config is invalid.
+        CommandFailed: files cannot be imported.
     """
     try:
         specs = [parse_topic(text) for text in options.topics]
@@ -68,105 +101,146 @@ def up(options: UpOptions) -> int:
         check_host("--advertised-host", options.advertised_host or "")
         for name in options.http_allowed_hosts:
             check_host("--http-allowed-host", name)
-        config = _config(options)
-        listens = "listeners" in config
-        users = parse_pairs("--user", options.users, "NAME=PASSWORD")
-        if users and not (options.security or listens):
-            raise ValueError("--user needs a listener with SASL: add --security sasl_plaintext")
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always", ConfigWarning)
-            # `_config` has listed the unknown configs.
-            warnings.filterwarnings("ignore", "Kafka does not know", ConfigWarning)
-            cluster = AsyncCluster(
-                options.brokers,
-                config,
-                host=options.host or (None if listens else HOST),
-                port=PORT
-                if options.port is None and (options.host or not listens)
-                else options.port,
-                seed=options.seed,
-                advertised_host=options.advertised_host,
-                version=options.version,
-                import_from=options.import_from or None,
-                security=options.security,
-                users=users or None,
-            )
-        for each in caught:
-            sys.stderr.write(f"{COMMAND}: {printable(str(each.message))}\n")
+        image = None
+        if options.from_env:
+            from minikafka.cli.broker_settings import read_image
+
+            image = read_image(options.command)
+        config = _config(options, image)
+        cluster = _cluster(options, config, image)
         server = _http_server(cluster, options)
+        given = None
+        if options.input:
+            from minikafka.cli.up_input import read_input
+
+            partitions = cluster._configs[cluster.brokers[0]].num_partitions
+            given = read_input(options.input, specs, partitions)
     except ImportRefused as error:
-        raise CommandFailed(COMMAND, str(error)) from error
+        raise CommandFailed(options.command, str(error)) from error
     except (ConfigError, ValueError, ImportError) as error:
-        raise UsageFailed(COMMAND, str(error)) from error
-    return run_until_signal(_serve(cluster, server, specs, options, config.get("listeners")))
+        raise UsageFailed(options.command, str(error)) from error
+
+    async def serve() -> int:
+        await _start(cluster, options, config.get("listeners"))
+        try:
+            await _create_topics(cluster, specs, given, options)
+            await _serve(cluster, server, options, work)
+        finally:
+            if server is not None:
+                await server.close()
+            await cluster.close()
+        return 0
+
+    return serve()
 
 
-def _config(options: UpOptions) -> dict[str, str]:
-    """Return the configs of the file and of the options, and list those that have no effect."""
+def _cluster(
+    options: UpOptions, config: Mapping[str, str], image: ImageSettings | None
+) -> AsyncCluster:
+    listens = "listeners" in config
+    users = parse_pairs("--user", options.users, "NAME=PASSWORD")
+    if users and not (options.security or listens):
+        raise ValueError("--user needs a listener with SASL: add --security sasl_plaintext")
+    # A compose file publishes only the ports of the brokers that it has.
+    brokers = max(1, len(image.voters)) if image and image.config else BROKERS
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always", ConfigWarning)
+        # `_config` has listed the unknown configs.
+        warnings.filterwarnings("ignore", "Kafka does not know", ConfigWarning)
+        cluster = AsyncCluster(
+            options.brokers or brokers,
+            config,
+            host=options.host or (None if listens else HOST),
+            port=PORT
+            if options.port is None and (options.host or not listens)
+            else options.port,
+            seed=options.seed,
+            advertised_host=options.advertised_host,
+            version=options.version,
+            import_from=options.import_from or None,
+            security=options.security,
+            users=users or (image.users if image else None) or None,
+            defaults=options.defaults,
+        )
+    for each in caught:
+        sys.stderr.write(f"{options.command}: {printable(str(each.message))}\n")
+    if image and image.cluster_id:
+        cluster._cluster_id = image.cluster_id
+    return cluster
+
+
+def _config(options: UpOptions, image: ImageSettings | None = None) -> dict[str, str]:
+    """Return the configs of the file, the variables and the options; list those without effect."""
     typed = parse_pairs("--config", options.config)
     plain = all(name in BROKER_KEYS and name not in LISTENER_CONFIGS for name in typed)
-    is_given = options.properties or "KAFKA_OPTS" in os.environ
+    is_given = options.properties or image or "KAFKA_OPTS" in os.environ
     if plain and not is_given and not unused_configs(typed):
         return typed
     from minikafka.cli.broker_settings import broker_properties, note_without_effect
 
-    has_address = options.host is not None or options.port is not None
     config = broker_properties(
-        options.properties, typed, has_address=has_address, has_security=bool(options.security)
+        options.properties,
+        typed,
+        has_address=options.host is not None or options.port is not None,
+        has_security=bool(options.security),
+        variables=image.config if image else None,
     )
     ignored = [name for name in _OF_ONE_PROCESS if name in config and name not in typed]
-    note_without_effect(COMMAND, config, ignored)
+    note_without_effect(
+        options.command, config, [*ignored, *(image.without_effect if image else ())]
+    )
     return config
 
 
 async def _serve(
-    cluster: AsyncCluster,
-    server: HttpServer | None,
-    specs: Sequence[TopicSpec],
-    options: UpOptions,
-    listeners: str | None,
-) -> int:
-    await _start(cluster, options, listeners)
+    cluster: AsyncCluster, server: HttpServer | None, options: UpOptions, work: _Work
+) -> None:
+    if server is not None:
+        await _listen(server, options)
+    collect_rarely()
+    registry_url = await _open_registry(cluster, options)
+    loading = asyncio.create_task(_preload_all(server))
     try:
-        for spec in specs:
-            await _create(cluster, spec)
-        if server is not None:
-            await _listen(server, options)
-        collect_rarely()
-        registry = await _open_registry(cluster, options)
-        http = "off" if server is None else server.url
-        others = _client_lines(cluster) if options.security or listeners else ""
-        # One write: a reader of the first line can also read the others at once.
-        sys.stdout.write(
-            f"bootstrap.servers={cluster.bootstrap_servers}\nhttp={http}\n{registry}{others}"
+        await work(
+            StartedCluster(cluster, None if server is None else server.url, registry_url)
         )
-        sys.stdout.flush()
-        if server is not None and sys.stderr.isatty():
-            sys.stderr.write(f"The console is at {server.url}/\n")
-        # Without free file descriptors, modules are loaded when a client needs them.
-        with contextlib.suppress(OSError):
-            await _preload()
-            if server is not None:
-                await server.preload()
-        await asyncio.get_running_loop().create_future()
     finally:
-        if server is not None:
-            await server.close()
-        await cluster.close()
-    return 0
+        loading.cancel()
+        with contextlib.suppress(asyncio.CancelledError):
+            await loading
+
+
+async def _announce(started: StartedCluster) -> None:
+    """Print the addresses, and wait until the task is cancelled."""
+    cluster = started.cluster
+    lines = f"bootstrap.servers={cluster.bootstrap_servers}\nhttp={started.http_url or 'off'}\n"
+    if started.registry_url is not None:
+        lines += f"schema.registry.url={started.registry_url}\n"
+    if len(cluster.listeners) > 1 or cluster._security is not None:
+        lines += _client_lines(cluster)
+    # One write: a reader of the first line can also read the others at once.
+    sys.stdout.write(lines)
+    sys.stdout.flush()
+    if started.http_url is not None and sys.stderr.isatty():
+        sys.stderr.write(f"The console is at {started.http_url}/\n")
+    await asyncio.get_running_loop().create_future()
 
 
 async def _start(cluster: AsyncCluster, options: UpOptions, listeners: str | None) -> None:
     try:
         await cluster.start()
     except (ConfigError, ImportError) as error:
-        raise UsageFailed(COMMAND, str(error)) from error
+        raise UsageFailed(options.command, str(error)) from error
     except TimeoutError as error:
-        raise CommandFailed(COMMAND, f"a broker did not start in time: {error}") from error
+        raise CommandFailed(
+            options.command, f"a broker did not start in time: {error}"
+        ) from error
     except OSError as error:
-        raise CommandFailed(COMMAND, _listen_failure(error, options, listeners)) from error
+        raise CommandFailed(
+            options.command, _listen_failure(error, options, listeners, len(cluster.brokers))
+        ) from error
     except ImportRefused as error:
-        raise CommandFailed(COMMAND, str(error)) from error
+        raise CommandFailed(options.command, str(error)) from error
 
 
 def _client_lines(cluster: AsyncCluster) -> str:
@@ -176,7 +250,7 @@ def _client_lines(cluster: AsyncCluster) -> str:
     return "".join(
         f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
         for name in cluster.listeners[1:]
-    ) + access_lines(COMMAND, cluster._access())
+    ) + access_lines("minikafka up", cluster._access())
 
 
 def _http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer | None:
@@ -206,39 +280,49 @@ async def _listen(server: HttpServer, options: UpOptions) -> None:
             if error.errno != errno.EADDRINUSE or options.http_port is not None:
                 raise
             message = f"port {HTTP_PORT} is in use; the HTTP API uses a free port"
-            sys.stderr.write(f"{COMMAND}: {message}\n")
+            sys.stderr.write(f"{options.command}: {message}\n")
             await server.start(port=0)
     except OSError as error:
         in_use = error.errno == errno.EADDRINUSE
         free = "--http-port 0 picks a free port"
         reason = f"port {server.port} is in use; {free}" if in_use else error.strerror or error
         message = f"cannot start the HTTP API on {options.http_host}: {reason}"
-        raise CommandFailed(COMMAND, message) from error
+        raise CommandFailed(options.command, message) from error
 
 
-async def _open_registry(cluster: AsyncCluster, options: UpOptions) -> str:
-    """Start the schema registry, and return its line of the output; without one, return ""."""
-    if not options.schema_registry:
-        return ""
+async def _open_registry(cluster: AsyncCluster, options: UpOptions) -> str | None:
+    """Start the schema registry, and return its URL; if its default port is in use, take a free one."""
+    given = options.schema_registry_port
+    if not options.schema_registry and given is None:
+        return None
     from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
     host = options.host or HOST
     hosts, token = tuple(options.http_allowed_hosts), os.environ.get(TOKEN_VARIABLE) or None
-    server = SchemaRegistryServer(
-        cluster, host=host, port=REGISTRY_PORT, hosts=hosts, token=token
-    )
+    port = REGISTRY_PORT if given is None else given
+    server = SchemaRegistryServer(cluster, host=host, port=port, hosts=hosts, token=token)
     try:
         await server.start()
     except OSError as error:
-        if error.errno != errno.EADDRINUSE:
-            reason = error.strerror or error
+        in_use = error.errno == errno.EADDRINUSE
+        if not in_use or given is not None:
+            free = "--schema-registry-port 0 picks a free port"
+            reason = f"port {port} is in use; {free}" if in_use else error.strerror or error
             message = f"cannot start the schema registry on {host}: {reason}"
-            raise CommandFailed(COMMAND, message) from error
+            raise CommandFailed(options.command, message) from error
         message = f"port {REGISTRY_PORT} is in use; the schema registry uses a free port"
-        sys.stderr.write(f"{COMMAND}: {message}\n")
+        sys.stderr.write(f"{options.command}: {message}\n")
         server = SchemaRegistryServer(cluster, host=host, hosts=hosts, token=token)
         await server.start()
-    return f"schema.registry.url={server.url}\n"
+    return server.url
+
+
+async def _preload_all(server: HttpServer | None) -> None:
+    # Without free file descriptors, modules are loaded when a client needs them.
+    with contextlib.suppress(OSError):
+        await _preload()
+        if server is not None:
+            await server.preload()
 
 
 async def _preload() -> None:
@@ -252,21 +336,46 @@ async def _preload() -> None:
             await asyncio.sleep(0)
 
 
-async def _create(cluster: AsyncCluster, spec: TopicSpec) -> None:
-    try:
-        await cluster.create_topic(
-            spec.name, partitions=spec.partitions, replication_factor=spec.replication_factor
-        )
-    except KafkaError as error:
-        raise CommandFailed(COMMAND, f"cannot create topic {spec.name!r}: {error}") from error
+async def _create_topics(
+    cluster: AsyncCluster,
+    specs: Sequence[TopicSpec],
+    given: StartInput | None,
+    options: UpOptions,
+) -> None:
+    """Create the topics of `--topic` and `--input`, and write the input."""
+    for spec in specs if given is None else given.topics:
+        if spec not in specs and spec.name in cluster._view.image().topics:
+            continue  # from --import
+        keeps = given is not None and given.has_times(spec.name)
+        try:
+            await cluster.create_topic(
+                spec.name,
+                partitions=spec.partitions,
+                replication_factor=spec.replication_factor,
+                config={"retention.ms": -1} if keeps else None,
+            )
+        except KafkaError as error:
+            raise CommandFailed(
+                options.command, f"cannot create topic {spec.name!r}: {error}"
+            ) from error
+    for source in given.sources if given else ():
+        from minikafka.cli.up_input import write_input
+
+        try:
+            await write_input(cluster, source)
+        except KafkaError as error:
+            message = f"cannot write the --input of topic {source.topic!r}: {error}"
+            raise CommandFailed(options.command, message) from error
 
 
-def _listen_failure(error: OSError, options: UpOptions, listeners: str | None) -> str:
+def _listen_failure(
+    error: OSError, options: UpOptions, listeners: str | None, brokers: int
+) -> str:
     host, port = options.host or HOST, PORT if options.port is None else options.port
     if listeners and options.host is None and options.port is None:
         return f"cannot listen on {listeners}: {error.strerror}; --port 0 picks free ports"
     if error.errno != errno.EADDRINUSE:
         return f"cannot listen on {host}: {error.strerror or error}"
-    last = port + options.brokers - 1
-    ports = f"port {last}" if options.brokers == 1 else f"a port from {port} to {last}"
+    last = port + brokers - 1
+    ports = f"port {last}" if brokers == 1 else f"a port from {port} to {last}"
     return f"cannot listen on {host}: {ports} is in use; --port 0 picks free ports"

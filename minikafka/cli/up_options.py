@@ -14,7 +14,12 @@ TOKEN_VARIABLE = "MINIKAFKA_HTTP_TOKEN"
 """Variable with the token of the HTTP API. Other users of a machine can see options."""
 
 _OPTIONS = PlainOptions(
-    numbers={"--brokers": "brokers", "--port": "port", "--seed": "seed"},
+    numbers={
+        "--brokers": "brokers",
+        "--port": "port",
+        "--seed": "seed",
+        "--schema-registry-port": "schema_registry_port",
+    },
     texts={
         "--host": "host",
         "--advertised-host": "advertised_host",
@@ -23,6 +28,7 @@ _OPTIONS = PlainOptions(
         "--properties": "properties",
         "--version": "version",
         "--security": "security",
+        "--defaults": "defaults",
     },
     lists={
         "--topic": "topics",
@@ -31,8 +37,14 @@ _OPTIONS = PlainOptions(
         "--import": "import_from",
         "--http-allowed-host": "http_allowed_hosts",
         "--user": "users",
+        "--input": "input",
     },
-    flags={"--schema-registry": "schema_registry"},
+    flags={
+        "--schema-registry": "schema_registry",
+        "--from-env": "from_env",
+        "--in-container": "in_container",
+        "--http-without-token": "http_without_token",
+    },
 )
 
 
@@ -40,6 +52,7 @@ class UpOptions(Struct, frozen=True):
     """Options of `minikafka up`, with the defaults of the command line.
 
     Args:
+        brokers: None is 3, or as many as the variables of `from_env` describe.
         host: None is the one in `listeners`, or 127.0.0.1.
         port: None is the one in `listeners`, or 9092.
         http_port: a number or `off`; None is 8080, or a free port if 8080 is in use.
@@ -49,9 +62,15 @@ class UpOptions(Struct, frozen=True):
         security: protocol of the listener for clients; None is plaintext.
         users: of SASL, as NAME=PASSWORD.
         schema_registry: start a schema registry on port 8081, or a free port if 8081 is in use.
+        schema_registry_port: start a schema registry on this port; 0 is a free one.
+        input: records for topics, as TOPIC=@FILE or TOPIC=TEMPLATE.
+        defaults: "kafka" for Kafka's default of every config.
+        from_env: read the variables of Kafka's container images.
+        in_container: this is the process of the container image.
+        command: the name at the start of messages.
     """
 
-    brokers: int = 3
+    brokers: int | None = None
     host: str | None = None
     port: int | None = None
     http_port: str | None = None
@@ -68,6 +87,12 @@ class UpOptions(Struct, frozen=True):
     security: str | None = None
     users: tuple[str, ...] = ()
     schema_registry: bool = False
+    schema_registry_port: int | None = None
+    input: tuple[str, ...] = ()
+    defaults: str | None = None
+    from_env: bool = False
+    in_container: bool = False
+    command: str = "minikafka up"
 
 
 def read_plain_options(arguments: Sequence[str]) -> UpOptions | None:
@@ -80,4 +105,5 @@ def read_plain_options(arguments: Sequence[str]) -> UpOptions | None:
     if values is None:
         return None
     options = UpOptions(**values)
-    return options if options.brokers > 0 and (options.port or 0) <= 65_535 else None
+    highest = max(options.port or 0, options.schema_registry_port or 0)
+    return options if options.brokers != 0 and highest <= 65_535 else None

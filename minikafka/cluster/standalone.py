@@ -356,6 +356,8 @@ class StandaloneBroker:
     async def ready(self) -> None:
         """Wait until this broker is registered and unfenced and accepts clients.
 
+        A node that is only a controller waits until the quorum has a leader.
+
         Raises:
             TimeoutError: not within `initial.broker.registration.timeout.ms`; the message has
                 the reason.
@@ -363,6 +365,13 @@ class StandaloneBroker:
         """
         timeout_s = self._node.config.initial_broker_registration_timeout_ms / 1000
         loop = asyncio.get_running_loop()
+        if not self._node.config.broker_registration_enable:
+            metadata, clock = self._node.broker.metadata, self._node.broker.clock
+            deadline_ms = clock.monotonic_ms() + int(timeout_s * 1000)
+            if not await metadata.wait_for_controller(deadline_ms):
+                raise TimeoutError(f"the voters elected no controller within {timeout_s:g} s")
+            self.security.keep_authority()
+            return
         registered = loop.create_task(self._node.ready(loop.time() + timeout_s))
         self.failed.add_done_callback(lambda _: registered.cancel())
         try:

@@ -15,6 +15,7 @@ from typing import Any
 
 import pytest
 
+from minikafka.cli import container, up
 from minikafka.cli.parsing import parse_voters
 from tests.house.tree import ROOT
 from tests.support.processes import free_ports
@@ -52,9 +53,8 @@ def option(command: list[str], name: str) -> str:
 
 def listens_on(command: list[str]) -> list[str]:
     """Return the ports of the brokers and of the HTTP API that a command starts."""
-    first = int(option(command, "--port"))
-    brokers = [str(first + i) for i in range(int(option(command, "--brokers")))]
-    return [*brokers, option(command, "--http-port")]
+    assert not {"--port", "--brokers", "--http-port"} & set(command)
+    return [*(str(up.PORT + i) for i in range(up.BROKERS)), up.HTTP_PORT]
 
 
 @pytest.fixture
@@ -93,6 +93,14 @@ def test_exposed_ports_are_those_listened_on(dockerfile: Instructions) -> None:
     """Image and command agree about the ports."""
     command = exec_form(last(dockerfile, "CMD"))
     assert last(dockerfile, "EXPOSE").split() == listens_on(command)
+
+
+def test_image_reads_the_variables_and_owns_the_directories_of_other_images(
+    dockerfile: Instructions,
+) -> None:
+    """A new volume gets the owner of its directory in the image."""
+    assert "--from-env" in exec_form(last(dockerfile, "CMD"))
+    assert set(container.DATA_DIRECTORIES) <= set(last(dockerfile, "RUN").split())
 
 
 def test_brokers_agree_about_the_voters(services: dict[str, Service]) -> None:

@@ -84,6 +84,7 @@ class BrokerConfig(Struct, frozen=True):
     broker_session_timeout_ms: int
     initial_broker_registration_timeout_ms: int
     controlled_shutdown_enable: bool
+    broker_registration_enable: bool
     # topics
     num_partitions: int
     default_replication_factor: int

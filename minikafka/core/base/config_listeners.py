@@ -17,7 +17,13 @@ from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
 from minikafka.core.base.config_brokers import BROKER_KEYS
 from minikafka.core.base.config_keys import ConfigError
 
-__all__ = ["client_listeners", "controller_listener", "has_secured_listener", "secured_link"]
+__all__ = [
+    "client_listeners",
+    "controller_listener",
+    "has_secured_listener",
+    "listener_protocols",
+    "secured_link",
+]
 
 _LISTENERS, _ADVERTISED = "listeners", "advertised.listeners"
 _PROTOCOLS, _CONTROLLERS = "listener.security.protocol.map", "controller.listener.names"
@@ -128,6 +134,15 @@ def has_secured_listener(given: Mapping[str, str]) -> bool:
     return _LISTENERS in given and any(
         protocols.get(name) != "PLAINTEXT" for name in names if name not in for_controllers
     )
+
+
+def listener_protocols(given: Mapping[str, str]) -> dict[str, str]:
+    """Return the security protocol of each of the `listeners`, by its name.
+
+    Raises:
+        ConfigError: the configs are malformed.
+    """
+    return {each.name: each.protocol for each in _listeners(given)}
 
 
 def _text(given: Mapping[str, str], name: str) -> str:

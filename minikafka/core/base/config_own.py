@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from minikafka.core.base.config_keys import read_table
 
-__all__ = ["ALLOWED_URLS", "JAAS_FILE", "OWN_KEYS"]
+__all__ = ["ALLOWED_URLS", "JAAS_FILE", "OWN_KEYS", "REGISTERS"]
 
 # System properties of Java. The command line takes them from KAFKA_OPTS.
 JAAS_FILE = "java.security.auth.login.config"
 ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls"
 
+REGISTERS = "broker.registration.enable"
+"""False for a node that is only a controller: it gets no partitions, and clients do not see it."""
+
 OWN_KEYS = read_table(f"""
 log.memory.max.bytes LONG ~ R 0..
+{REGISTERS} BOOLEAN true R
 {JAAS_FILE} STRING ~ R
 {ALLOWED_URLS} STRING ~ R
 """)

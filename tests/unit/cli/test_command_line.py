@@ -8,6 +8,7 @@ import pytest
 
 from minikafka import __version__
 from minikafka.cli import main
+from minikafka.cli.command_line import COMMANDS_BY_JOB
 from minikafka.selftest.profiles import PROFILES
 
 BROKER = ("broker", "--node-id", "1", "--voters")
@@ -224,3 +225,13 @@ def test_no_command_shows_what_there_is(capsys: pytest.CaptureFixture[str]) -> N
     assert main([]) == 2
     printed = capsys.readouterr().out
     assert all(command in printed for command in ("up", "topics", "produce", "consume"))
+
+
+def test_help_lists_each_command_under_its_job(capsys: pytest.CaptureFixture[str]) -> None:
+    """No command is left under the general title, and the project's own trials come last."""
+    assert main(["--help"]) == 0
+    text = capsys.readouterr().out
+    assert " Commands " not in text
+    places = [text.index(title) for title in COMMANDS_BY_JOB]
+    assert places == sorted(places)
+    assert places[-1] < text.index(" trials ")

@@ -10,6 +10,7 @@ from minikafka.cli.plain_options import BROKER_OPTIONS
 
 LINES = [
     [],
+    ["--from-env"],
     ["--node-id", "1", "--voters", "1@127.0.0.1:9093", "--data", "d"],
     ["--node-id=0", "--listen=127.0.0.1:0", "--broker-listen", "::1:9", "--cluster-id", "c"],
     ["--set", "a=b=c", "--config=d=e", "--set", "f=g", "--advertised-host", "kafka.test"],

@@ -18,6 +18,8 @@ LINES = [
     ["--http-allowed-host", "kafka", "--http-allowed-host=proxy.test"],
     ["--topic", "a:1:1", "--topic=b", "--config", "x=y=z", "--config=a=1"],
     ["--brokers", "1", "--brokers", "2"],
+    ["--from-env", "--in-container", "--http-without-token", "--defaults", "kafka"],
+    ["--input", "a=@b", "--input=c={n}", "--schema-registry-port", "0"],
 ]
 
 
@@ -40,6 +42,7 @@ def test_both_ways_read_the_same(arguments: list[str], monkeypatch: pytest.Monke
         ["--brokers", "three"],
         ["--port", "65536"],
         ["--port", "-1"],
+        ["--schema-registry-port", "65536"],
         ["--brokers", "--port"],
         ["--no-such", "1"],
         ["stray"],

@@ -1,0 +1,119 @@
+"""The commands of the container image: `up --in-container`, and its health check."""
+
+from __future__ import annotations
+
+import os
+import socket
+from collections.abc import Callable, Mapping
+from pathlib import Path
+
+from msgspec.structs import asdict, replace
+
+from minikafka.cli.failures import CommandFailed, UsageFailed, failures_of
+from minikafka.cli.image_variables import ImageSettings, image_settings
+from minikafka.cli.parsing import parse_address
+from minikafka.cli.up_options import UpOptions
+from minikafka.core.base.addresses import address_text, reachable_host
+from minikafka.core.base.config_listeners import client_listeners, controller_listener
+
+__all__ = ["DATA_DIRECTORIES", "container_up", "health"]
+
+COMMAND = "minikafka up"
+DATA_DIRECTORIES = (
+    "/var/lib/kafka/data",
+    "/bitnami/kafka/data",
+    "/tmp/kraft-combined-logs",
+)
+"""The directories in which the images keep their logs."""
+
+_OF_BOTH = ("from_env", "config", "properties", "version", "advertised_host")
+_HEALTH_S = 4.0
+
+
+def container_up(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
+    """Run what the variables of a container describe: a cluster in memory, or one node.
+
+    Args:
+        up: runs a cluster in memory.
+
+    Raises:
+        UsageFailed: a variable or an option is invalid.
+        CommandFailed: as `minikafka up` and `minikafka broker`.
+    """
+    with failures_of(COMMAND):
+        image = image_settings(os.environ)
+    options = replace(
+        options, from_env=True, config=(*_advertised(image.config), *options.config)
+    )
+    listens = "listeners" in image.config
+    data = _data_directory(image)
+    if data is None:
+        every = None if listens else "0.0.0.0"
+        return up(replace(options, host=options.host or every))
+    from minikafka.cli.broker_command import BrokerArguments, broker
+
+    given, defaults = asdict(options), asdict(UpOptions())
+    for name, value in given.items():
+        if value != defaults[name] and name not in _OF_BOTH and not name.startswith("http_"):
+            raise UsageFailed(
+                COMMAND,
+                "the variables describe a node with files, which has only the options of "
+                "minikafka broker: use the command `broker --from-env`",
+            )
+    listen = None if listens else "0.0.0.0:9092"
+    shared = {name: given[name] for name in _OF_BOTH}
+    return broker(BrokerArguments(listen=listen, data=data, **shared))
+
+
+def _advertised(config: Mapping[str, str]) -> list[str]:
+    """Return the config that gives clients the container's name if a listener has no host."""
+    text = config.get("advertised.listeners") or config.get("listeners", "")
+    if "://:" not in text:
+        return []
+    return [f"advertised.listeners={text.replace('://:', f'://{socket.gethostname()}:')}"]
+
+
+def _data_directory(image: ImageSettings) -> str | None:
+    """Return the directory for the logs; None for a whole cluster without a volume."""
+    config = image.config
+    named = (config.get("log.dirs") or config.get("log.dir") or "").split(",")[0].strip()
+    volume = next(filter(_is_on_volume, DATA_DIRECTORIES), None)
+    is_alone = len(image.voters) < 2 and config.get("process.roles") not in (
+        "broker",
+        "controller",
+    )
+    return named or volume or (None if is_alone else DATA_DIRECTORIES[0])
+
+
+def _is_on_volume(directory: str) -> bool:
+    path = Path(directory)
+    return any(
+        os.path.ismount(each) for each in (path, *path.parents[:-1]) if each != Path("/tmp")
+    )
+
+
+def health(address: str) -> int:
+    """Return 0 if the first listener of this container accepts connections.
+
+    A broker accepts them when it has joined its cluster. The check needs no user or certificate.
+
+    Args:
+        address: of the listener, if no variable names one.
+
+    Raises:
+        CommandFailed: the listener accepts no connection.
+    """
+    command = "minikafka health"
+    with failures_of(command):
+        config = image_settings(os.environ).config
+        host, port = parse_address("the address", address)
+        if "listeners" in config:
+            found = [(each.host, each.port) for each in client_listeners(config)]
+            host, port = found[0] if found else controller_listener(config) or (host, port)
+    host = reachable_host(host)
+    try:
+        socket.create_connection((host, port), _HEALTH_S).close()
+    except OSError as error:
+        message = f"cannot connect to {address_text(host, port)}: {error.strerror or error}"
+        raise CommandFailed(command, message) from error
+    return 0

@@ -1,0 +1,325 @@
+"""Reads `KAFKA_*` and `KAFKA_CFG_*` as the container images of Apache, Confluent and Bitnami do.
+
+Counterparts: `configure` and KafkaDockerWrapper of apache/kafka, `configure` of
+confluentinc/cp-kafka, `libkafka.sh` of bitnami/kafka.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from pathlib import Path
+
+from msgspec import Struct
+
+from minikafka.core.base.config_listeners import listener_protocols
+from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.base.properties import decoded_text, parse_properties
+from minikafka.core.security.sasl.login_modules import (
+    PLAIN_MODULE,
+    SCRAM_MODULE,
+    LoginModule,
+)
+
+__all__ = ["ImageSettings", "image_settings"]
+
+_SECRETS = "etc/kafka/secrets"
+_MOUNTED = "mnt/shared/config/server.properties"
+_BITNAMI_FOLDERS = ("bitnami/kafka/config", "opt/bitnami/kafka/config")
+_ADVERTISED = "advertised.listeners"
+
+# Options of Java and of the images' scripts.
+_NO_CONFIG = re.compile(r"KAFKA_(\w+_OPTS|VERSION|(TOOLS_)?LOG4J_\w+|JMX_\w+|ENABLE_KRAFT)")
+
+_ONLY_BITNAMI = (
+    "ALLOW_PLAINTEXT_LISTENER",
+    "KAFKA_CFG_PROCESS_ROLES",
+    "KAFKA_CFG_ZOOKEEPER_CONNECT",
+    "KAFKA_CFG_LISTENERS",
+    "KAFKA_CFG_ADVERTISED_LISTENERS",
+    "KAFKA_CLIENT_USERS",
+)
+_BITNAMI_ALIASES = {
+    "KAFKA_LOGS_DIRS": "KAFKA_LOG_DIRS",
+    "KAFKA_SEGMENT_BYTES": "KAFKA_LOG_SEGMENT_BYTES",
+    "KAFKA_MAX_MESSAGE_BYTES": "KAFKA_MESSAGE_MAX_BYTES",
+    "KAFKA_BROKER_USER": "KAFKA_CLIENT_USERS",
+    "KAFKA_BROKER_PASSWORD": "KAFKA_CLIENT_PASSWORDS",
+}
+# Bitnami starts with the server.properties that Kafka ships.
+_BITNAMI_CONFIG = {
+    "listeners": "PLAINTEXT://:9092",
+    "offsets.topic.replication.factor": "1",
+    "transaction.state.log.replication.factor": "1",
+    "transaction.state.log.min.isr": "1",
+    "share.coordinator.state.topic.replication.factor": "1",
+    "share.coordinator.state.topic.min.isr": "1",
+}
+
+
+class ImageSettings(Struct, frozen=True):
+    """The settings of the broker that an image would start.
+
+    Args:
+        config: broker configs by Kafka's names.
+        users: passwords by name, for SCRAM.
+        without_effect: variables that are no broker configs.
+    """
+
+    config: dict[str, str] = {}
+    cluster_id: str | None = None
+    users: dict[str, str] = {}
+    without_effect: tuple[str, ...] = ()
+
+    @property
+    def voters(self) -> list[str]:
+        """The ids or addresses of the cluster's voters; none for a cluster with ZooKeeper."""
+        text = self.config.get("controller.quorum.voters") or self.config.get(
+            "controller.quorum.bootstrap.servers", ""
+        )
+        return [each.strip() for each in text.split(",") if each.strip()]
+
+
+def image_settings(environment: Mapping[str, str], root: Path = Path("/")) -> ImageSettings:
+    """Return the settings in the variables of a container, and in the files that it mounts.
+
+    DIVERGENCE(image-variables): both kinds of names apply, because the image is not known.
+
+    Args:
+        root: of the paths at which the images expect files.
+
+    Raises:
+        ValueError: a file cannot be read, or variables contradict each other.
+
+    >>> image_settings({"KAFKA_NUM_PARTITIONS": "5", "KAFKA_CFG_NODE_ID": "0"}).config
+    {'node.id': '0', 'num.partitions': '5'}
+    """
+    variables = _Variables(environment)
+    bitnami = None
+    if any(name in environment for name in _ONLY_BITNAMI):
+        variables.rename(_BITNAMI_ALIASES)
+        bitnami = _Bitnami(variables, root)
+    cluster_id = variables.take("KAFKA_CLUSTER_ID", variables.take("KAFKA_KRAFT_CLUSTER_ID"))
+    cluster_id = environment.get("CLUSTER_ID", "").strip() or cluster_id
+    # ID@HOST:PORT:DIRECTORY-ID. Brokers in several processes have fixed voters.
+    if initial := re.findall(
+        r"\d+@[^,]+?:\d+(?=:)", variables.take("KAFKA_INITIAL_CONTROLLERS")
+    ):
+        variables.values.setdefault("KAFKA_CONTROLLER_QUORUM_VOTERS", ",".join(initial))
+    if bitnami is None:
+        _derive_listeners(variables)
+        config = _mounted(root / _MOUNTED) | _secrets(variables, root / _SECRETS)
+        config = config | variables.configs()
+    else:
+        config = bitnami.config()
+    users = {} if bitnami is None else bitnami.scram_users
+    return ImageSettings(config, cluster_id or None, users, tuple(variables.without_effect))
+
+
+class _Variables:
+    """The variables `KAFKA_*`. Those that no rule has taken are broker configs."""
+
+    def __init__(self, environment: Mapping[str, str]) -> None:
+        self.values = {
+            name: text
+            for name, text in sorted(environment.items())
+            if name.startswith("KAFKA_") and name != "KAFKA_OPTS"
+            # Compose files switch these off with an empty text.
+            if text.strip() or not name.endswith("_LISTENERS")
+        }
+        self.names_jaas_file = JAAS_FILE in environment.get("KAFKA_OPTS", "")
+        self.without_effect: dict[str, None] = {}
+
+    def rename(self, names: Mapping[str, str]) -> None:
+        """Give variables other names."""
+        for old, new in names.items():
+            if old in self.values:
+                self.values[new] = self.values.pop(old)
+
+    def take(self, name: str, default: str = "") -> str:
+        """Remove a variable and return its text, or the text of the file in `NAME_FILE`."""
+        text, file = self.values.pop(name, ""), self.values.pop(f"{name}_FILE", "")
+        return (_read(Path(file), f"{name}_FILE") if file else text) or default
+
+    def configs(self) -> dict[str, str]:
+        """Return the remaining variables as configs. `KAFKA_X` replaces `KAFKA_CFG_X`."""
+        found = {}
+        for name in sorted(self.values, key=lambda each: not each.startswith("KAFKA_CFG_")):
+            if _NO_CONFIG.fullmatch(name):
+                self.without_effect[name] = None
+                continue
+            # The images write a properties file, so its escapes and continued lines apply.
+            line = f"value={self.values[name]}".encode(errors="surrogateescape")
+            try:
+                lines = parse_properties(line)
+            except ValueError as error:
+                raise ValueError(f"{name} is no value of a properties file: {error}") from error
+            if len(lines) > 1:
+                self.without_effect[f"the lines of {name} after one that lacks a final \\"] = (
+                    None
+                )
+            found[_config_name(name)] = lines["value"]
+        return found
+
+
+def _config_name(variable: str) -> str:
+    """Return the config that a variable sets.
+
+    >>> _config_name("KAFKA_LISTENER_NAME_SASL__SSL_SCRAM___SHA___256_SASL_JAAS_CONFIG")
+    'listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config'
+    """
+    name = variable.removeprefix("KAFKA_").lower().replace("_", ".")
+    if name.startswith("cfg."):
+        return re.sub(r"sasl\.(ssl|plaintext)", r"sasl_\1", name.removeprefix("cfg."))
+    return name.replace("...", "-").replace("..", "_")
+
+
+def _read(path: Path, source: str) -> str:
+    """Return the text of a file without the line ends at its end, as a shell reads it."""
+    try:
+        return decoded_text(path.read_bytes()).rstrip("\r\n")
+    except (OSError, ValueError) as error:
+        reason = error.strerror if isinstance(error, OSError) else error
+        raise ValueError(f"cannot read {path} for {source}: {reason}") from error
+
+
+def _mounted(path: Path) -> dict[str, str]:
+    return parse_properties(_read(path, "--from-env").encode()) if path.exists() else {}
+
+
+def _derive_listeners(variables: _Variables) -> None:
+    """Without `KAFKA_LISTENERS`, listen at the advertised ports on all interfaces."""
+    advertised = variables.values.get("KAFKA_ADVERTISED_LISTENERS")
+    if advertised:
+        derived = re.sub(r"://(\[[^]]*\]|[^:]*):", "://0.0.0.0:", advertised)
+        variables.values.setdefault("KAFKA_LISTENERS", derived)
+
+
+def _secrets(variables: _Variables, folder: Path) -> dict[str, str]:
+    """Return the keystore and the truststore that Apache and Confluent name by their files."""
+    if "SSL://" not in variables.values.get("KAFKA_ADVERTISED_LISTENERS", ""):
+        return {}
+    parts = ["KEYSTORE", "KEY"]
+    if re.search("required|requested", variables.values.get("KAFKA_SSL_CLIENT_AUTH", "")):
+        parts.append("TRUSTSTORE")
+    found = {}
+    for part in parts:
+        if file := variables.take(f"KAFKA_SSL_{part}_FILENAME"):
+            variables.take(f"KAFKA_SSL_{part}_LOCATION")
+            found[f"ssl.{part.lower()}.location"] = str(folder / file)
+        if file := variables.take(name := f"KAFKA_SSL_{part}_CREDENTIALS"):
+            variables.take(f"KAFKA_SSL_{part}_PASSWORD")
+            found[f"ssl.{part.lower()}.password"] = _read(folder / file, name)
+    return found
+
+
+class _Bitnami:
+    """The configs that Bitnami's image adds, for example from its variables for users.
+
+    Attributes:
+        scram_users: passwords by name; valid after `config`.
+    """
+
+    def __init__(self, variables: _Variables, root: Path) -> None:
+        self._variables = variables
+        self._folders = [root / each for each in _BITNAMI_FOLDERS]
+        self.scram_users: dict[str, str] = {}
+
+    def config(self) -> dict[str, str]:
+        """Return all configs of the broker."""
+        mounted = _mounted(self._folders[0] / "server.properties")
+        if mounted:
+            self._variables.without_effect |= dict.fromkeys(self._variables.values)
+            return mounted
+        # The variables that TLS and SASL take are no configs, so the configs are read twice.
+        given = _BITNAMI_CONFIG | _Variables(self._variables.values).configs()
+        protocols = listener_protocols(given)
+        added = self._tls([name for name, each in protocols.items() if each.endswith("SSL")])
+        added |= self._sasl([name for name, each in protocols.items() if "SASL" in each], given)
+        return _BITNAMI_CONFIG | added | self._variables.configs()
+
+    def _file(self, name: str) -> Path:
+        paths = [folder / name for folder in self._folders]
+        return next((each for each in paths if each.exists()), paths[0])
+
+    def _tls(self, listeners: list[str]) -> dict[str, str]:
+        if not listeners:
+            return {}
+        take = self._variables.take
+        kind = take("KAFKA_TLS_TYPE", "JKS").upper()
+        trusted = self._file(f"certs/kafka.truststore.{kind.lower()}")
+        trusted = Path(take("KAFKA_TLS_TRUSTSTORE_FILE", str(trusted)))
+        found = {"ssl.keystore.type": kind, "ssl.truststore.type": kind}
+        found["ssl.client.auth"] = take("KAFKA_TLS_CLIENT_AUTH", "required")
+        for listener in listeners:
+            if own := take(f"KAFKA_TLS_{listener}_CLIENT_AUTH"):
+                found[f"listener.name.{listener.lower()}.ssl.client.auth"] = own
+        if kind == "PEM":
+            files = {
+                "ssl.keystore.key": self._file("certs/kafka.keystore.key"),
+                "ssl.keystore.certificate.chain": self._file("certs/kafka.keystore.pem"),
+                "ssl.truststore.certificates": trusted,
+            }
+            found |= {name: _read(path, "KAFKA_TLS_TYPE=PEM") for name, path in files.items()}
+        else:
+            found["ssl.keystore.location"] = str(self._file("certs/kafka.keystore.jks"))
+            found["ssl.truststore.location"] = str(trusted)
+        if password := take("KAFKA_CERTIFICATE_PASSWORD"):
+            parts = ["key"] if kind == "PEM" else ["key", "keystore", "truststore"]
+            found |= {f"ssl.{part}.password": password for part in parts}
+        return found
+
+    def _sasl(self, listeners: list[str], given: Mapping[str, str]) -> dict[str, str]:
+        if not listeners:
+            return {}
+        enabled = given.get("sasl.enabled.mechanisms") or "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"
+        found = {"sasl.enabled.mechanisms": enabled}
+        is_named = any(name.startswith("KAFKA_CLIENT_USERS") for name in self._variables.values)
+        users = self._client_users()
+        jaas_file = self._file("kafka_jaas.conf")
+        has_own = jaas_file.exists() or self._variables.names_jaas_file
+        has_own = has_own or any(each.endswith(".jaas.config") for each in given)
+        if "SCRAM" in enabled and (is_named or not has_own):
+            self.scram_users = users
+        # The image leaves the listeners to a JAAS file if no config maps them to their protocols.
+        for listener in listeners if "listener.security.protocol.map" in given else ():
+            prefix = f"listener.name.{listener.lower()}"
+            mechanisms, login, known = enabled, None, users
+            if listener == given.get("inter.broker.listener.name", "INTERNAL").upper():
+                login = self._login("INTER_BROKER", "user")
+            elif listener in given.get("controller.listener.names", "CONTROLLER").split(","):
+                login, known = self._login("CONTROLLER", "controller_user"), {}
+                mechanisms = given.get("sasl.mechanism.controller.protocol", "PLAIN")
+                found[f"{prefix}.sasl.enabled.mechanisms"] = mechanisms
+            for each in re.findall(r"PLAIN|SCRAM-SHA-\d+", mechanisms):
+                found[f"{prefix}.{each.lower()}.sasl.jaas.config"] = _jaas(each, login, known)
+        if jaas_file.exists():
+            found = {name: text for name, text in found.items() if ".jaas." not in name}
+            found[JAAS_FILE] = str(jaas_file)
+        return found
+
+    def _client_users(self) -> dict[str, str]:
+        names, passwords = (
+            re.findall(r"[^,;\s]+", self._variables.take(f"KAFKA_CLIENT_{name}", default))
+            for name, default in (("USERS", "user"), ("PASSWORDS", "bitnami"))
+        )
+        if len(names) != len(passwords):
+            raise ValueError(
+                f"KAFKA_CLIENT_USERS has {len(names)} names and KAFKA_CLIENT_PASSWORDS has "
+                f"{len(passwords)} passwords: give one password for each name"
+            )
+        return dict(zip(names, passwords, strict=True))
+
+    def _login(self, role: str, name: str) -> tuple[str, str]:
+        take = self._variables.take
+        return take(f"KAFKA_{role}_USER", name), take(f"KAFKA_{role}_PASSWORD", "bitnami")
+
+
+def _jaas(mechanism: str, login: tuple[str, str] | None, users: Mapping[str, str]) -> str:
+    """Return the JAAS config of a listener at which brokers log in with `login`."""
+    options = {} if login is None else {"username": login[0], "password": login[1]}
+    if mechanism != "PLAIN":
+        return LoginModule(SCRAM_MODULE, options).text
+    everyone = [*users.items(), *([login] if login else [])]
+    options |= {f"user_{name}": password for name, password in everyone}
+    return LoginModule(PLAIN_MODULE, options).text

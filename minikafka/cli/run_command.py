@@ -1,0 +1,140 @@
+"""`minikafka run`: a cluster for as long as a command runs."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+import socket
+import subprocess
+import tempfile
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.placeholders import check_placeholders, filled
+from minikafka.cli.broker_settings import access_lines
+from minikafka.cli.failures import UsageFailed
+from minikafka.cli.output import printable, show_note
+from minikafka.cli.parsing import parse_pairs
+from minikafka.cli.running import run_until_signal
+from minikafka.cli.up import StartedCluster, serving
+from minikafka.cli.up_options import UpOptions
+from minikafka.system import forward_signals, startable
+
+__all__ = ["run_beside"]
+
+COMMAND = "minikafka run"
+# The exit codes of a shell.
+NOT_EXECUTABLE, NOT_FOUND, SIGNALLED = 126, 127, 128
+
+_THIS_MACHINE = ("localhost:", "127.", "[::1]:")
+
+
+def run_beside(options: UpOptions, variables: Sequence[str], command: Sequence[str]) -> int:
+    """Start a cluster, run the command, stop the cluster, and return the command's exit code.
+
+    Args:
+        variables: for the command, as NAME=VALUE.
+
+    Raises:
+        UsageFailed: an option, a config or a placeholder is invalid.
+        CommandFailed: the cluster cannot start.
+    """
+    if not command:
+        raise UsageFailed(COMMAND, f"the command is missing, as in: {COMMAND} -- pytest")
+    try:
+        environment = parse_pairs("--env", variables, "NAME=VALUE")
+        for text in environment.values():
+            check_placeholders(text, "--env", foreign=True)
+        for text in command:
+            check_placeholders(text, "the command", foreign=True)
+    except (ValueError, CheckImpossible) as error:
+        raise UsageFailed(COMMAND, str(error)) from error
+    texts = [*command, *environment.values()]
+    options = replace(
+        options,
+        command=COMMAND,
+        # The tests of a web application may need port 8080 themselves.
+        http_port=options.http_port or "0",
+        schema_registry=options.schema_registry or _uses(texts, "registry"),
+    )
+    if _uses(texts, "http") and str(options.http_port).strip().lower() == "off":
+        raise UsageFailed(COMMAND, "{http} needs the HTTP API: leave out --http-port off")
+    codes: list[int] = []
+
+    async def work(started: StartedCluster) -> None:
+        with tempfile.TemporaryDirectory(
+            prefix="minikafka-", ignore_cleanup_errors=True
+        ) as path:
+            values = _values(started, Path(path))
+            added = _variables(started, values["address"], Path(path))
+            added |= {
+                name: filled(text, values, foreign=True) for name, text in environment.items()
+            }
+            words = [filled(each, values, foreign=True) for each in command]
+            codes.append(await _exit_code(words, {**os.environ, **added}))
+
+    run_until_signal(serving(options, work))
+    # After a signal during the start the command has not run, which is no success.
+    return codes[0] if codes else SIGNALLED + signal.SIGINT
+
+
+def _uses(texts: Sequence[str], placeholder: str) -> bool:
+    return any(filled(each, {placeholder: ""}) != filled(each, {}) for each in texts)
+
+
+def _values(started: StartedCluster, folder: Path) -> dict[str, str]:
+    """Return the values of the placeholders."""
+    address = started.cluster.addresses(_listener(started)).split(",")[0]
+    host, _, port = address.rpartition(":")
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        free_port = server.getsockname()[1]
+    (folder / "dir").mkdir()
+    return {
+        "address": address, "host": host, "port": port, "registry": started.registry_url or "",
+        "http": started.http_url or "", "dir": str(folder / "dir"), "run": "0",
+        "free_port": str(free_port),
+    }  # fmt: skip
+
+
+def _listener(started: StartedCluster) -> str:
+    """Return the first listener for this machine: the others of a compose file are for containers."""
+    cluster = started.cluster
+    own = (
+        name for name in cluster.listeners if cluster.addresses(name).startswith(_THIS_MACHINE)
+    )
+    return next(own, cluster.listeners[0])
+
+
+def _variables(started: StartedCluster, address: str, folder: Path) -> dict[str, str]:
+    """Return the variables that each command gets. Other commands of minikafka read most of them."""
+    listener = _listener(started)
+    found = {
+        "KAFKA_BOOTSTRAP_SERVERS": address,
+        "MINIKAFKA_BOOTSTRAP_SERVERS": started.cluster.addresses(listener),
+    }
+    if started.http_url is not None:
+        found["MINIKAFKA_HTTP"] = started.http_url
+    if security := access_lines(COMMAND, started.cluster._access(listener=listener)):
+        path = folder / "client.properties"
+        path.write_text(f"bootstrap.servers={address}\n{security}", "ascii")
+        found["MINIKAFKA_COMMAND_CONFIG"] = str(path)
+    return found
+
+
+async def _exit_code(command: Sequence[str], environment: Mapping[str, str]) -> int:
+    """Run the command with the streams and the terminal of this process, and forward signals."""
+    try:
+        process = subprocess.Popen(  # noqa: ASYNC220 - the user's command, started at once
+            startable(command, environment), env=environment, close_fds=False
+        )
+    except OSError as error:
+        show_note(printable(f"{COMMAND}: cannot start {command[0]}: {error.strerror}"))
+        return NOT_FOUND if isinstance(error, FileNotFoundError) else NOT_EXECUTABLE
+    # The command decides what a signal does, and the cluster runs until the command has ended.
+    forward_signals(asyncio.get_running_loop(), process)
+    code = await asyncio.to_thread(process.wait)  # noqa: TID251 - the thread only waits
+    return code if code >= 0 else SIGNALLED - code

@@ -1,0 +1,91 @@
+"""`--input` of `minikafka up` and `minikafka run`: records that topics have from the start."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator, Sequence
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.input_records import InputRecord, InputSource, input_of, input_sources
+from minikafka.cli.parsing import TopicSpec
+from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.partition_state import Record
+
+__all__ = ["StartInput", "read_input", "write_input"]
+
+BATCH_BYTES_MAX = 16_384
+"""As `batch.size` of Java's producer, so that a batch fits a small `max.message.bytes`."""
+_RECORD_BYTES = 20
+"""The bytes of a record beside its key, value and headers, rounded up."""
+
+
+class StartInput(Struct, frozen=True):
+    """The records of all `--input` options, and their topics."""
+
+    sources: Sequence[InputSource]
+    topics: Sequence[TopicSpec]
+
+    def has_times(self, topic: str) -> bool:
+        """Return True if a record of the topic has its own time, so that retention may delete it."""
+        return any(line.timestamp_ms >= 0 for line in _consumed(self.sources, topic))
+
+
+def read_input(texts: Sequence[str], specs: Sequence[TopicSpec], partitions: int) -> StartInput:
+    """Read the files and templates.
+
+    Args:
+        specs: the topics of `--topic`.
+        partitions: the least number for another topic.
+
+    Raises:
+        ValueError: a file cannot be read, or an option has no topic.
+    """
+    try:
+        sources = input_sources(CheckOptions(input=tuple(texts), records=sys.maxsize))
+    except CheckImpossible as error:
+        raise ValueError(str(error)) from error
+    if any(each.topic is None for each in sources) and len(specs) != 1:
+        raise ValueError("--input needs its topic: write TOPIC=@FILE or TOPIC=TEMPLATE")
+    sources = [replace(each, topic=each.topic or specs[0].name) for each in sources]
+    topics = {spec.name: spec for spec in specs}
+    for name in (str(each.topic) for each in sources):
+        needed = [line.partition + 1 for line in _consumed(sources, name)]
+        topics.setdefault(name, TopicSpec(name, max([partitions, *needed]), None))
+    return StartInput(sources, list(topics.values()))
+
+
+def _consumed(sources: Sequence[InputSource], topic: str) -> Iterator[InputRecord]:
+    for source in sources:
+        if source.topic == topic:
+            yield from (line for line in source.lines if isinstance(line, InputRecord))
+
+
+async def write_input(cluster: AsyncCluster, source: InputSource) -> None:
+    """Write the records of one `--input` to its topic, which exists.
+
+    Raises:
+        KafkaError: the brokers refuse a record.
+    """
+    topic, client = str(source.topic), cluster.client()
+    partitions = len(cluster._view.image().topics[topic].partitions)
+    made = input_of(CheckOptions(key=""), [source], {topic: partitions}).records
+    batches: dict[int, list[Record]] = {}
+    sizes: dict[int, int] = {}
+    for each in made:
+        parts = [each.key, each.value, *(part for header in each.headers for part in header)]
+        size = _RECORD_BYTES + sum(len(part or b"") for part in parts)
+        if each.partition in sizes and sizes[each.partition] + size > BATCH_BYTES_MAX:
+            await client.produce(topic, each.partition, batches.pop(each.partition))
+            del sizes[each.partition]
+        sizes[each.partition] = sizes.get(each.partition, 0) + size
+        batches.setdefault(each.partition, []).append(
+            Record(
+                topic, each.partition, -1, each.timestamp_ms, each.key, each.value, each.headers
+            )
+        )
+    for partition, batch in batches.items():
+        await client.produce(topic, partition, batch)

@@ -1,0 +1,100 @@
+"""The command of the image runs what the variables of a compose file describe."""
+
+from __future__ import annotations
+
+import os
+import socket
+import subprocess
+import sys
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from minikafka.cli import container, main
+from minikafka.cli.up_options import UpOptions
+from tests.support.processes import free_ports
+
+MINIKAFKA = [sys.executable, "-m", "minikafka"]
+
+
+@contextmanager
+def started(variables: Mapping[str, str]) -> Iterator[str]:
+    """Run the command of the image until it is healthy; yield its first line."""
+    environment = {**os.environ, **variables}
+    command = [*MINIKAFKA, "up", "--from-env", "--in-container", "--http-port", "off"]
+    with subprocess.Popen(
+        command, env=environment, stdout=subprocess.PIPE, text=True
+    ) as process:
+        try:
+            assert process.stdout is not None
+            line = process.stdout.readline().strip()
+            subprocess.run([*MINIKAFKA, "health"], env=environment, check=True)
+            yield line
+        finally:
+            process.terminate()
+        assert process.wait() == 0
+
+
+def test_controller_gets_no_partitions(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """A controller and a broker in two containers: clients see only the broker."""
+    quorum, port = free_ports(2)
+    both = {
+        "KAFKA_CONTROLLER_QUORUM_VOTERS": f"0@127.0.0.1:{quorum}",
+        "KAFKA_CONTROLLER_LISTENER_NAMES": "CONTROLLER",
+        "CLUSTER_ID": "shop",
+    }
+    nodes = [
+        both
+        | {"KAFKA_NODE_ID": str(node), "KAFKA_PROCESS_ROLES": role, "KAFKA_LISTENERS": listener}
+        | {"KAFKA_LOG_DIRS": str(tmp_path / role)}
+        for node, role, listener in (
+            (0, "controller", f"CONTROLLER://127.0.0.1:{quorum}"),
+            (7, "broker", f"PLAINTEXT://127.0.0.1:{port}"),
+        )
+    ]
+    with started(nodes[0]) as first, started(nodes[1]) as second:
+        assert (first, second) == ("controller=0", f"bootstrap.servers=127.0.0.1:{port}")
+        servers = ["--bootstrap-servers", f"127.0.0.1:{port}"]
+        assert main(["topics", "create", "t", "--partitions", "4", *servers]) == 0
+        assert main(["topics", "describe", "t", *servers]) == 0
+    assert capsys.readouterr().out.count("leader=7 replicas=7 ") == 4
+    assert "cluster.id=shop" in (tmp_path / "broker" / "meta.properties").read_text("utf-8")
+
+
+@pytest.mark.parametrize(
+    ("variables", "host", "config"),
+    [
+        ({}, "0.0.0.0", ()),
+        ({"KAFKA_ADVERTISED_LISTENERS": "PLAINTEXT://kafka:1"}, None, ()),
+        (
+            {"ALLOW_PLAINTEXT_LISTENER": "yes"},
+            None,
+            (f"advertised.listeners=PLAINTEXT://{socket.gethostname()}:9092",),
+        ),
+    ],
+)
+def test_single_node_without_a_volume_is_in_memory(
+    variables: dict[str, str],
+    host: str | None,
+    config: tuple[str, ...],
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Other containers can reach it, under the name of its container if no variable has one."""
+    monkeypatch.setattr(os, "environ", variables)
+    monkeypatch.setattr(os.path, "ismount", lambda _: False)
+    seen: list[UpOptions] = []
+    container.container_up(UpOptions(), lambda options: seen.append(options) or 0)
+    assert seen == [UpOptions(host=host, config=config, from_env=True)]
+
+
+def test_volume_keeps_the_logs(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A volume above the directory of an image counts, and such a node has no --topic."""
+    monkeypatch.setattr(os, "environ", {})
+    monkeypatch.setattr(os.path, "ismount", lambda path: path == Path("/bitnami"))
+    monkeypatch.setattr("minikafka.cli.broker_command.broker", lambda typed: typed.data)
+    assert str(container.container_up(UpOptions(), lambda _: 1)) == "/bitnami/kafka/data"
+    assert main(["up", "--in-container", "--topic", "orders"]) == 2
