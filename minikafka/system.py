@@ -44,6 +44,7 @@ __all__ = [
     "descriptor_limit",
     "fix_addresses",
     "fork",
+    "forward_signals",
     "fsync_directory",
     "hold_folder",
     "how_it_ended",
@@ -99,6 +100,26 @@ def on_signals(
             loop.add_signal_handler(number, handle, number)
         except NotImplementedError:  # the loops of Windows
             signal.signal(number, outside_the_loop)
+
+
+def forward_signals(loop: asyncio.AbstractEventLoop, child: subprocess.Popen[bytes]) -> None:
+    """Pass signals on to a child in the same process group, instead of ending this process.
+
+    A terminal sends Ctrl-C to the child itself, and a second one would cut its cleanup short.
+    """
+    if sys.platform == "win32":
+        on_signals(loop, lambda _: None)
+    else:
+        of_terminal = (signal.SIGINT, signal.SIGQUIT)
+
+        def forward(number: int) -> None:
+            with suppress(OSError):  # no terminal
+                if number in of_terminal and os.tcgetpgrp(0) == os.getpgrp():
+                    return
+            child.send_signal(number)
+
+        others = (signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2)
+        on_signals(loop, forward, (*of_terminal, *others))
 
 
 def set_alarm(

@@ -449,7 +449,8 @@ class Broker:
         """Start the quorum, the registration and the periodic work; return at once."""
         self.replicas.host(self.quorum.partition)
         self.quorum.start()
-        self.work.keep_going("heartbeats", self.lifecycle.run())
+        if self.config.broker_registration_enable:
+            self.work.keep_going("heartbeats", self.lifecycle.run())
         config = self.config
         self.work.every(
             "isr", max(1, config.replica_lag_time_max_ms // 2), self.replicas.check_isr

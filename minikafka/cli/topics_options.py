@@ -33,6 +33,7 @@ CommandConfig = Annotated[
     typer.Option(
         "--command-config",
         metavar="FILE",
+        envvar="MINIKAFKA_COMMAND_CONFIG",
         help="Properties file with the settings of a Java client, for TLS and SASL.",
     ),
 ]
