@@ -15,17 +15,16 @@ from typing import Any
 
 from aiohttp import web
 
+from minikafka.broker.net.http.connections import read_body, reported
 from minikafka.broker.net.http.errors import (
     GATEWAY_TIMEOUT,
     REQUEST_TIMEOUT,
     TOO_LARGE,
     HttpError,
-    bad_request,
     error_body,
     http_error_of,
 )
-from minikafka.broker.net.http.guard import Admission
-from minikafka.broker.net.http.limits import Limits
+from minikafka.broker.net.http.guard import Admission, Limits
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.changes import Event
 from minikafka.http.feed import Listener
@@ -45,7 +44,6 @@ _HEADERS: Mapping[str, str] = {
     "Referrer-Policy": "no-referrer",
     "X-Content-Type-Options": "nosniff",
 }
-_CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
 _NO_ROUTE, _PAGE = "none", "console"
 _DEFAULT_MEDIA: Media = "json"
 
@@ -88,7 +86,7 @@ class App:
         except ConnectionError:
             raise  # the client has disconnected
         except Exception as error:  # noqa: BLE001 - every request gets a response
-            response = error_response(_reported(name, error), media)
+            response = error_response(reported(name, error), media)
         self._count(name, response.status)
         return response
 
@@ -108,33 +106,8 @@ class App:
         if route.body is None:
             return None
         media = media_of(request.headers.get("Content-Type", ""))
-        data = await self._read(request)
+        data = await read_body(request, self._limits)
         return checked(decode(data, media), route.body, "the body")
-
-    async def _read(self, request: web.BaseRequest) -> bytes:
-        """Return the body; raise as soon as it is too large or too slow."""
-        most = self._limits.body_bytes
-        message = f"the request body must not be larger than {most} bytes"
-        too_large = HttpError(TOO_LARGE, ErrorCode.MESSAGE_TOO_LARGE, message)
-        if (request.content_length or 0) > most:
-            raise too_large
-        if request.headers.get("Expect", "").lower() == "100-continue":
-            # curl waits a second for this before it sends more than 1 MB.
-            await request.writer.write(_CONTINUE)
-        data = bytearray()
-        try:
-            async with asyncio.timeout(self._limits.request_seconds):
-                async for chunk in request.content.iter_any():
-                    data += chunk
-                    if len(data) > most:
-                        raise too_large
-        except TimeoutError:
-            message = f"the request body took longer than {self._limits.request_seconds:g} s"
-            raise HttpError(REQUEST_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from None
-        except web.RequestPayloadError as error:
-            message = "the request body is incomplete, or does not match its Content-Encoding"
-            raise bad_request(message) from error
-        return bytes(data)
 
     async def _stream(self, request: web.BaseRequest, listener: Listener) -> web.StreamResponse:
         """Send events until the client disconnects or the server closes the feed."""
@@ -193,14 +166,6 @@ async def _carried_out(route: Route, call: Call) -> Any:
         raise HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from error
 
 
-def _reported(name: str, error: Exception) -> HttpError:
-    """Report an error that no client has caused; return its response."""
-    context = {"message": f"{name} failed", "exception": error}
-    asyncio.get_running_loop().call_exception_handler(context)
-    message = "this is a bug in minikafka; its stderr has the traceback"
-    return http_error_of(KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, message))
-
-
 @contextlib.contextmanager
 def _hangs_up(request: web.BaseRequest, response: web.StreamResponse) -> Iterator[None]:
     """Close the connection if the client has disconnected, or has stopped reading."""
@@ -212,7 +177,7 @@ def _hangs_up(request: web.BaseRequest, response: web.StreamResponse) -> Iterato
             request.transport.abort()
 
 
-def error_response(error: HttpError, media: Media) -> web.Response:
+def error_response(error: HttpError, media: Media = "json") -> web.Response:
     """Return the response to a request that failed."""
     response = _data(error.status, error_body(error), media, error.headers)
     if error.status in (REQUEST_TIMEOUT, TOO_LARGE):

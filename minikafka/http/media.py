@@ -14,6 +14,7 @@ from typing import Any, Literal, TypeAlias
 import msgspec
 
 from minikafka.broker.net.http.errors import HttpError, bad_request
+from minikafka.broker.net.http.guard import negotiated
 from minikafka.core.base.errors import ErrorCode
 
 __all__ = [
@@ -37,8 +38,6 @@ _NAMES: dict[str, Media] = {
     "application/x-msgpack": "msgpack",
     "application/vnd.msgpack": "msgpack",
 }
-_ANY = ("*/*", "application/*")
-_RANGES_MAX = 50
 
 
 def media_of(content_type: str) -> Media:
@@ -55,7 +54,7 @@ def media_of(content_type: str) -> Media:
 
 
 def media_asked_for(accept: str | None) -> Media:
-    """Return the format of the response; JSON if the client accepts both equally.
+    """Return the format of the response; JSON if the client accepts any.
 
     Raises:
         HttpError: 406, the client accepts neither.
@@ -63,19 +62,11 @@ def media_asked_for(accept: str | None) -> Media:
     >>> media_asked_for("application/json;q=0.5, application/msgpack")
     'msgpack'
     """
-    if accept is None or not accept.strip():
-        return "json"
-    best: tuple[float, Media] | None = None
-    for one in accept.split(",")[:_RANGES_MAX]:
-        name, *parameters = (part.strip().lower() for part in one.split(";"))
-        media = "json" if name in _ANY else _NAMES.get(name)
-        quality = _quality(parameters)
-        if media is not None and quality > 0 and (best is None or quality > best[0]):
-            best = (quality, media)
-    if best is None:
+    name = negotiated(accept, tuple(_NAMES))
+    if name is None:
         message = "Accept must allow application/json or application/msgpack"
         raise HttpError(406, ErrorCode.INVALID_REQUEST, message)
-    return best[1]
+    return _NAMES[name]
 
 
 def decode(body: bytes, media: Media) -> Any:
@@ -111,14 +102,3 @@ def bytes_in_json(value: object) -> object:
         return value.decode("utf-8")
     except UnicodeDecodeError:
         return {"base64": base64.b64encode(value).decode("ascii")}
-
-
-def _quality(parameters: list[str]) -> float:
-    for parameter in parameters:
-        name, _, value = parameter.partition("=")
-        if name.strip() == "q":
-            try:
-                return min(max(float(value), 0.0), 1.0)
-            except ValueError:
-                return 0.0
-    return 1.0

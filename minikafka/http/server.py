@@ -1,4 +1,4 @@
-"""`HttpServer`: listens for connections and limits them.
+"""`HttpServer`: serves the HTTP API and the console on a port.
 
 The first connection, or `preload`, imports aiohttp, because that takes longer than starting
 three brokers.
@@ -7,23 +7,20 @@ three brokers.
 from __future__ import annotations
 
 import asyncio
-import logging
 from collections.abc import Coroutine
 from importlib import import_module
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
-from minikafka.broker.net.http.limits import Limits, is_loopback
+from minikafka.broker.net.http.guard import Admission, Limits, is_loopback
 from minikafka.broker.net.socket_server import accept_no_more, all_interfaces
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.loop_thread import LoopThread
 from minikafka.core.base.addresses import address_text, reachable_host
 
 if TYPE_CHECKING:
-    from aiohttp import web
-
+    from minikafka.broker.net.http.connections import ConnectionFactory
     from minikafka.cluster.sync import Cluster
-    from minikafka.http.connections import ConnectionFactory
     from minikafka.http.routes import ServerState
 
 __all__ = ["HttpServer"]
@@ -33,15 +30,6 @@ SHUTDOWN_SECONDS = 1.0
 
 # The slowest imports of aiohttp; each one after the modules that it needs.
 _IMPORTED = ("ssl", "email.parser", "http.cookies", "multidict", "yarl", "aiohttp")
-
-_FULL = (
-    b"HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n"
-    b"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%b"
-)
-_FULL_BODY = (
-    b'{"error":{"name":"THROTTLING_QUOTA_EXCEEDED","code":89,'
-    b'"message":"too many open connections; close one or retry"}}\n'
-)
 
 
 class HttpServer:
@@ -96,7 +84,6 @@ class HttpServer:
         self._listener: asyncio.Server | None = None
         self._server: ConnectionFactory | None = None
         self._state: ServerState | None = None
-        self._silent: dict[object, asyncio.TimerHandle] = {}
 
     @property
     def port(self) -> int:
@@ -152,9 +139,6 @@ class HttpServer:
             self._listener.close()
         if self._state is not None:
             await self._state.feed.close()
-        for timer in self._silent.values():
-            timer.cancel()
-        self._silent.clear()
         if self._server is not None:
             await self._server.close_all(SHUTDOWN_SECONDS)
         if self._listener is not None:
@@ -196,9 +180,8 @@ class HttpServer:
 
     def _serving(self) -> ConnectionFactory:
         if self._server is None:
-            from minikafka.broker.net.http.guard import Admission
-            from minikafka.http.app import App
-            from minikafka.http.connections import ConnectionFactory
+            from minikafka.broker.net.http.connections import ConnectionFactory
+            from minikafka.http.app import App, error_response
             from minikafka.http.feed import Feed
             from minikafka.http.route_table import ROUTES
             from minikafka.http.routes import ServerState
@@ -208,51 +191,11 @@ class HttpServer:
             )
             self._state.feed.watch()
             app = App(self._state, Admission(self._token, self._hosts), self._limits)
-
-            async def handle(request: web.BaseRequest) -> web.StreamResponse:
-                self._has_spoken(request.protocol)
-                return await app.handle(request)
-
-            self._server = ConnectionFactory(
-                handle,
-                keepalive_timeout=self._limits.idle_seconds,
-                lingering_time=1.0,
-                access_log=None,
-                # Invalid requests of clients do not belong in the output of the cluster.
-                logger=_silent_logger(),
-            )
+            self._server = ConnectionFactory(app.handle, error_response, self._limits)
         return self._server
 
     def _protocol(self) -> asyncio.BaseProtocol:
-        """Return the protocol object of a new connection."""
-        server = self._serving()
-        if len(server.connections) >= self._limits.connections:
-            return _Full()
-        handler = server()
-        # aiohttp has a timeout between requests, but none before the first one.
-        self._silent[handler] = asyncio.get_running_loop().call_later(
-            self._limits.request_seconds, self._hang_up, handler
-        )
-        return handler
-
-    def _has_spoken(self, handler: object) -> None:
-        timer = self._silent.pop(handler, None)
-        if timer is not None:
-            timer.cancel()
-
-    def _hang_up(self, handler: web.RequestHandler) -> None:
-        """Close a connection that sent no complete request in time."""
-        del self._silent[handler]
-        handler.force_close()
-
-
-class _Full(asyncio.Protocol):
-    """Answers a connection above the limit with 503, and closes it."""
-
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        assert isinstance(transport, asyncio.WriteTransport)
-        transport.write(_FULL % (len(_FULL_BODY), _FULL_BODY))
-        transport.close()
+        return self._serving().protocol()
 
 
 def _inner(cluster: object) -> tuple[AsyncCluster, LoopThread]:
@@ -262,9 +205,3 @@ def _inner(cluster: object) -> tuple[AsyncCluster, LoopThread]:
     if not isinstance(cluster, Cluster):
         raise TypeError(f"HttpServer needs an AsyncCluster or a Cluster, not {cluster!r}")
     return parts_of(cluster)
-
-
-def _silent_logger() -> logging.Logger:
-    logger = logging.Logger("minikafka.http")
-    logger.addHandler(logging.NullHandler())
-    return logger

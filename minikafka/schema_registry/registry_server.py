@@ -1,23 +1,55 @@
-"""`SchemaRegistryServer`: a schema registry beside a running cluster."""
+"""`SchemaRegistryServer`: serves the routes of the registry over HTTP, beside a running cluster.
+
+Handlers parse and compare schemas, which can take seconds. They run in a thread that pauses for each
+turn of the event loop, because the brokers run in that loop.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import asyncio
+import gc
+import hmac
+import threading
+from base64 import b64decode
+from collections.abc import Callable, Mapping
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, nullcontext
+from itertools import count
 from types import TracebackType
-from typing import TYPE_CHECKING, Self
+from typing import Self, TypeVar
 
+import msgspec
+from aiohttp import web
+
+from minikafka.broker.net.http.connections import ConnectionFactory, read_body, reported
+from minikafka.broker.net.http.errors import REQUEST_TIMEOUT, TOO_LARGE, HttpError
+from minikafka.broker.net.http.guard import Admission, Limits, negotiated
+from minikafka.broker.net.socket_server import accept_no_more
 from minikafka.core.base.addresses import address_text, reachable_host
-
-if TYPE_CHECKING:
-    from aiohttp import web
-
-    from minikafka.schema_registry.schema_topic import SchemaCluster
-
+from minikafka.schema_registry.commands import RegistryCommands
+from minikafka.schema_registry.errors import RegistryError
+from minikafka.schema_registry.routes import RegistryCall, route_of
+from minikafka.schema_registry.schema_limits import pausing
+from minikafka.schema_registry.schema_topic import SchemaCluster, SchemaTopic
 
 __all__ = ["SchemaRegistryServer"]
 
+CONTENT_TYPE = "application/vnd.schemaregistry.v1+json"
+_PRODUCED = (CONTENT_TYPE, "application/vnd.schemaregistry+json", "application/json")
+_CONSUMED = (*_PRODUCED, "application/octet-stream")
+_LIMITS = Limits()
+_TURN_WAIT_S = 0.05
+"""The longest pause of the thread. A test with an `AsyncCluster` can block the loop."""
+_LONG_WORK_PAUSES = 50
+"""After this many pauses the work is long, and Python's collector stays off until its end.
+
+A collection stops all threads while it visits the objects of a large schema. Most of them are freed
+by their reference counts when the work ends.
+"""
 SHUTDOWN_SECONDS = 1.0
 """Time that running requests get when the server closes."""
+
+T = TypeVar("T")
 
 
 class SchemaRegistryServer:
@@ -58,7 +90,7 @@ class SchemaRegistryServer:
         self._cluster = cluster
         self._host = host
         self._port = port
-        self._runner: web.AppRunner | None = None
+        self._running: tuple[asyncio.Server, ConnectionFactory, _Api] | None = None
 
     @property
     def url(self) -> str:
@@ -68,7 +100,7 @@ class SchemaRegistryServer:
     @property
     def is_running(self) -> bool:
         """Whether the registry accepts requests."""
-        return self._runner is not None
+        return self._running is not None
 
     def set_users(self, users: Mapping[str, str] | None) -> None:
         """Require the password of one of these users from now on; with None, of no user.
@@ -100,36 +132,26 @@ class SchemaRegistryServer:
         Raises:
             OSError: the port is in use.
         """
-        if self._runner is not None:
+        if self._running is not None:
             return
-        from aiohttp import web
-
-        from minikafka.schema_registry.app import registry_app
-        from minikafka.schema_registry.schema_topic import SchemaTopic
-
-        app = registry_app(
-            SchemaTopic(self._cluster),
-            hosts=self._host_names(),
-            token=self._token,
-            users=self._users,
-        )
-        runner = web.AppRunner(
-            app, access_log=None, handle_signals=False, shutdown_timeout=SHUTDOWN_SECONDS
-        )
-        await runner.setup()
-        try:
-            await web.TCPSite(runner, self._host, self._port).start()
-        except BaseException:
-            await runner.cleanup()
-            raise
-        self._runner = runner
-        self._port = self._port or runner.addresses[0][1]
+        admission = Admission(hosts=self._host_names())
+        api = _Api(SchemaTopic(self._cluster), admission, self._token, self._users)
+        connections = ConnectionFactory(api.handle, _refusal, _LIMITS)
+        loop = asyncio.get_running_loop()
+        listener = await loop.create_server(connections.protocol, self._host, self._port)
+        self._running = listener, connections, api
+        self._port = listener.sockets[0].getsockname()[1]
 
     async def stop(self) -> None:
         """Close all connections and the port: clients cannot reach the registry."""
-        runner, self._runner = self._runner, None
-        if runner is not None:
-            await runner.cleanup()
+        if self._running is None:
+            return
+        (listener, connections, api), self._running = self._running, None
+        await accept_no_more(listener)
+        listener.close()
+        await connections.close_all(SHUTDOWN_SECONDS)
+        await listener.wait_closed()
+        api.close()
 
     async def __aenter__(self) -> Self:
         await self.start()
@@ -142,3 +164,156 @@ class SchemaRegistryServer:
         traceback: TracebackType | None,
     ) -> None:
         await self.stop()
+
+
+class _Api:
+    def __init__(
+        self,
+        topic: SchemaTopic,
+        admission: Admission,
+        token: str | None,
+        users: Mapping[str, str],
+    ) -> None:
+        self._topic = topic
+        self._admission, self._token, self._users = admission, token, users
+        self._writing = asyncio.Lock()
+        self._commands = RegistryCommands(topic.state)
+        self._worker = _Worker()
+
+    def close(self) -> None:
+        """End the thread."""
+        self._worker.close()
+
+    async def handle(self, request: web.BaseRequest) -> web.Response:
+        """Return the response to a request. Each error has `error_code` and `message`."""
+        content_type = negotiated(request.headers.get("Accept"), _PRODUCED)
+        try:
+            self._admit(request)
+            url = request.rel_url
+            call = route_of(request.method, _valid(url.raw_path), _valid(url.raw_query_string))
+            if content_type is None:
+                raise RegistryError(406, f"HTTP 406 Not Acceptable: accept {CONTENT_TYPE}")
+            if request.method in ("POST", "PUT"):
+                call = call._replace(body=await _body(request))
+            body = await self._carry_out(call)
+        except RegistryError as error:
+            return _error_response(error, content_type)
+        except HttpError as error:
+            return _refusal(error, content_type)
+        except ConnectionError:
+            raise  # the client has disconnected
+        except Exception as error:  # noqa: BLE001 - every request gets a response
+            return _refusal(reported(f"{request.method} {request.path}", error), content_type)
+        is_empty = request.method == "DELETE" and not body
+        return web.Response(
+            body=body, status=204 if is_empty else 200, content_type=content_type
+        )
+
+    def _admit(self, request: web.BaseRequest) -> None:
+        self._admission.check(request.method, request.headers)
+        is_open = self._token is None and not self._users
+        if not is_open and not self._is_authorized(request.headers.get("Authorization", "")):
+            raise RegistryError(
+                401, "Unauthorized: send a user and its password, or the token as the password"
+            )
+
+    def _is_authorized(self, header: str) -> bool:
+        scheme, _, given = _valid(header).partition(" ")
+        user, secret = None, given.strip()
+        if scheme.lower() == "basic":
+            try:
+                user, _, secret = b64decode(secret).decode().partition(":")
+            except ValueError:
+                return False
+        elif scheme.lower() != "bearer":
+            return False
+        secrets = (self._token, None if user is None else self._users.get(user))
+        return any(
+            each is not None and hmac.compare_digest(each.encode(), secret.encode())
+            for each in secrets
+        )
+
+    async def _carry_out(self, call: RegistryCall) -> bytes:
+        """Decide on the newest state, and write the records; one change follows the other."""
+        cluster_id = await self._topic.cluster_id() if call.needs_cluster_id else ""
+        async with self._writing if call.changes else nullcontext():
+            async with self._topic.newest_state() as state:
+                if self._commands.reader.state is not state:
+                    self._commands = RegistryCommands(state)
+                commands = self._commands
+                decision = await self._worker.run(lambda: call.decide(commands, cluster_id))
+            if decision.records:
+                await self._topic.append(decision.records)
+            return decision.result
+
+
+class _Worker:
+    """Runs functions in one thread. The loop of a simulation runs them itself."""
+
+    def __init__(self) -> None:
+        self._executor = ThreadPoolExecutor(1, "minikafka-registry")
+
+    async def run(self, function: Callable[[], T]) -> T:
+        """Return the result of a function. A cancellation ends the function at its next pause."""
+        loop, loop_thread = asyncio.get_running_loop(), threading.get_ident()
+        is_wanted, pauses, at_end = True, count(), ExitStack()
+
+        def pause() -> None:
+            if not is_wanted:
+                raise asyncio.CancelledError
+            if threading.get_ident() != loop_thread:
+                if next(pauses) == _LONG_WORK_PAUSES and gc.isenabled():
+                    gc.disable()
+                    at_end.callback(gc.enable)
+                # Without this, the loop would wait 5 ms for the GIL after each system call.
+                turn = threading.Event()
+                loop.call_soon_threadsafe(turn.set)
+                turn.wait(_TURN_WAIT_S)
+
+        def work() -> T:
+            with at_end, pausing(pause):
+                return function()
+
+        try:
+            return await loop.run_in_executor(self._executor, work)
+        finally:
+            is_wanted = False
+
+    def close(self) -> None:
+        """End the thread, which is idle or ends at its next pause."""
+        self._executor.shutdown(cancel_futures=True)
+
+
+async def _body(request: web.BaseRequest) -> bytes:
+    """Return the body. A content type that forms of web pages have is refused."""
+    if request.content_type not in _CONSUMED:
+        raise RegistryError(
+            415,
+            f"HTTP 415 Unsupported Media Type: send {CONTENT_TYPE}, not {request.content_type}",
+        )
+    return await read_body(request, _LIMITS)
+
+
+def _valid(text: str) -> str:
+    """Return a text without the surrogates that stand for bytes which are not UTF-8."""
+    return text.encode(errors="replace").decode()
+
+
+def _refusal(error: HttpError, content_type: str | None = None) -> web.Response:
+    """Return the response for an error of the guards."""
+    code = 42209 if error.status == TOO_LARGE else error.status
+    response = _error_response(RegistryError(code, error.message), content_type)
+    if error.status in (REQUEST_TIMEOUT, TOO_LARGE):
+        response.force_close()  # the connection still holds the rest of the body
+    return response
+
+
+def _error_response(error: RegistryError, content_type: str | None) -> web.Response:
+    body = msgspec.json.encode({"error_code": error.code, "message": _valid(error.message)})
+    challenge = {"WWW-Authenticate": 'Basic realm="SchemaRegistry"'}
+    return web.Response(
+        body=body,
+        status=error.status,
+        headers=challenge if error.status == 401 else None,
+        content_type=content_type or CONTENT_TYPE,
+    )

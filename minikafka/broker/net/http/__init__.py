@@ -1,1 +1,1 @@
-"""The guards that the HTTP API and the schema registry share."""
+"""The connections and guards that the HTTP API and the schema registry share."""

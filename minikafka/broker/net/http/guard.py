@@ -1,4 +1,4 @@
-"""Protects the HTTP API by rules on request headers.
+"""Protects the HTTP API and the schema registry by limits, and by rules on request headers.
 
 Any web page can make a browser send requests to this machine. The server therefore rejects
 requests from pages of other origins (Origin, Sec-Fetch-Site), and requests for a host name that
@@ -10,18 +10,45 @@ from __future__ import annotations
 
 import hmac
 import ipaddress
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from urllib.parse import urlsplit
 
 from msgspec import Struct
 
 from minikafka.broker.net.http.errors import HttpError
-from minikafka.broker.net.http.limits import Limits, is_loopback
 from minikafka.core.base.errors import ErrorCode
 
-__all__ = ["Admission", "Limits", "is_loopback"]
+__all__ = ["Admission", "Limits", "is_loopback", "negotiated"]
 
 FORBIDDEN, UNAUTHORIZED = 403, 401
+_ANY = ("*", "*/*", "application/*")
+_RANGES_MAX = 50
+
+
+class Limits(Struct, frozen=True):
+    """The limits of one server.
+
+    Args:
+        connections: open connections; another one gets a 503 and is closed.
+        listeners: connections that receive events.
+        body_bytes: size of a request body after decompression.
+        request_seconds: time from the first byte of a request to its last.
+        idle_seconds: time between two requests of a connection.
+        send_seconds: time for a client to accept the events that it was sent.
+    """
+
+    connections: int = 128
+    listeners: int = 32
+    body_bytes: int = 8 << 20
+    request_seconds: float = 15.0
+    idle_seconds: float = 60.0
+    send_seconds: float = 15.0
+
+
+def is_loopback(host: str) -> bool:
+    """Return True if only this machine can connect to the address."""
+    address = _address(host)
+    return host.lower() == "localhost" or (address is not None and address.is_loopback)
 
 
 class Admission(Struct, frozen=True):
@@ -108,3 +135,30 @@ def _is_cross_origin(method: str, headers: Mapping[str, str], host: str) -> bool
     # A user may follow a link from another site: that site cannot read the response.
     followed = method == "GET" and headers.get("Sec-Fetch-Mode") == "navigate"
     return site in ("cross-site", "same-site") and not followed
+
+
+def negotiated(accept: str | None, offered: Sequence[str]) -> str | None:
+    """Return the content type that an Accept header prefers, or None if it allows none.
+
+    Of equal ones, the header's first wins, and then the first that is offered.
+    """
+    ranks: dict[str, tuple[float, int]] = {}
+    for position, entry in enumerate(
+        ((accept or "").strip() or "*/*").split(",")[:_RANGES_MAX]
+    ):
+        name, *parameters = (part.strip().lower() for part in entry.split(";"))
+        ranks.setdefault("*" if name in _ANY else name, (_quality(parameters), -position))
+    ranked = {name: ranks.get(name, ranks.get("*", (0.0, 0))) for name in offered}
+    best = max(ranked, key=ranked.__getitem__)
+    return best if ranked[best][0] > 0 else None
+
+
+def _quality(parameters: list[str]) -> float:
+    for parameter in parameters:
+        name, _, value = parameter.partition("=")
+        if name.strip() == "q":
+            try:
+                return min(max(float(value), 0.0), 1.0)
+            except ValueError:
+                return 0.0
+    return 1.0

@@ -10,8 +10,8 @@ import aiohttp
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.schema_registry.app import _Worker
-from minikafka.schema_registry.registry_server import SchemaRegistryServer
+from minikafka.broker.net.http.guard import Limits
+from minikafka.schema_registry.registry_server import SchemaRegistryServer, _Worker
 from minikafka.schema_registry.schema_limits import counting_steps, spend
 
 
@@ -117,3 +117,49 @@ async def test_loop_runs_during_long_work_and_can_cancel_it():
     assert task.cancelled()
     assert gc.isenabled() == was_collecting
     worker.close()
+
+
+async def raw(url, data):
+    """Return the status line and the value of the response to some bytes."""
+    reader, writer = await asyncio.open_connection("127.0.0.1", int(url.rpartition(":")[2]))
+    writer.write(data)
+    head, _, body = (await reader.read()).partition(b"\r\n\r\n")
+    writer.close()
+    await writer.wait_closed()
+    return head[9:12], json.loads(body or "null")
+
+
+async def test_connections_have_the_limits_of_the_http_api(monkeypatch):
+    """The errors have the registry's shape."""
+    place = "minikafka.schema_registry.registry_server._LIMITS"
+    monkeypatch.setattr(place, Limits(connections=1, body_bytes=100))
+    async with AsyncCluster(1, schema_registry=True) as cluster:
+        url = cluster.schema_registry_url
+        async with aiohttp.ClientSession() as session:
+            async with session.get(url) as first:
+                assert await first.read() == b"{}"
+            status, error = await raw(url, b"")
+            assert (status, error["error_code"]) == (b"503", 503)
+            async with session.post(url, json="x" * 100) as large:
+                assert json.loads(await large.read())["error_code"] == 42209
+        monkeypatch.setattr(place, Limits(request_seconds=0.2))
+        async with SchemaRegistryServer(cluster) as server:
+            assert await raw(server.url, b"GET /subj") == (b"", None)
+        monkeypatch.undo()
+        async with SchemaRegistryServer(cluster) as server:
+            status, error = await raw(server.url, b"\x00\x00\x00\x10 no http\r\n\r\n")
+            assert (status, error["error_code"]) == (b"400", 400)
+
+
+async def test_stop_does_not_wait_for_an_idle_client(monkeypatch):
+    """Clients keep their connections open between requests."""
+    monkeypatch.setattr("minikafka.schema_registry.registry_server.SHUTDOWN_SECONDS", 3_600)
+    async with (
+        AsyncCluster(1, schema_registry=True) as cluster,
+        aiohttp.ClientSession() as session,
+    ):
+        async with session.get(cluster.schema_registry_url) as response:
+            await response.read()
+        await cluster.stop_schema_registry()
+        with pytest.raises(aiohttp.ClientConnectionError):
+            await session.get(cluster.schema_registry_url)

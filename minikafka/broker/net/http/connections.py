@@ -1,0 +1,193 @@
+"""The connections of the HTTP API and of the schema registry: their limits, and their end.
+
+When a client disconnects, its GET request ends: a listener of events or a waiting fetch would
+otherwise keep its place among the connections. Other requests take effect as if their client had
+stayed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from aiohttp import web
+
+from minikafka.broker.net.http.errors import (
+    REQUEST_TIMEOUT,
+    TOO_LARGE,
+    UNAVAILABLE,
+    HttpError,
+    bad_request,
+    http_error_of,
+)
+from minikafka.broker.net.http.guard import Limits
+from minikafka.core.base.errors import ErrorCode, KafkaError
+
+__all__ = ["ConnectionFactory", "read_body", "reported"]
+
+_CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
+_FULL = (
+    b"HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n"
+    b"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%b"
+)
+
+
+class ConnectionFactory(web.Server):
+    """Makes aiohttp's handler of each connection.
+
+    Args:
+        handler: returns the response to a request.
+        refusal: returns the response for an error that occurs before `handler` runs.
+    """
+
+    def __init__(
+        self,
+        handler: Callable[[web.BaseRequest], Awaitable[web.StreamResponse]],
+        refusal: Callable[[HttpError], web.Response],
+        limits: Limits,
+    ) -> None:
+        # Invalid requests of clients do not belong in the output of the cluster.
+        logger = logging.Logger("minikafka.http")
+        logger.addHandler(logging.NullHandler())
+        super().__init__(
+            self._handle,
+            keepalive_timeout=limits.idle_seconds,
+            lingering_time=1.0,
+            access_log=None,
+            logger=logger,
+        )
+        self._answer, self.refusal, self._limits = handler, refusal, limits
+        self._silent: dict[object, asyncio.TimerHandle] = {}
+        self._reading: dict[object, asyncio.Task[None]] = {}
+        self._open: dict[object, asyncio.WriteTransport] = {}
+        self._all_gone: asyncio.Future[None] | None = None
+
+    def protocol(self) -> asyncio.BaseProtocol:
+        """Return the protocol object of a new connection."""
+        if len(self.connections) >= self._limits.connections:
+            message = "too many open connections; close one or retry"
+            full = HttpError(UNAVAILABLE, ErrorCode.THROTTLING_QUOTA_EXCEEDED, message)
+            body = self.refusal(full).body
+            assert isinstance(body, bytes)
+            return _Full(body)
+        return _Connection(self, loop=self._loop, **self._kwargs)
+
+    async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
+        self._stop_timer(request.protocol)
+        if request.method != "GET":
+            return await self._answer(request)
+        self._reading[request.protocol] = request.task
+        try:
+            return await self._answer(request)
+        finally:
+            self._reading.pop(request.protocol, None)
+
+    def connection_made(
+        self, handler: web.RequestHandler, transport: asyncio.Transport
+    ) -> None:
+        """Remember an open connection."""
+        self._open[handler] = transport
+        # aiohttp has a timeout between requests, but none before the first one.
+        self._silent[handler] = self._loop.call_later(
+            self._limits.request_seconds, handler.force_close
+        )
+        super().connection_made(handler, transport)
+
+    def connection_lost(
+        self, handler: web.RequestHandler, exc: BaseException | None = None
+    ) -> None:
+        """End the GET request of a client that has disconnected."""
+        super().connection_lost(handler, exc)
+        self._open.pop(handler, None)
+        self._stop_timer(handler)
+        reading = self._reading.get(handler)
+        if reading is not None:
+            reading.cancel()
+        if not self._open and self._all_gone is not None and not self._all_gone.done():
+            self._all_gone.set_result(None)
+
+    async def close_all(self, timeout_s: float) -> None:
+        """End all requests and close all connections.
+
+        Args:
+            timeout_s: time for requests to end, and then for clients to read their responses.
+        """
+        self.pre_shutdown()  # closes idle connections, which `shutdown` would wait for
+        await self.shutdown(timeout_s)
+        if not self._open:
+            return
+        loop = asyncio.get_running_loop()
+        self._all_gone = loop.create_future()
+        late = loop.call_later(timeout_s, self._abort_all)
+        try:
+            await self._all_gone
+        finally:
+            late.cancel()
+
+    def _stop_timer(self, handler: object) -> None:
+        if (timer := self._silent.pop(handler, None)) is not None:
+            timer.cancel()
+
+    def _abort_all(self) -> None:
+        for transport in list(self._open.values()):
+            transport.abort()
+
+
+class _Connection(web.RequestHandler):
+    __slots__ = ()
+
+    def handle_error(self, *_: Any, **__: Any) -> web.StreamResponse:
+        """Answer a request that is not HTTP; aiohttp would return the data as plain text."""
+        message = "this is not a valid HTTP request, or its headers are longer than 8 KB"
+        assert isinstance(self._manager, ConnectionFactory)
+        response = self._manager.refusal(bad_request(message))
+        response.force_close()
+        return response
+
+
+class _Full(asyncio.Protocol):
+    """Answers a connection above the limit with 503, and closes it."""
+
+    def __init__(self, body: bytes) -> None:
+        self._body = body
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        assert isinstance(transport, asyncio.WriteTransport)
+        transport.write(_FULL % (len(self._body), self._body))
+        transport.close()
+
+
+async def read_body(request: web.BaseRequest, limits: Limits) -> bytes:
+    """Return the body; raise an `HttpError` as soon as it is too large or too slow."""
+    most = limits.body_bytes
+    message = f"the request body must not be larger than {most} bytes"
+    too_large = HttpError(TOO_LARGE, ErrorCode.MESSAGE_TOO_LARGE, message)
+    if (request.content_length or 0) > most:
+        raise too_large
+    if request.headers.get("Expect", "").lower() == "100-continue":
+        # curl waits a second for this before it sends more than 1 MB.
+        await request.writer.write(_CONTINUE)
+    data = bytearray()
+    try:
+        async with asyncio.timeout(limits.request_seconds):
+            async for chunk in request.content.iter_any():
+                data += chunk
+                if len(data) > most:
+                    raise too_large
+    except TimeoutError:
+        message = f"the request body took longer than {limits.request_seconds:g} s"
+        raise HttpError(REQUEST_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from None
+    except web.RequestPayloadError as error:
+        message = "the request body is incomplete, or does not match its Content-Encoding"
+        raise bad_request(message) from error
+    return bytes(data)
+
+
+def reported(name: str, error: Exception) -> HttpError:
+    """Report an error that no client has caused; return its response."""
+    context = {"message": f"{name} failed", "exception": error}
+    asyncio.get_running_loop().call_exception_handler(context)
+    message = "this is a bug in minikafka; its stderr has the traceback"
+    return http_error_of(KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, message))
