@@ -68,6 +68,7 @@ class SchemaTopic:
     def __init__(self, cluster: SchemaCluster) -> None:
         self._cluster = cluster
         self._position = 0
+        self._last: Any = None  # the last record that the state has
         self._reading = asyncio.Lock()
         self.state = RegistryState()
 
@@ -128,7 +129,7 @@ class SchemaTopic:
                 await self._read()
             except KafkaError as error:
                 if error.code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-                    self.state, self._position = RegistryState(), 0
+                    self._forget()
                     await self._create()
                 elif error.code is ErrorCode.OFFSET_OUT_OF_RANGE:
                     await self._go_to_start()
@@ -139,20 +140,38 @@ class SchemaTopic:
     async def _go_to_start(self) -> None:
         """Continue at the first offset. The state stays if the topic only lost old records."""
         start = await self._cluster.client().list_offsets(SCHEMAS_TOPIC, 0, _EARLIEST)
-        if start.offset <= self._position:
+        if start.offset <= (self._position if self._last is None else self._last.offset):
             self.state = RegistryState()
-        self._position = start.offset
+        self._position, self._last = start.offset, None
+
+    def _forget(self) -> None:
+        self.state, self._position, self._last = RegistryState(), 0, None
+
+    async def _check_history(self, client: Any) -> None:
+        """Forget the state if the topic has another record in place of the last one.
+
+        A snapshot or a new topic can have as many records as the topic had before.
+        """
+        if self._last is not None:
+            found = await client.fetch(
+                SCHEMAS_TOPIC, 0, self._last.offset, max_wait_ms=0, max_bytes=1
+            )
+            if self._last not in found.records:
+                self._forget()
 
     async def _read(self) -> None:
         client = self._cluster.client()
         # A new leader serves fetches up to an old high watermark, but refuses this (KIP-207).
-        if (await client.list_offsets(SCHEMAS_TOPIC, 0)).offset == self._position:
+        end = await client.list_offsets(SCHEMAS_TOPIC, 0)
+        await self._check_history(client)
+        if end.offset == self._position:
             return
         while True:
             found = await client.fetch(
                 SCHEMAS_TOPIC, 0, self._position, max_wait_ms=0, max_bytes=_BYTES
             )
             for record in found.records:
+                self._last = record
                 try:
                     decoded = decode_record(record.key, record.value, record.timestamp_ms)
                 except (msgspec.MsgspecError, UnicodeError, RecursionError):

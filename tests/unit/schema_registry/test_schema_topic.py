@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
+import pytest
+
 from minikafka import AsyncCluster
 from minikafka.schema_registry.records import RegistryRecord, SubjectKey
 from minikafka.schema_registry.schema_topic import SchemaTopic
@@ -46,3 +48,39 @@ async def test_requests_at_the_same_time_apply_each_record_in_order() -> None:
             await asyncio.gather(topic.append([record]), *(topic.catch_up() for _ in range(5)))
             assert topic.state.setting("MODE", "orders") == {"subject": "orders", "mode": mode}
         assert watched.most == 1
+
+
+def mode_of(subject: str) -> list[RegistryRecord]:
+    """Return the record that gives a subject a mode."""
+    return [RegistryRecord(SubjectKey("MODE", subject), {"subject": subject, "mode": "IMPORT"})]
+
+
+@pytest.mark.parametrize("saved", ["a", "ab", "abc"])
+async def test_state_is_that_of_the_topic_after_any_restore(saved: str) -> None:
+    """The snapshot has fewer, as many or more records than the registry has read."""
+    async with AsyncCluster(1) as cluster:
+        topic = SchemaTopic(cluster)
+        await topic.catch_up()
+        empty = await cluster.snapshot()
+        for subject in saved:
+            await topic.append(mode_of(subject))
+        snapshot = await cluster.snapshot()
+        await cluster.restore(empty)
+        for subject in "xy":
+            await topic.append(mode_of(subject))
+        await cluster.restore(snapshot)
+        await topic.catch_up()
+        assert topic.state.places_with("MODE") == list(saved)
+
+
+async def test_state_stays_if_retention_deletes_all_records() -> None:
+    """Only a restarted registry lacks them."""
+    async with AsyncCluster(1) as cluster:
+        await cluster.create_topic("_schemas")
+        topic = SchemaTopic(cluster)
+        await topic.append(mode_of("a"))
+        await cluster.clock.advance(days=8)
+        assert (await cluster.client().list_offsets("_schemas", 0, -2)).offset == 1
+        await topic.catch_up()
+        await topic.append(mode_of("b"))
+        assert topic.state.places_with("MODE") == ["a", "b"]
