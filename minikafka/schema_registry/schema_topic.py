@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapping, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, nullcontext
 from itertools import cycle
 from typing import Any, Protocol, TypeVar
 
@@ -29,6 +29,8 @@ __all__ = ["SCHEMAS_TOPIC", "SchemaCluster", "SchemaTopic"]
 SCHEMAS_TOPIC = "_schemas"
 WAIT_S = 10.0
 """Time for the topic to become available, for example while it elects a leader."""
+_ATTEMPT_S = 3.0
+"""Time for one attempt. A paused broker does not answer, and another one can lead by then."""
 _RETRY_S = 0.05
 _BYTES = 1 << 20
 _EARLIEST = -2
@@ -78,10 +80,7 @@ class SchemaTopic:
         Raises:
             RegistryError: the topic is not available.
         """
-        try:
-            await self._insist(self._read_alone)
-        except KafkaError as error:
-            raise RegistryError(50001, f"the topic {SCHEMAS_TOPIC} answered {error}") from error
+        await self._insist(self._read_anyhow, alone=True)
 
     @asynccontextmanager
     async def newest_state(self) -> AsyncIterator[RegistryState]:
@@ -101,13 +100,7 @@ class SchemaTopic:
         async def write() -> None:
             await self._cluster.client().produce(SCHEMAS_TOPIC, 0, encoded)
 
-        try:
-            await self._insist(write)
-        except KafkaError as error:
-            if error.code in (ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE):
-                message = "Register operation failed because schema is too large"
-                raise RegistryError(42209, message) from error
-            raise RegistryError(50001, f"the topic {SCHEMAS_TOPIC} answered {error}") from error
+        await self._insist(write)
         await self.catch_up()
 
     async def cluster_id(self) -> str:
@@ -122,20 +115,19 @@ class SchemaTopic:
 
         return await self._insist(ask)
 
-    async def _read_alone(self) -> None:
-        """Read under a lock: a concurrent reader could apply old records after new ones."""
-        async with self._reading:
-            try:
-                await self._read()
-            except KafkaError as error:
-                if error.code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-                    self._forget()
-                    await self._create()
-                elif error.code is ErrorCode.OFFSET_OUT_OF_RANGE:
-                    await self._go_to_start()
-                else:
-                    raise
-                await self._read()
+    async def _read_anyhow(self) -> None:
+        """Read, also if the topic is missing or lacks the next offset."""
+        try:
+            await self._read()
+        except KafkaError as error:
+            if error.code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+                self._forget()
+                await self._create()
+            elif error.code is ErrorCode.OFFSET_OUT_OF_RANGE:
+                await self._go_to_start()
+            else:
+                raise
+            await self._read()
 
     async def _go_to_start(self) -> None:
         """Continue at the first offset. The state stays if the topic only lost old records."""
@@ -192,17 +184,35 @@ class SchemaTopic:
             if error.code is not ErrorCode.TOPIC_ALREADY_EXISTS:
                 raise
 
-    async def _insist(self, attempt: Callable[[], Awaitable[T]]) -> T:
-        """Repeat an attempt while the cluster answers with temporary errors."""
+    async def _insist(self, attempt: Callable[[], Awaitable[T]], *, alone: bool = False) -> T:
+        """Repeat an attempt while the cluster has temporary errors or does not answer.
+
+        Args:
+            alone: hold the lock, because a concurrent reader could apply old records after new
+                ones.
+
+        Raises:
+            RegistryError: no attempt succeeded in time, or the error is not temporary.
+        """
         loop = asyncio.get_running_loop()
         deadline = loop.time() + WAIT_S
         while True:
             try:
-                return await attempt()
+                async with self._reading if alone else nullcontext():
+                    async with asyncio.timeout(_ATTEMPT_S):
+                        return await attempt()
+            except TimeoutError:
+                problem = "the cluster does not answer"
             except KafkaError as error:
+                if error.code in (ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE):
+                    message = "Register operation failed because schema is too large"
+                    raise RegistryError(42209, message) from error
                 if not error.retriable and error.code is not ErrorCode.BROKER_NOT_AVAILABLE:
-                    raise
-                if loop.time() >= deadline:
-                    message = f"the topic {SCHEMAS_TOPIC} is not available: {error}"
-                    raise RegistryError(50002, message) from error
+                    message = f"the topic {SCHEMAS_TOPIC} answered {error}"
+                    raise RegistryError(50001, message) from error
+                problem = str(error)
+            if loop.time() >= deadline:
+                raise RegistryError(
+                    50002, f"the topic {SCHEMAS_TOPIC} is not available: {problem}"
+                )
             await asyncio.sleep(_RETRY_S)

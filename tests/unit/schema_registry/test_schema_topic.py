@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster
+from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.records import RegistryRecord, SubjectKey
 from minikafka.schema_registry.schema_topic import SchemaTopic
 
@@ -82,5 +83,26 @@ async def test_state_stays_if_retention_deletes_all_records() -> None:
         await cluster.clock.advance(days=8)
         assert (await cluster.client().list_offsets("_schemas", 0, -2)).offset == 1
         await topic.catch_up()
+        await topic.append(mode_of("b"))
+        assert topic.state.places_with("MODE") == ["a", "b"]
+
+
+async def test_broker_that_does_not_answer_causes_an_error(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """No call waits without a limit, and the registry works again afterwards."""
+    async with AsyncCluster(1) as cluster:
+        topic = SchemaTopic(cluster)
+        await topic.catch_up()
+        await topic.append(mode_of("a"))
+        monkeypatch.setattr("minikafka.schema_registry.schema_topic.WAIT_S", 0.1)
+        monkeypatch.setattr("minikafka.schema_registry.schema_topic._ATTEMPT_S", 0.05)
+        cluster.pause(1)
+        for call in (topic.catch_up, topic.cluster_id, lambda: topic.append(mode_of("a"))):
+            with pytest.raises(RegistryError, match="does not answer") as caught:
+                await call()
+            assert caught.value.code == 50002
+        monkeypatch.undo()
+        cluster.resume(1)
         await topic.append(mode_of("b"))
         assert topic.state.places_with("MODE") == ["a", "b"]
