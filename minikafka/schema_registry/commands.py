@@ -136,6 +136,7 @@ class RegistryCommands:
         context = SubjectName.parse(subject).context
         new_id = self._id_for(context, schema, request)
         schema = replace(schema, version=wanted if wanted > 0 else version, id=new_id)
+        _check_numbers(schema)
         replaced = state.version(subject, schema.version, deleted=True)
         if replaced is not None and replaced.content != schema.content:
             self._check_unused(SchemaKey(subject, schema.version), (), deleted=True)
@@ -446,6 +447,14 @@ class RegistryCommands:
         if self._state.subjects(prefix, deleted=True):
             raise RegistryError(42211, f"The specified context '{context}' is not empty.")
         return Decision((RegistryRecord(ContextKey(context), None),), None)
+
+
+def _check_numbers(schema: StoredSchema) -> None:
+    if max(schema.version, schema.id) >= 2**31:
+        raise not_permitted(
+            f"An import has used the highest id or version for subject {schema.subject}: use "
+            "another context"
+        )
 
 
 def _stated(config: Mapping[str, Any]) -> dict[str, Any]:

@@ -472,8 +472,9 @@ class _Handlers:
         """Change some settings of a config."""
         given = self._body(dict[str, Any])
         if "compatibility" in given:
-            given["compatibilityLevel"] = given.pop("compatibility") or given.get(
-                "compatibilityLevel"
+            level = given.pop("compatibility")
+            given["compatibilityLevel"] = (
+                given.get("compatibilityLevel") if level is None else level
             )
         level = given.get("compatibilityLevel")
         if level is not None and str(level).upper() not in LEVELS:

@@ -55,7 +55,7 @@ class SchemaReader:
         self.state = state
         self._parsed: dict[object, tuple[ParsedSchema, int]] = {}  # the last used one is last
         self._kept_bytes = 0
-        self._digests: dict[tuple[str, int, int], bytes] = {}
+        self._digests: dict[tuple[str, int], tuple[StoredSchema, bytes]] = {}
 
     def parse(self, schema: StoredSchema, *, is_new: bool = False) -> ParsedSchema:
         """Return the parsed schema.
@@ -133,12 +133,13 @@ class SchemaReader:
                 one, other = self.parse(schema), self.parse(stored)
                 with limited_work(schema):
                     return one.whole_text == other.whole_text
-            key = (stored.subject, stored.version, stored.id)
+            key = (stored.subject, stored.version)
             if schema.references != stored.references:
                 return False
-            if key not in self._digests:
-                self._digests[key] = self._digest(stored)
-            return self._digest(schema) == self._digests[key]
+            # An import can put another schema in the place of a removed version.
+            if key not in self._digests or self._digests[key][0] is not stored:
+                self._digests[key] = stored, self._digest(stored)
+            return self._digest(schema) == self._digests[key][1]
         except RegistryError:
             return False  # an imported version need not be valid
 

@@ -252,3 +252,30 @@ def test_no_request_breaks_another_subject(requests):
     for line, name, value in requests:
         api(line, {**(INT if line.startswith("POST") else {}), name: value})
     assert [each for each in api("GET /schemas") if each["subject"] == "a.b"] == before
+
+
+@pytest.mark.parametrize("level", ["", False, 0, []])
+def test_empty_compatibility_level_is_refused(api, level):
+    """Only null removes the setting."""
+    api("PUT /config", {"compatibility": "NONE"})
+    assert api("PUT /config", {"compatibility": level}) == 42203
+    assert api("GET /config") == {"compatibilityLevel": "NONE"}
+
+
+@pytest.mark.parametrize("field", ["id", "version"])
+def test_ids_and_versions_fit_into_32_bits(api, field):
+    """A record has four bytes for the id."""
+    api("PUT /mode", {"mode": "IMPORT"})
+    api("POST /subjects/a/versions", {**INT, "id": 1, field: 2**31 - 1})
+    api("PUT /mode", {"mode": "READWRITE"})
+    assert api("POST /subjects/a/versions", LONG) == 42205
+
+
+def test_look_up_does_not_find_a_removed_schema_in_its_successor(api):
+    """An import can use the same subject, version and id again."""
+    api("PUT /mode", {"mode": "IMPORT"})
+    for present, absent in ((INT, LONG), (LONG, INT)):
+        assert api("POST /subjects/a/versions", {**present, "id": 1})["version"] == 1
+        assert api("POST /subjects/a", absent) == 40403
+        api("DELETE /subjects/a")
+        api("DELETE /subjects/a?permanent=true")
