@@ -292,8 +292,11 @@ class _Writer:
                 _add_ranges(made, each, _FIELD_NUMBER_MAX, 1)
             else:
                 self._add_definition(made, made.nested_type, each, scope)
+        entries = {each.name for each in made.nested_type if each.options.map_entry}
         for field in made.field:
             spend()
+            if not field.HasField("type") and field.type_name.rpartition(".")[2] in entries:
+                field.type = _Field.TYPE_MESSAGE  # `ProtobufTypes` has maps, not their entries
             if field.proto3_optional:  # its oneof comes after all others
                 field.oneof_index = len(made.oneof_decl)
                 made.oneof_decl.add(name=f"_{field.name}")

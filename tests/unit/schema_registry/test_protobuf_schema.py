@@ -213,3 +213,12 @@ def test_nested_message_keeps_its_position_behind_a_map():
     ]
     assert sent.normal_text == parse(text).normal_text
     assert kinds(text, sent.text) == kinds(sent.text, text) == []
+
+
+@pytest.mark.parametrize("name", ["CountsEntry", ".shop.Order.CountsEntry"])
+def test_descriptor_has_the_type_of_a_map_that_is_written_as_a_message(name):
+    """Java's serializer sends maps in this form, and JavaScript's reader needs each type."""
+    entry = "message CountsEntry { option map_entry = true; string key = 1; int32 value = 2; }"
+    serialized = parse(message(f"repeated {name} counts = 1;", entry)).text_in("serialized")
+    (field,) = FileDescriptorProto.FromString(b64decode(serialized)).message_type[0].field
+    assert field.type == field.TYPE_MESSAGE
