@@ -1,0 +1,167 @@
+"""Our parsers agree with the libraries, except where Confluent Schema Registry does not."""
+
+import json
+import re
+from base64 import b64decode
+from itertools import count, product
+from random import Random
+
+import jsonschema
+import pytest
+from google.protobuf.descriptor_pb2 import FileDescriptorProto
+from google.protobuf.descriptor_pool import DescriptorPool
+from proto_schema_parser.parser import Parser
+
+from minikafka.schema_registry.json_schema import parse_json_schema
+from minikafka.schema_registry.parsed_schema import InvalidSchema
+from minikafka.schema_registry.protobuf_parser import parse_proto
+from minikafka.schema_registry.protobuf_schema import parse_protobuf_schema
+from minikafka.schema_registry.protobuf_text import protobuf_text
+
+# --- JSON Schema -------------------------------------------------------------------------------
+
+DRAFTS = {
+    4: jsonschema.Draft4Validator,
+    6: jsonschema.Draft6Validator,
+    7: jsonschema.Draft7Validator,
+    2020: jsonschema.Draft202012Validator,
+}
+VALUES = (
+    *(None, True, 0, 2, -1, 1.5, "string", "x"),
+    *([], ["string"], ["string", "string"], [1], [{}], [{"type": 1}]),
+    *({}, {"type": "string"}, {"type": 1}, {"a": {}}, {"a": {"type": 1}}, {"a": ["b"]}),
+)
+PLACES = (
+    lambda inner: inner,
+    lambda inner: {"properties": {"p": inner}},
+    lambda inner: {"items": inner},
+    lambda inner: {"anyOf": [{}, inner]},
+    lambda inner: {"not": inner},
+)
+
+
+def confluent_tolerates(draft, keyword, value):
+    """Return whether Confluent's parsers accept a value although a meta-schema may not."""
+    is_count = re.fullmatch("m(in|ax)(Items|Length|Properties)", keyword)
+    if draft == 2020 and keyword in ("then", "else", "minContains", "maxContains"):
+        return True  # without `if` or `contains`
+    if value == []:
+        lists = ("allOf", "anyOf", "oneOf", "enum", "required", "type", "prefixItems")
+        return keyword in lists or (keyword == "items" and draft != 2020)
+    if value == ["string", "string"]:
+        return keyword in ("enum", "required", "type")
+    if value is True:
+        return draft == 4 and keyword in ("not", "exclusiveMinimum")
+    if value == -1:
+        return bool(is_count) or keyword == "multipleOf"
+    return value == 1.5 and draft == 2020 and bool(is_count)
+
+
+def is_accepted(check, error, *arguments):
+    """Return whether a check passes."""
+    try:
+        check(*arguments)
+    except error:
+        return False
+    return True
+
+
+@pytest.mark.parametrize("draft", DRAFTS)
+def test_json_keywords_follow_the_meta_schema(draft):
+    """Each keyword that validates has each value, at a place that the seed chooses."""
+    validator, chance = DRAFTS[draft], Random(draft)
+    others = {"then", "else", "minContains", "maxContains", "exclusiveMinimum"}
+    keywords = sorted({*validator.VALIDATORS, *others} - {"$ref", "$dynamicRef"})
+    for keyword, value in product(keywords, VALUES):
+        schema = chance.choice(PLACES)(chance.choice(PLACES)({keyword: value}))
+        schema = {"$schema": validator.ID_OF(validator.META_SCHEMA), **schema}
+        ours = is_accepted(parse_json_schema, InvalidSchema, json.dumps(schema), {})
+        is_valid = validator(validator.META_SCHEMA).is_valid(schema)
+        assert ours == (is_valid or confluent_tolerates(draft, keyword, value)), schema
+
+
+# --- Protobuf ----------------------------------------------------------------------------------
+
+SCALARS = ("int32", "sint64", "bool", "string", "fixed32")
+
+
+def random_file(chance):
+    """Return a valid file with each kind of declaration, as a list of tokens."""
+    is_proto3, numbers = chance.random() < 0.5, count(1)
+    labels = ("", "optional", "repeated") if is_proto3 else ("optional", "required", "repeated")
+    types = [*SCALARS, "bytes", "double"]
+
+    def field(label):
+        number, options = next(numbers), chance.choice(("", '[ json_name = "j{}" ]'))
+        return f"{label} {chance.choice(types)} f{number} = {number} {options.format(number)} ;"
+
+    def enum(scope):
+        number = next(numbers)
+        types.append(f"{scope}.E{number}")
+        return (
+            f"enum E{number} {{ A{number} = 0 ; B{number} = -{number} ; reserved 5 to max ; }}"
+        )
+
+    def message(scope):
+        name = f"M{next(numbers)}"
+        inner = f"{scope}.{name}"
+        types.append(inner)
+        makers = (
+            lambda n: field(chance.choice(labels)),
+            lambda n: (
+                f"map < {chance.choice(SCALARS)} , {chance.choice(SCALARS)} > m{n} = {n} ;"
+            ),
+            lambda n: f"oneof o{n} {{ {field('')} {field('')} }}",
+            lambda n: f"reserved {n} ;",
+            lambda n: f'reserved "r{n}" ;',
+            lambda n: enum(inner),
+            lambda n: message(inner) if inner.count(".") < 4 else "",
+        )
+        body = " ".join(chance.choice(makers)(next(numbers)) for _ in range(4))
+        return f"message {name} {{ {body} }}"
+
+    head = f'syntax = "proto{2 + is_proto3}" ; package p ; option java_package = "j" ;'
+    service = "service S { rpc R ( M1 ) returns ( stream M1 ) ; }"
+    return f"{head} {message('.p')} {enum('.p')} {message('.p')} {service}".split()
+
+
+def library_tree(text):
+    """Return the tree of proto-schema-parser, which continues or stops at a syntax error."""
+    parsers = []
+    tree = Parser(setup_parser=parsers.append).parse(text)
+    (parser,) = parsers
+    if parser.getNumberOfSyntaxErrors() or parser.getCurrentToken().text != "<EOF>":
+        raise SyntaxError
+    return tree
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_proto_file_has_the_tree_of_the_library_and_a_valid_descriptor(seed):
+    """Comments between the tokens, which the library refuses, change nothing."""
+    chance = Random(seed)
+    tokens = random_file(chance)
+    spaced = "".join(
+        each + chance.choice((" ", "\r\n", "/* c */", "// c\n")) for each in tokens
+    )
+    schema = parse_protobuf_schema(spaced, {})
+    assert schema.text == protobuf_text(library_tree(" ".join(tokens)))
+    DescriptorPool().Add(
+        FileDescriptorProto.FromString(b64decode(schema.text_in("serialized")))
+    )
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_damaged_proto_file_has_the_verdict_of_the_library(seed):
+    """One token is missing, or stands twice."""
+    chance = Random(seed)
+    tokens = random_file(chance)
+    # The library joins `.a .a` to one name, and Confluent refuses a space in a name.
+    places = [at for at, token in enumerate(tokens) if not token.startswith(".")]
+    for at in chance.sample(places, 5):
+        text = " ".join(
+            [*tokens[:at], *[tokens[at]] * chance.choice((0, 2)), *tokens[at + 1 :]]
+        )
+        ours = is_accepted(parse_proto, InvalidSchema, text)
+        assert ours == is_accepted(library_tree, Exception, text), tokens[
+            max(at - 3, 0) : at + 3
+        ]
