@@ -14,8 +14,13 @@ import msgspec
 
 from minikafka.schema_registry.avro_text import avro_text
 from minikafka.schema_registry.avro_types import AvroField, AvroType, AvroTypes, parse_avro
-from minikafka.schema_registry.deep_comparison import Comparing, TypePair, compare_deeply
-from minikafka.schema_registry.schema_limits import parse_json, spend
+from minikafka.schema_registry.schema_limits import (
+    Comparing,
+    TypePair,
+    compare_deeply,
+    parse_json,
+    spend,
+)
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema

@@ -14,7 +14,6 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import Decision
-from minikafka.schema_registry.compatibility import incompatibilities
 from minikafka.schema_registry.errors import (
     RegistryError,
     incompatible,
@@ -35,7 +34,7 @@ from minikafka.schema_registry.records import (
     checked_metadata,
     checked_rules,
 )
-from minikafka.schema_registry.schema_reading import SchemaReader
+from minikafka.schema_registry.schema_reading import SchemaReader, incompatibilities
 from minikafka.schema_registry.state import RegistryState
 from minikafka.schema_registry.subject_names import DEFAULT_CONTEXT, SubjectName
 

@@ -1,19 +1,30 @@
-"""JSON schemas in the registry."""
+"""JSON schemas in the registry, and the values that one permits and another one does not.
+
+The rules are those of Confluent Schema Registry, which are stricter than the values require. An
+open object, one that permits further properties, cannot get a new property, because older data may
+have the name with another type. Counterpart: io.confluent.kafka.schemaregistry.json.diff.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import TYPE_CHECKING
+import re
+from collections import deque
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from fractions import Fraction
+from hashlib import sha256
+from itertools import chain
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
-from minikafka.schema_registry.json_changes import forbidden_changes
-from minikafka.schema_registry.json_types import JsonDocuments
+from minikafka.schema_registry.java_regex import JavaPattern
+from minikafka.schema_registry.json_types import ANYTHING, COMBINATIONS, JsonDocuments, JsonType
+from minikafka.schema_registry.schema_limits import Comparing, TypePair, compare_deeply, spend
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema
 
-__all__ = ["JsonSchema", "parse_json_schema"]
+__all__ = ["JsonChange", "JsonSchema", "forbidden_changes", "parse_json_schema"]
 
 
 def parse_json_schema(
@@ -55,3 +66,457 @@ class JsonSchema:
             f"{writer} one at path '{path}'\"}}"
             for kind, path in forbidden_changes(written._documents, self._documents)
         ]
+
+
+_PATH_LENGTH_MAX = 1_000
+_sorted_json = msgspec.json.Encoder(order="sorted").encode
+
+
+class JsonChange(NamedTuple):
+    """A change that makes data of the old schema invalid.
+
+    Attributes:
+        kind: its name in Confluent Schema Registry.
+        path: the place in the schema.
+    """
+
+    kind: str
+    path: str
+
+
+def forbidden_changes(old: JsonDocuments, new: JsonDocuments) -> list[JsonChange]:
+    """Return why `new` cannot read all data of `old`."""
+    forward = _Comparison(old, new)
+    found = compare_deeply(_compare, forward.pair(old.root, new.root))
+    return [JsonChange(kind, f"#{path or '/'}") for kind, path in found]
+
+
+def _compare(pair: TypePair) -> Comparing:
+    comparison: _Comparison = pair.context
+    return comparison.compare(pair.one, pair.other)
+
+
+class _Comparison:
+    """Compares schemas of two documents. Paths of changes are relative to the compared pair."""
+
+    def __init__(self, old: JsonDocuments, new: JsonDocuments) -> None:
+        self._old, self._new = old, new
+        self._patterns: dict[str, JavaPattern] = {}
+        self._digests: dict[int, bytes] = {}
+
+    def pair(self, old: Any, new: Any) -> TypePair:
+        """Return the request to compare two schemas."""
+        return TypePair(self._old.type_of(old), self._new.type_of(new), self)
+
+    def _below(self, path: str, old: Any, new: Any) -> Generator[Any, Any, bool]:
+        """Yield the changes between two inner schemas, and return True if there are some."""
+        found = yield self.pair(old, new)
+        for kind, inner in found:
+            yield JsonChange(kind, f"/{path}{inner}"[:_PATH_LENGTH_MAX])
+        return bool(found)
+
+    def compare(self, old: JsonType, new: JsonType) -> Comparing:
+        """Yield the forbidden changes between two types."""
+        if old.kind == "never" or new.kind == "any":
+            return
+        for one, other in _sufficient_parts(old, new):
+            if not (yield self.pair(one, other)):
+                return
+        yield from self._compare_kinds(old, new)
+
+    def _compare_kinds(self, old: JsonType, new: JsonType) -> Comparing:
+        if old.kind in COMBINATIONS and new.kind in COMBINATIONS:
+            yield from self._compare_combinations(old, new)
+        elif old.kind != new.kind:
+            if not (_is_connect_bytes(old) and _is_connect_bytes(new)):
+                yield JsonChange("TYPE_CHANGED", "")
+        elif old.kind in _PLAIN:
+            yield from _PLAIN[old.kind](old, new)
+        elif old.kind == "object":
+            yield from self._compare_objects(old, new)
+        elif old.kind == "array":
+            yield from self._compare_arrays(old, new)
+        elif old.kind == "not":
+            yield from self._compare_opposites(old, new)
+
+    def _compare_opposites(self, old: JsonType, new: JsonType) -> Comparing:
+        """Compare the schemas of two `not` keywords, in the opposite direction."""
+        if (yield _Comparison(self._new, self._old).pair(new.parts[0], old.parts[0])):
+            yield JsonChange("NOT_TYPE_EXTENDED", "/not")
+
+    # --- combinations ----------------------------------------------------------------------
+
+    def _compare_combinations(self, old: JsonType, new: JsonType) -> Comparing:
+        single_old, single_new = len(old.parts) == 1, len(new.parts) == 1
+        is_wider = (
+            new.kind == "anyOf"
+            or (single_old and (single_new or new.kind == "oneOf"))
+            or (single_new and old.kind == "allOf")
+        )
+        if old.kind != new.kind and not is_wider:
+            yield JsonChange("COMBINED_TYPE_CHANGED", "")
+            return
+        before, after = self._distinct(old, self._old), self._distinct(new, self._new)
+        if len(before) < len(after) and new.kind == "allOf":
+            yield JsonChange("PRODUCT_TYPE_EXTENDED", "")
+        if len(before) > len(after) and old.kind != "allOf":
+            yield JsonChange("SUM_TYPE_NARROWED", "")
+        if len(before) <= len(after):
+            matching = _Matching(before, after, self.pair)
+        else:
+            matching = _Matching(after, before, lambda one, other: self.pair(other, one))
+        if not (yield from matching.is_complete()):
+            yield JsonChange("COMBINED_TYPE_SUBSCHEMAS_CHANGED", "")
+
+    def _distinct(self, combined: JsonType, documents: JsonDocuments) -> dict[object, Any]:
+        """Return the parts without repetitions, by their content."""
+        kept: dict[object, Any] = {}
+        for part in combined.parts:
+            spend(3)
+            if isinstance(part, JsonType):  # it shares its object with the other parts
+                kept[part.kind, part.integer, (part.kind, False, False) in kept] = part
+                continue
+            if id(part) not in self._digests:
+                content = _sorted_json(part)
+                spend(len(content) // 100)
+                self._digests[id(part)] = sha256(content).digest()
+            kept.setdefault(self._digests[id(part)], documents.type_of(part))
+        return kept
+
+    # --- objects ---------------------------------------------------------------------------
+
+    def _compare_objects(self, old: JsonType, new: JsonType) -> Comparing:
+        before, after = (each.keywords.get("properties", {}) for each in (old, new))
+        formerly, required = (set(each.keywords.get("required", ())) for each in (old, new))
+        spend(10 + (len(before) + len(after) + len(formerly) + len(required)) // 4)
+        for name, schema in after.items():
+            is_new = name in before and name in required and name not in formerly
+            if is_new and not _has_default(schema):
+                yield JsonChange("REQUIRED_ATTRIBUTE_ADDED", f"/required/{name}")
+        for name in {**before, **after}:
+            spend()
+            if name in before and name in after:
+                yield from self._below(f"properties/{name}", before[name], after[name])
+            elif name in before:
+                yield from self._property_removed(before[name], new, name)
+            else:
+                yield from self._property_added(old, after[name], name, name in required)
+        yield from self._compare_dependencies(old, new)
+        yield from self._compare_rest("additionalProperties", "ADDITIONAL_PROPERTIES", old, new)
+        yield from self._compare_rest(
+            "unevaluatedProperties", "UNEVALUATED_PROPERTIES", old, new
+        )
+        yield from _limits(old.keywords, new.keywords, "maxProperties", "minProperties")
+
+    def _rest_of_object(self, schema: JsonType, name: str) -> Any:
+        """Return the schema of a property that `properties` lacks; None if it is forbidden."""
+        patterns = schema.keywords.get("patternProperties", {})
+        for pattern, node in patterns.items():
+            if pattern not in self._patterns:
+                self._patterns[pattern] = JavaPattern(pattern)
+            if self._patterns[pattern].is_found_in(name):
+                return node
+        rest = _rest(schema, "additionalProperties", "unevaluatedProperties")
+        # The registry does not count a schema with patterns as open.
+        return None if patterns and rest is ANYTHING else rest
+
+    def _property_removed(self, before: Any, new: JsonType, name: str) -> Comparing:
+        path = f"properties/{name}"
+        rest = self._rest_of_object(new, name)
+        if rest is None:
+            if before is not False:
+                yield JsonChange("PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL", f"/{path}")
+        elif (yield from self._below(path, before, rest)):
+            yield JsonChange(
+                "PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", f"/{path}"
+            )
+
+    def _property_added(
+        self, old: JsonType, after: Any, name: str, is_required: bool
+    ) -> Comparing:
+        path = f"/properties/{name}"
+        rest = self._rest_of_object(old, name)
+        has_default = _has_default(after)
+        if rest is ANYTHING:
+            if not self._is_empty(after):
+                part = "OPTIONAL" if not is_required else "REQUIRED"
+                part += "_PROPERTY_WITH_DEFAULT" if is_required and has_default else "_PROPERTY"
+                yield JsonChange(f"{part}_ADDED_TO_OPEN_CONTENT_MODEL", path)
+            return
+        if rest is not None and (yield from self._below(path[1:], rest, after)):
+            yield JsonChange("PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", path)
+        if is_required and not has_default:
+            yield JsonChange("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL", path)
+
+    def _is_empty(self, schema: Any) -> bool:
+        """Return True if a new schema permits all values, without a reference."""
+        found = self._new.type_of(schema)
+        return found.kind == "any" and found.node is schema
+
+    def _compare_dependencies(self, old: JsonType, new: JsonType) -> Comparing:
+        for keyword in ("dependencies", "dependentRequired", "dependentSchemas"):
+            for name, needs in new.keywords.get(keyword, {}).items():
+                spend(3)
+                path, former = f"dependencies/{name}", _dependency(old, name, needs)
+                if not isinstance(needs, list):
+                    if former is None:
+                        yield JsonChange("DEPENDENCY_SCHEMA_ADDED", f"/{path}")
+                    else:
+                        yield from self._below(path, former, needs)
+                elif needs and not former:
+                    yield JsonChange("DEPENDENCY_ARRAY_ADDED", f"/{path}")
+                elif needs and not set(needs) <= set(former):
+                    part = "EXTENDED" if set(former) <= set(needs) else "CHANGED"
+                    yield JsonChange(f"DEPENDENCY_ARRAY_{part}", f"/{path}")
+
+    def _compare_rest(self, keyword: str, kind: str, old: JsonType, new: JsonType) -> Comparing:
+        """Compare the schemas for properties or items that have no schema of their own."""
+        before, after = (_further(each, keyword) for each in (old, new))
+        if after is True or before is False:
+            return
+        if after is False:
+            yield JsonChange(f"{kind}_REMOVED", f"/{keyword}")
+        elif before is True:
+            yield JsonChange(f"{kind}_NARROWED", f"/{keyword}")
+        else:
+            yield from self._below(keyword, before, after)
+
+    # --- arrays ----------------------------------------------------------------------------
+
+    def _compare_arrays(self, old: JsonType, new: JsonType) -> Comparing:
+        (each_old, before), (each_new, after) = _items(old), _items(new)
+        if each_new is not None and each_old is None:
+            yield JsonChange("SCHEMA_ADDED", "/items")
+        elif each_new is not None:
+            yield from self._below("items", each_old, each_new)
+        for number in range(max(len(before), len(after))):
+            spend()
+            path = f"items/{number}"
+            if number < len(before) and number < len(after):
+                yield from self._below(path, before[number], after[number])
+            elif number < len(before):
+                yield from self._item_removed(path, before[number], new)
+            else:
+                yield from self._item_added(path, old, after[number])
+        yield from self._compare_rest("additionalItems", "ADDITIONAL_ITEMS", old, new)
+        yield from self._compare_rest("unevaluatedItems", "UNEVALUATED_ITEMS", old, new)
+        yield from _limits(old.keywords, new.keywords, "maxItems", "minItems")
+        yield from _limits(_contains(old), _contains(new), "maxContains", "minContains")
+        if new.keywords.get("uniqueItems") and not old.keywords.get("uniqueItems"):
+            yield JsonChange("UNIQUE_ITEMS_ADDED", "/uniqueItems")
+
+    def _item_removed(self, path: str, before: Any, new: JsonType) -> Comparing:
+        rest = _rest(new, "additionalItems", "unevaluatedItems")
+        if rest is None:
+            if before is not False:
+                yield JsonChange("ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL", f"/{path}")
+        elif (yield from self._below(path, before, rest)):
+            yield JsonChange(
+                "ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", f"/{path}"
+            )
+
+    def _item_added(self, path: str, old: JsonType, after: Any) -> Comparing:
+        rest = _rest(old, "additionalItems", "unevaluatedItems")
+        if rest is ANYTHING:
+            if not self._is_empty(after):
+                yield JsonChange("ITEM_ADDED_TO_OPEN_CONTENT_MODEL", f"/{path}")
+        elif rest is not None and (yield from self._below(path, rest, after)):
+            yield JsonChange(
+                "ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", f"/{path}"
+            )
+
+
+class _Matching:
+    """Gives each part of one combination a compatible part of its own in another one.
+
+    It tries the equal part first, then the free parts in their order. So the usual changes need
+    about one comparison for each part.
+
+    Args:
+        fewer: the parts that need a partner, by their content.
+        more: the partners, by their content.
+        pair: returns the request to compare a part with a partner.
+    """
+
+    def __init__(
+        self,
+        fewer: Mapping[object, Any],
+        more: Mapping[object, Any],
+        pair: Callable[[Any, Any], TypePair],
+    ) -> None:
+        self._fewer, self._more, self._pair = fewer, more, pair
+        self._owners: dict[object, object] = {}
+        self._partners: dict[object, object] = {}
+        self._free: deque[object] = deque()
+
+    def is_complete(self) -> Generator[Any, Any, bool]:
+        """Return True if each part gets a partner."""
+        for key, part in self._fewer.items():
+            if key in self._more and not (yield self._pair(part, self._more[key])):
+                self._owners[key] = self._partners[key] = key
+        self._free.extend(key for key in self._more if key not in self._owners)
+        for key in self._fewer:
+            if key not in self._partners and not (yield from self._place(key)):
+                return False
+        return True
+
+    def _place(self, first: object) -> Generator[Any, Any, bool]:
+        """Find a partner for a part; other parts may have to take other partners for that."""
+        wanted_by: dict[object, object] = {}
+        waiting = [first]
+        for key in waiting:
+            for partner in chain(self._free, self._owners):
+                spend()
+                if partner in wanted_by:
+                    continue
+                if (yield self._pair(self._fewer[key], self._more[partner])):
+                    continue
+                wanted_by[partner] = key
+                if partner not in self._owners:
+                    self._shift(partner, wanted_by)
+                    return True
+                waiting.append(self._owners[partner])
+        return False
+
+    def _shift(self, partner: object, wanted_by: Mapping[object, object]) -> None:
+        # The next search begins after this partner, and tries the skipped ones last.
+        self._free.rotate(-self._free.index(partner))
+        self._free.popleft()
+        while partner is not None:
+            key = self._owners[partner] = wanted_by[partner]
+            partner, self._partners[key] = self._partners.get(key), partner
+
+
+# --- the parts of a schema -----------------------------------------------------------------
+
+
+def _sufficient_parts(old: JsonType, new: JsonType) -> Iterator[tuple[Any, Any]]:
+    """Yield the pairs of which one suffices, if only one side is a combination."""
+    combined_old, combined_new = old.kind in COMBINATIONS, new.kind in COMBINATIONS
+    if combined_new and not combined_old and (new.kind != "allOf" or len(new.parts) == 1):
+        yield from ((old, part) for part in new.parts)
+    if combined_old and not combined_new and (old.kind == "allOf" or len(old.parts) == 1):
+        yield from ((part, new) for part in old.parts)
+
+
+def _has_default(schema: Any) -> bool:
+    return isinstance(schema, dict) and "default" in schema
+
+
+def _further(schema: JsonType, keyword: str) -> Any:
+    """Return the schema that a keyword has for further properties or items; True without one."""
+    if keyword == "additionalItems" and schema.is_modern:
+        items = schema.keywords.get("items", True)
+        return items if items is False or schema.keywords.get("prefixItems") else True
+    return schema.keywords.get(keyword, True)
+
+
+def _rest(schema: JsonType, additional: str, unevaluated: str) -> Any:
+    """Return the schema of further properties or items; None if they are forbidden."""
+    stated = _further(schema, additional)
+    if stated is True:
+        stated = _further(schema, unevaluated)
+    return None if stated is False else ANYTHING if stated is True else stated
+
+
+def _items(schema: JsonType) -> tuple[Any, Sequence[Any]]:
+    """Return the schema of all items or None, and the schemas of single positions."""
+    items = schema.keywords.get("items")
+    if positions := schema.keywords.get("prefixItems"):
+        return None, positions
+    if isinstance(items, list):
+        return None, items
+    return None if schema.is_modern and isinstance(items, bool) else items, ()
+
+
+def _contains(schema: JsonType) -> Mapping[str, Any]:
+    """Return the keywords with the default of `minContains`."""
+    counts = schema.is_modern and "contains" in schema.keywords
+    return {"minContains": 1, **schema.keywords} if counts else {}
+
+
+def _dependency(schema: JsonType, name: str, like: Any) -> Any:
+    """Return the names that a property needs if `like` is a list, else its schema; or None."""
+    for keyword in ("dependencies", "dependentRequired", "dependentSchemas"):
+        found = schema.keywords.get(keyword, {}).get(name)
+        if found is not None and isinstance(found, list) == isinstance(like, list):
+            spend(len(found) + len(like) if isinstance(found, list) else 0)
+            return found
+    return None
+
+
+def _is_connect_bytes(schema: JsonType) -> bool:
+    return isinstance(schema.node, dict) and schema.node.get("connect.type") == "bytes"
+
+
+# --- plain values ----------------------------------------------------------------------------
+
+
+def _compare_constants(old: JsonType, new: JsonType) -> Iterator[JsonChange]:
+    if _values([old.keywords["const"]]) != _values([new.keywords["const"]]):
+        yield JsonChange("ENUM_ARRAY_CHANGED", "/const")
+
+
+def _compare_enums(old: JsonType, new: JsonType) -> Iterator[JsonChange]:
+    before, after = _values(old.keywords["enum"]), _values(new.keywords["enum"])
+    if not before <= after:
+        yield JsonChange(f"ENUM_ARRAY_{'NARROWED' if after <= before else 'CHANGED'}", "/enum")
+
+
+def _values(values: list[Any]) -> set[bytes]:
+    """Return JSON values in a form in which true is not 1."""
+    found = set()
+    for value in values:
+        found.add(text := _sorted_json(value))
+        spend(1 + len(text) // 100)
+    return found
+
+
+def _compare_strings(old: JsonType, new: JsonType) -> Iterator[JsonChange]:
+    yield from _limits(old.keywords, new.keywords, "maxLength", "minLength")
+    before, after = old.keywords.get("pattern"), new.keywords.get("pattern")
+    if after is not None and before != after:
+        part = "ADDED" if before is None else "CHANGED"
+        yield JsonChange(f"PATTERN_{part}", "/pattern")
+
+
+def _compare_numbers(old: JsonType, new: JsonType) -> Iterator[JsonChange]:
+    yield from _limits(old.keywords, new.keywords, "maximum", "minimum")
+    yield from _limits(old.keywords, new.keywords, "exclusiveMaximum", "exclusiveMinimum")
+    before, after = old.keywords.get("multipleOf"), new.keywords.get("multipleOf")
+    if after is not None:
+        if before is None:
+            yield JsonChange("MULTIPLE_OF_ADDED", "/multipleOf")
+        elif Fraction(str(before)) % Fraction(str(after)):
+            part = "CHANGED" if Fraction(str(after)) % Fraction(str(before)) else "EXPANDED"
+            yield JsonChange(f"MULTIPLE_OF_{part}", "/multipleOf")
+    if new.integer and not old.integer:
+        yield JsonChange("TYPE_NARROWED", "")
+
+
+def _limits(
+    old: Mapping[str, Any], new: Mapping[str, Any], highest: str, lowest: str
+) -> Iterator[JsonChange]:
+    """Yield limits that are new or tighter."""
+    tighter: tuple[tuple[str, str, Callable[[Any, Any], bool]], ...] = (
+        (highest, "DECREASED", lambda before, after: after < before),
+        (lowest, "INCREASED", lambda before, after: after > before),
+    )
+    for keyword, change, is_tighter in tighter:
+        before, after = (_number(keywords.get(keyword)) for keywords in (old, new))
+        if after is not None and (before is None or is_tighter(before, after)):
+            kind = re.sub("([A-Z])", r"_\1", keyword).upper()
+            yield JsonChange(f"{kind}_{'ADDED' if before is None else change}", f"/{keyword}")
+
+
+def _number(value: Any) -> int | float | None:
+    """Return a limit; the exclusive limits of draft 4 are booleans, which do not count."""
+    return value if isinstance(value, int | float) and not isinstance(value, bool) else None
+
+
+_PLAIN: Mapping[str, Callable[[JsonType, JsonType], Iterator[JsonChange]]] = {
+    "const": _compare_constants,
+    "enum": _compare_enums,
+    "string": _compare_strings,
+    "number": _compare_numbers,
+}

@@ -2,14 +2,17 @@
 
 Parsers and comparisons count their steps with `spend`. The count does not depend on the speed of
 the machine, so a schema gets the same verdict everywhere.
+
+Types refer to each other by name, so a small schema can have cycles, long chains, and exponentially
+many paths to one type. `compare_deeply` therefore visits each pair of types once, without recursion.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Any
+from typing import Any, NamedTuple, TypeAlias
 
 import msgspec
 
@@ -17,10 +20,14 @@ from minikafka.schema_registry.parsed_schema import InvalidSchema
 
 __all__ = [
     "LEVELS_MAX",
+    "PROBLEMS_MAX",
     "REFERENCED_BYTES_MAX",
     "SCHEMA_BYTES_MAX",
     "STEPS_MAX",
+    "Comparing",
+    "TypePair",
     "check_depth",
+    "compare_deeply",
     "counting_steps",
     "parse_json",
     "pausing",
@@ -123,3 +130,57 @@ def parse_json(text: str) -> Any:
                 inner += node.values() if isinstance(node, dict) else node
         level = inner
     return value
+
+
+PROBLEMS_MAX = 100
+"""The limit of problems that one pair of types reports."""
+
+
+class TypePair(NamedTuple):
+    """Two types to compare. They are identified as objects, so they must outlive the comparison.
+
+    Attributes:
+        context: an argument for the comparison that does not change its verdict.
+    """
+
+    one: Any
+    other: Any
+    context: Any = None
+
+
+Comparing: TypeAlias = Generator[Any, Any, None]
+"""The comparison of one pair. It yields its problems.
+
+For the problems of inner types it yields a `TypePair`, and receives their list.
+"""
+
+
+def compare_deeply(compare: Callable[[TypePair], Comparing], first: TypePair) -> list[Any]:
+    """Return the problems of a pair. A cycle back to a pair adds no problem."""
+    none: list[Any] = []
+    found = {_key(first): none}
+    stack: list[tuple[TypePair, Comparing, list[Any]]] = [(first, compare(first), [])]
+    answer: list[Any] | None = None
+    while stack:
+        spend(2)
+        pair, steps, problems = stack[-1]
+        try:
+            step = steps.send(answer) if len(problems) < PROBLEMS_MAX else None
+        except StopIteration:
+            step = None
+        if step is None:
+            answer = found[_key(pair)] = problems or none
+            stack.pop()
+        elif not isinstance(step, TypePair):
+            problems.append(step)
+            answer = None
+        elif (answer := found.get(key := _key(step))) is None:
+            spend(10)
+            found[key] = none
+            stack.append((step, compare(step), []))
+    return answer or []
+
+
+def _key(pair: TypePair) -> int:
+    """Return a number, which Python's collector does not have to visit as it does a tuple."""
+    return id(pair.one) << 64 | id(pair.other)

@@ -1,12 +1,12 @@
-"""Parses the schemas of the registry, with the schemas that they refer to."""
+"""Parses the schemas of the registry with their references, and compares them by a compatibility level."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from hashlib import sha256
 from importlib import import_module
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from minikafka.schema_registry.records import SchemaReference, StoredSchema
     from minikafka.schema_registry.state import RegistryState
 
-__all__ = ["SCHEMA_TYPES", "SchemaReader", "limited_work"]
+__all__ = ["SCHEMA_TYPES", "SchemaReader", "incompatibilities", "limited_work"]
 
 _PARSERS = {
     "AVRO": ("avro_schema", "parse_avro_schema"),
@@ -191,3 +191,66 @@ def _parser(schema_type: str) -> SchemaParser:
         message = "Protobuf schemas need another package: pip install 'minikafka[protobuf]'"
         raise invalid_schema(message) from error
     return found
+
+
+_LONGEST_TEXT = 10 * 1024
+
+
+def incompatibilities(
+    reader: SchemaReader,
+    config: Mapping[str, Any],
+    new: ParsedSchema,
+    schema: StoredSchema,
+    earlier: Sequence[StoredSchema],
+) -> list[str]:
+    """Return why a new schema does not fit; empty if it does.
+
+    Args:
+        reader: parses the earlier schemas.
+        config: of the subject.
+        new: the new schema, parsed.
+        schema: the new schema.
+        earlier: the schemas to compare with, oldest first.
+    """
+    level = str(config["compatibilityLevel"]).upper()
+    if level == "NONE":
+        return []
+    if (group := config.get("compatibilityGroup")) is not None:
+        value = _property(schema, group)
+        earlier = [each for each in earlier if _property(each, group) == value]
+    compared = earlier if level.endswith("_TRANSITIVE") else earlier[-1:]
+    for old in reversed(compared):
+        problems = _problems(level.partition("_")[0], reader, new, schema, old)
+        if problems:
+            return [*problems, f"{{validateFields: 'false', compatibility: '{level}'}}"]
+    return []
+
+
+def _problems(
+    direction: str,
+    reader: SchemaReader,
+    new: ParsedSchema,
+    schema: StoredSchema,
+    old: StoredSchema,
+) -> list[str]:
+    if old.schema_type != schema.schema_type:
+        return ["Incompatible because of different schema type"]
+    parsed = reader.parse(old)
+    problems: list[str] = []
+    if direction in ("FORWARD", "FULL"):
+        with limited_work(schema):
+            problems += parsed.problems_with(new, ("old", "new"))
+    if direction in ("BACKWARD", "FULL"):
+        with limited_work(schema):
+            problems += new.problems_with(parsed, ("new", "old"))
+    problems = [each[:_LONGEST_TEXT] for each in problems]
+    if problems:
+        shown = f"'{old.schema}'"
+        if len(old.schema) > _LONGEST_TEXT:
+            shown = f"<truncated> '{old.schema[:_LONGEST_TEXT]}...'"
+        problems += [f"{{oldSchemaVersion: {old.version}}}", f"{{oldSchema: {shown}}}"]
+    return problems
+
+
+def _property(schema: StoredSchema, name: str) -> object:
+    return ((schema.metadata or {}).get("properties") or {}).get(name)

@@ -4,8 +4,7 @@ import json
 
 import pytest
 
-from minikafka.schema_registry.json_changes import forbidden_changes
-from minikafka.schema_registry.json_schema import parse_json_schema
+from minikafka.schema_registry.json_schema import forbidden_changes, parse_json_schema
 from minikafka.schema_registry.json_types import JsonDocuments
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 
