@@ -4,16 +4,20 @@ No other module of the package reads `sys.platform`, or uses a name that a syste
 imports psutil and the modules of single systems on use, because a cluster needs none of them.
 """
 
+# ruff: noqa: RET505 - the type checker skips the branch of another system only after `else`
+
 from __future__ import annotations
 
 import asyncio
 import errno
 import io
+import mmap
 import os
 import shlex
 import shutil
 import signal
 import socket
+import struct
 import sys
 import threading
 import time
@@ -36,6 +40,7 @@ __all__ = [
     "IS_LINUX",
     "IS_WINDOWS",
     "LOOK_S",
+    "RESET_ON_CLOSE",
     "ProcessFamily",
     "apart",
     "can_fork",
@@ -52,6 +57,8 @@ __all__ = [
     "is_closed_pipe",
     "is_device_name",
     "kill_process",
+    "machine_memory",
+    "mapped_at_once",
     "on_signals",
     "open_file",
     "open_locked",
@@ -64,6 +71,7 @@ __all__ = [
     "split_command",
     "start_session",
     "startable",
+    "write_buffers",
     "write_utf8",
     "written_files",
 ]
@@ -139,9 +147,10 @@ def set_alarm(
 
         threading.Thread(target=wait, daemon=True).start()
         return ended.set
-    signal.signal(signal.SIGALRM, lambda _, frame: handle(frame))
-    signal.setitimer(signal.ITIMER_REAL, seconds, seconds)
-    return lambda: signal.setitimer(signal.ITIMER_REAL, 0)
+    else:
+        signal.signal(signal.SIGALRM, lambda _, frame: handle(frame))
+        signal.setitimer(signal.ITIMER_REAL, seconds, seconds)
+        return lambda: signal.setitimer(signal.ITIMER_REAL, 0)
 
 
 def how_it_ended(code: int) -> str:
@@ -210,7 +219,8 @@ def apart() -> dict[str, Any]:
         from subprocess import CREATE_NEW_PROCESS_GROUP
 
         return {"creationflags": CREATE_NEW_PROCESS_GROUP}
-    return {"start_new_session": True}
+    else:
+        return {"start_new_session": True}
 
 
 # --- a process with its descendants ------------------------------------------------------------
@@ -516,17 +526,18 @@ def hold_folder(folder: Path) -> int | None:
     try:
         if sys.platform == "win32":
             return open_file(folder / _HELD)  # each user has a folder for temporary files
-        import fcntl
+        else:
+            import fcntl
 
-        descriptor = os.open(folder, os.O_RDONLY)
-        if os.fstat(descriptor).st_uid != os.getuid():
+            descriptor = os.open(folder, os.O_RDONLY)
+            if os.fstat(descriptor).st_uid != os.getuid():
+                os.close(descriptor)
+                raise PermissionError(errno.EACCES, "it belongs to another user", folder)
+            fcntl.flock(descriptor, fcntl.LOCK_SH)
+            if _is_at(descriptor, folder):
+                return descriptor
             os.close(descriptor)
-            raise PermissionError(errno.EACCES, "it belongs to another user", folder)
-        fcntl.flock(descriptor, fcntl.LOCK_SH)
-        if _is_at(descriptor, folder):
-            return descriptor
-        os.close(descriptor)
-        return None
+            return None
     except FileNotFoundError:
         return None
 
@@ -553,6 +564,34 @@ def _is_at(descriptor: int, path: Path) -> bool:
     with suppress(FileNotFoundError):
         return os.path.samestat(os.fstat(descriptor), path.stat())
     return False
+
+
+# --- sockets and memory ------------------------------------------------------------------------
+
+RESET_ON_CLOSE = struct.pack("HH" if IS_WINDOWS else "ii", 1, 0)
+"""The value of `SO_LINGER` with which closing a socket resets its connection."""
+
+write_buffers: Any = getattr(os, "writev", None)
+"""Writes several buffers to a descriptor with one call; None on Windows."""
+
+
+def mapped_at_once(size: int) -> memoryview | None:
+    """Return new memory of which all pages are mapped; None if the system cannot do that."""
+    if sys.platform == "linux":
+        with suppress(OSError):  # memory or mappings have run out
+            flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | mmap.MAP_POPULATE
+            return memoryview(mmap.mmap(-1, size, flags=flags))
+    return None
+
+
+def machine_memory() -> int:
+    """Return the bytes of memory of this machine."""
+    if sys.platform == "linux":
+        return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
+    else:
+        import psutil
+
+        return int(psutil.virtual_memory().total)
 
 
 # --- standard output ---------------------------------------------------------------------------
