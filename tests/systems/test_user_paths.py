@@ -1,0 +1,196 @@
+"""What a user does first, in processes of their own and without any name of one system."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import subprocess
+import sys
+import threading
+import urllib.request
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+import pytest
+
+from minikafka import system
+from tests.house.markdown import code_blocks
+from tests.house.tree import ROOT
+from tests.support.processes import free_ports
+
+pytestmark = pytest.mark.systems
+
+MINIKAFKA = (sys.executable, "-m", "minikafka")
+HANG_S = 600.0
+"""Windows has no alarm that ends a test."""
+WORDS = "Grüße → 東京\n\x1a end\n"
+"""No code page has all of them, and Ctrl-Z ends a file that Windows reads as text."""
+
+
+def run(*command: str, given: str = "", code: int = 0, folder: Path = ROOT) -> str:
+    """Run a command, and return all its output."""
+    done = subprocess.run(
+        command,
+        input=given.encode(),
+        capture_output=True,
+        cwd=folder,
+        check=False,
+        timeout=HANG_S,
+    )
+    text = (done.stdout + done.stderr).decode().replace("\r\n", "\n")
+    assert done.returncode == code, text
+    assert "Traceback" not in text
+    return text
+
+
+def example(page: str, word: str) -> str:
+    """Return the first Python block of a page that has a word."""
+    blocks = code_blocks((ROOT / page).read_text("utf-8"), "python")
+    return next(block for block in blocks if word in block)
+
+
+@contextmanager
+def serving(*arguments: str) -> Iterator[subprocess.Popen[str]]:
+    """Start a command that runs until it is killed at the end of the block."""
+    family = system.ProcessFamily()
+    command = [*MINIKAFKA, *arguments]
+    with family.start(
+        command, os.environ, stdout=subprocess.PIPE, text=True, **system.apart()
+    ) as process:
+        limit = threading.Timer(HANG_S, process.kill)
+        limit.start()
+        try:
+            yield process
+        finally:
+            limit.cancel()
+            family.close()
+
+
+def printed(process: subprocess.Popen[str], name: str) -> str:
+    """Return the value of the next line `name=value` of a process."""
+    assert process.stdout is not None
+    line = next(line for line in process.stdout if line.startswith(f"{name}="))
+    return line.strip().partition("=")[2]
+
+
+@pytest.mark.parametrize(
+    ("page", "word"), [("README.md", "kafka.crash("), ("docs/simulation.md", "@sim.test")]
+)
+def test_first_example_passes(page: str, word: str, tmp_path: Path) -> None:
+    """As a file of another project, whose warnings are errors."""
+    (tmp_path / "test_first.py").write_text(example(page, word), "utf-8")
+    assert "1 passed" in run(sys.executable, "-m", "pytest", "-Werror", folder=tmp_path)
+
+
+def test_failed_seed_is_replayed(tmp_path: Path) -> None:
+    """The second process has the same run."""
+    text = example("docs/simulation.md", "test_new_leader_within_5_seconds")
+    (tmp_path / "test_fails.py").write_text(text, "utf-8")
+    command = [sys.executable, "-m", "pytest"]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, check=False)
+    assert b"replayed: identical" in done.stdout
+
+
+def test_up_serves_clients_and_the_console() -> None:
+    """Records outlast a crash that the command line causes."""
+    with serving("up", "--port", "0", "--http-port", "0") as up:
+        servers, url = ("-b", printed(up, "bootstrap.servers")), printed(up, "http")
+        with urllib.request.urlopen(url) as page:
+            assert b"<title>" in page.read()
+        run(*MINIKAFKA, "topics", "create", "orders", *servers)
+        run(*MINIKAFKA, "produce", "orders", *servers, given=WORDS)
+        run(*MINIKAFKA, "crash", "2", "--http", url)
+        assert "orders" in run(*MINIKAFKA, "status", "--http", url)
+        run(*MINIKAFKA, "restart", "2", "--http", url)
+        assert consumed("orders", servers[1]) == WORDS
+
+
+def consumed(topic: str, servers: str) -> str:
+    """Return all values of a topic."""
+    whole = ("--from-beginning", "--exit-at-end")
+    return run(*MINIKAFKA, "consume", topic, *whole, "-b", servers)
+
+
+def test_broker_has_its_records_after_a_kill(tmp_path: Path) -> None:
+    """Also of topics whose names a file system confuses. The directory has one user at a time."""
+    port, other = free_ports(2)
+    broker = ("broker", "--node-id", "1", "--data", str(tmp_path), "--listen", "127.0.0.1:0")
+    topics = ("orders", "Orders", "aux.orders")
+    with serving(*broker, "--voters", f"1@127.0.0.1:{port}") as first:
+        servers = ("-b", printed(first, "bootstrap.servers"))
+        for topic in topics:
+            run(*MINIKAFKA, "topics", "create", topic, *servers)
+            run(*MINIKAFKA, "produce", topic, *servers, given=topic + WORDS)
+        refusal = run(*MINIKAFKA, *broker, "--voters", f"1@127.0.0.1:{other}", code=1)
+        assert "is in use by another broker" in refusal
+    with serving(*broker, "--voters", f"1@127.0.0.1:{port}") as second:
+        address = printed(second, "bootstrap.servers")
+        assert [consumed(each, address) for each in topics] == [each + WORDS for each in topics]
+
+
+def test_brokers_share_their_certificates() -> None:
+    """Two processes form a cluster over TLS, with a folder that both hold."""
+    voters = ",".join(f"{n}@127.0.0.1:{port}" for n, port in enumerate(free_ports(2), 1))
+    options = ("--voters", voters, "--listen", "127.0.0.1:0", "--security", "ssl")
+    with ExitStack() as stack:
+        brokers = [
+            stack.enter_context(serving("broker", "--node-id", n, *options)) for n in ("1", "2")
+        ]
+        assert len({printed(each, "ssl.truststore.location") for each in brokers}) == 1
+
+
+def test_signal_ends_up_in_order() -> None:
+    """With Ctrl-Break on Windows, and SIGTERM elsewhere."""
+    with serving("up", "--port", "0", "--http-port", "0") as up:
+        printed(up, "http")
+        try:
+            up.send_signal(getattr(signal, "CTRL_BREAK_EVENT", signal.SIGTERM))
+        except OSError:
+            pytest.skip("this process has no console")
+        assert up.wait() == 0
+
+
+@pytest.fixture
+def payments(tmp_path: Path) -> tuple[str, ...]:
+    """The options with which the manual checks a service that has a database."""
+    (tmp_path / "payments.py").write_text(example("docs/check.md", "INSERT OR"), "utf-8")
+    (tmp_path / "rows.py").write_text(example("docs/check.md", "SELECT id"), "utf-8")
+    return (
+        *("check", "--topic", "orders", "--input", '{"order_id": "{id}", "cents": {n}}'),
+        *("--env", "BROKER={address}", "--env", "DATABASE={dir}/shop.db", "--records", "12"),
+        *("--results", system.command_line([sys.executable, "rows.py"]) + " {dir}/shop.db"),
+    )
+
+
+def test_check_finds_the_loss_of_a_program(payments: tuple[str, ...], tmp_path: Path) -> None:
+    """The program commits before it writes."""
+    program = ("--seed", "0", "--", sys.executable, "payments.py")
+    text = run(*MINIKAFKA, *payments, *program, code=1, folder=tmp_path)
+    assert "Why: the offset was committed before a result was written." in text
+
+
+@pytest.mark.skipif(system.HAS_SIGTERM, reason="this system can make each fault")
+def test_fault_that_the_system_lacks_is_refused(payments: tuple[str, ...]) -> None:
+    """In one line, before the program starts."""
+    text = run(*MINIKAFKA, *payments, "--fault", "stop", "--", "missing", code=2)
+    assert text.count("\n") == 1
+    assert "SIGTERM" in text
+
+
+def test_check_simulates_an_application() -> None:
+    """Its runs need workers."""
+    application = ("tests.support.faulty_apps:commits_first", "--topic", "orders")
+    text = run(*MINIKAFKA, "check", *application, "--fault", "kill", "--runs", "3", code=1)
+    assert "Lost: " in text
+
+
+def test_bench_kills_and_pauses_processes(tmp_path: Path) -> None:
+    """Another broker takes over, and no record is lost."""
+    file = tmp_path / "rows.json"
+    setting = ("--acks=all", "--min-insync-replicas=2", "--unclean=off", "--target=leader")
+    small = ("--fault=kill,pause", "--faults=1", "--rate=50", f"--json={file}")
+    run(*MINIKAFKA, "bench", "failover", "--processes", *setting, *small)
+    rows = json.loads(file.read_text("utf-8"))["rows"]
+    assert [row["lost"] for row in rows] == [0, 0]

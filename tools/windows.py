@@ -1,0 +1,115 @@
+"""`make windows`: runs pytest with CPython for Windows under Wine.
+
+    python -m tools.windows [ARGUMENTS OF PYTEST]
+
+The first run installs CPython from conda-forge into build/windows, and the wheels for Windows into
+a virtual environment there. docs/systems.md lists what Wine cannot show.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+HOME = ROOT / "build" / "windows"
+BASE, VENV = HOME / "python", HOME / "venv"
+PYTHON = "3.12"
+PROGRAMS = {"wine": "wine and wine64", "ld": "binutils", "micromamba": ""}
+"""The programs that a run needs, with their packages in Debian."""
+
+RANDOM_BYTES = "LIBRARY bcryptprimitives.dll\nEXPORTS\nProcessPrng=advapi32.SystemFunction036\n"
+"""Wheels in Rust need this library, which Wine 8 lacks. It forwards to an older function."""
+
+
+def in_wine(path: Path) -> str:
+    """Return the name of a path for programs under Wine."""
+    return "Z:" + str(path).replace("/", "\\")
+
+
+def wine(*command: str) -> int:
+    """Run a program under Wine, and return its exit code."""
+    folders = (VENV / "Scripts", BASE, BASE / "Library" / "bin")
+    variables = {
+        "WINEDEBUG": "-all",
+        **os.environ,
+        "WINEPREFIX": str(HOME / "wine"),
+        "WINEPATH": ";".join(map(in_wine, folders)),
+        "WINEDLLOVERRIDES": "mscoree,mshtml,winedbg.exe=",  # no downloads, no debugger
+    }
+    # Python cannot start under Wine if its output is a file.
+    with (
+        subprocess.Popen(
+            ["wine", *command],
+            cwd=ROOT,
+            env=variables,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+        ) as process,
+        subprocess.Popen(["cat"], stdin=process.stdout),
+    ):
+        try:
+            return process.wait()
+        finally:
+            subprocess.run(["wineserver", "--kill"], env=variables, check=False)
+
+
+def install_python() -> None:
+    """Install CPython, and make the virtual environment."""
+    shutil.rmtree(HOME, ignore_errors=True)
+    create = ["micromamba", "create", "--yes", "--prefix", str(BASE)]
+    source = ["--platform", "win-64", "--override-channels", "--channel", "conda-forge"]
+    subprocess.run(
+        [*create, *source, f"python={PYTHON}"], check=True, stdout=subprocess.DEVNULL
+    )
+    shutil.rmtree(BASE / "lib", ignore_errors=True)  # Wine would take it for `Lib`
+    (BASE / "DLLs" / "_wmi.pyd").unlink()  # it ends Wine 8; `platform` works without it
+    definition = HOME / "bcryptprimitives.def"
+    definition.write_text(RANDOM_BYTES, "ascii")
+    link = ["ld", "-m", "i386pep", "--shared", "--entry", "0"]
+    subprocess.run([*link, "-o", BASE / "bcryptprimitives.dll", definition], check=True)
+    if wine("winecfg", "-v", "win10") or wine(
+        str(BASE / "python.exe"), "-m", "venv", "--without-pip", in_wine(VENV)
+    ):
+        sys.exit("Wine cannot run CPython; WINEDEBUG=err+all shows the reason")
+
+
+def install_packages() -> None:
+    """Install this checkout, and what its tests need."""
+    packages = VENV / "Lib" / "site-packages"
+    install = [
+        sys.executable,
+        "-m",
+        "uv",
+        "pip",
+        "install",
+        "--quiet",
+        "--target",
+        str(packages),
+    ]
+    target = ["--python-platform", "x86_64-pc-windows-msvc", "--python-version", PYTHON]
+    subprocess.run([*install, *target, "--editable", f"{ROOT}[test]"], check=True)
+    for file in packages.glob("*minikafka*.pth"):
+        file.write_text(in_wine(ROOT), "utf-8")
+
+
+def main() -> int:
+    """Install what is missing, and run the tests."""
+    for program, package in PROGRAMS.items():
+        if shutil.which(program) is None:
+            sys.exit(f"make windows needs {program}: install {package or 'it'}")
+    stamp = HOME / ".installed"
+    if not stamp.exists():
+        install_python()
+    if not stamp.exists() or stamp.stat().st_mtime < (ROOT / "pyproject.toml").stat().st_mtime:
+        install_packages()
+        stamp.touch()
+    return wine(str(VENV / "Scripts" / "python.exe"), "-m", "pytest", *sys.argv[1:])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
