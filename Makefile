@@ -11,7 +11,7 @@ ARGS ?=
 PYTHON ?= $(shell for p in python3 python3.14 python3.13 python3.12 python3.11 python; do \
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && { echo $$p; break; }; done)
 
-.PHONY: all up test check conformance kafka bench clients coverage browser schemathesis fix goldens docs setup clean
+.PHONY: all up test check conformance kafka bench clients coverage browser schemathesis windows versions fix goldens docs setup clean
 
 all: check test
 
@@ -54,6 +54,12 @@ browser: $(VENV)/.installed-browser
 
 schemathesis: $(VENV)/.installed-schemathesis
 	$(PY) -m pytest $(or $(T),tests/cluster) -m schemathesis -o faulthandler_timeout=3600 $(ARGS)
+
+windows: $(VENV)/.installed-uv
+	$(PY) -m tools.windows -m "not nightly" $(or $(T),@tests/systems/suite.txt) $(ARGS)
+
+versions: $(VENV)/.installed-uv
+	$(PY) -m tools.versions $(ONLY) -- $(T) $(ARGS)
 
 bench: $(VENV)/.installed-test
 	$(PY) -m benchmarks.bench_start
@@ -110,6 +116,10 @@ $(VENV)/.installed-browser: $(VENV)/.installed-test
 	@test -x "$(CHROMIUM)" || { apt-get update -qq && apt-get install -y -qq --no-install-recommends chromium; } || \
 		{ echo "No browser at $(CHROMIUM); name one with MINIKAFKA_CHROMIUM" >&2; exit 1; }
 	@$(PIP) --editable '.[browser]'
+	@touch $@
+
+$(VENV)/.installed-uv: $(VENV)/.created
+	@$(PIP) 'uv>=0.9,<1'
 	@touch $@
 
 $(VENV)/.installed-schemathesis: $(VENV)/.installed-test

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
 import tomllib
 from collections.abc import Mapping
 from pathlib import Path
@@ -20,6 +19,7 @@ from minikafka.check.placeholders import check_placeholders
 from minikafka.check.user_files import read_text
 from minikafka.core.base.config import config_text
 from minikafka.core.base.config_names import unknown_configs
+from minikafka.system import command_line, split_command
 
 __all__ = ["PARTITIONS", "RECORDS_MAX", "TOPIC", "CheckOptions", "read_options"]
 
@@ -177,7 +177,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         words += ["--seed", str(seed)]
         if self.program != stored.program:
             words += ["--", *self.program]
-        return shlex.join(words)
+        return command_line(words)
 
 
 def read_options(
@@ -256,7 +256,7 @@ def _plain(option: str, value: Any, where: str) -> Any:
         value = os.fspath(value)
     if option == "program" and isinstance(value, str):
         try:
-            return shlex.split(value)
+            return split_command(value)
         except ValueError as error:
             raise CheckImpossible(f"program of {where} is no command line: {error}") from error
     if isinstance(value, Mapping) and option in (*_PAIRS, "topic"):

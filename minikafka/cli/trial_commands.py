@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shlex
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -17,6 +16,7 @@ from minikafka.cli.parsing import check_target
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.replay import Replay, replay, run_here, unlike_workers
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
+from minikafka.system import command_line
 
 __all__ = ["trial", "trials"]
 
@@ -121,7 +121,7 @@ def _replay_line(job: Job, seed: int) -> str:
         words += ["--profile", options["profile"]]
     if options["mutate"] is not None:
         words += ["--mutate", options["mutate"]]
-    return shlex.join(words)
+    return command_line(words)
 
 
 def _in_worker(job: Job, seed: int) -> Report:

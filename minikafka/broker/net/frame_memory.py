@@ -6,17 +6,12 @@ by one. So this module maps all pages of a large frame at once, if the system su
 
 from __future__ import annotations
 
-import contextlib
-import mmap
+from minikafka.system import mapped_at_once
 
 __all__ = ["new_memory"]
 
 MAPPED_BYTES_MIN = 128 * 1024
 """The least size of a frame with a mapping of its own. The rest of its last page is unused."""
-
-_FLAGS = getattr(mmap, "MAP_POPULATE", 0) and (
-    mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | mmap.MAP_POPULATE
-)
 
 
 def new_memory(size: int) -> memoryview:
@@ -25,8 +20,5 @@ def new_memory(size: int) -> memoryview:
     Raises:
         MemoryError: there is not enough memory.
     """
-    if _FLAGS and size >= MAPPED_BYTES_MIN:
-        # If memory or mappings run out, fall back to `bytearray`.
-        with contextlib.suppress(OSError):
-            return memoryview(mmap.mmap(-1, size, flags=_FLAGS))
-    return memoryview(bytearray(size))
+    mapped = mapped_at_once(size) if size >= MAPPED_BYTES_MIN else None
+    return memoryview(bytearray(size)) if mapped is None else mapped

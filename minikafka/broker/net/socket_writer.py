@@ -9,11 +9,12 @@ next small piece, and calls `resume_writing` after it has sent the piece.
 from __future__ import annotations
 
 import asyncio
-import os
 from asyncio import selector_events
 from collections import deque
 from collections.abc import Sequence
 from typing import TypeAlias
+
+from minikafka.system import write_buffers
 
 __all__ = ["SocketWriter"]
 
@@ -43,7 +44,7 @@ class SocketWriter:
     def of(cls, transport: asyncio.Transport) -> SocketWriter | None:
         """Return a writer, or None if the transport is not a plain socket of asyncio's own loop."""
         plain = getattr(selector_events, "_SelectorSocketTransport", None)
-        if plain is None or type(transport) is not plain or not hasattr(os, "writev"):
+        if plain is None or type(transport) is not plain or write_buffers is None:
             return None
         transport.set_write_buffer_limits(_QUEUED_MAX)
         return cls(transport, transport.get_extra_info("socket").fileno())
@@ -83,7 +84,7 @@ class SocketWriter:
         count = min(len(left), _BUFFERS_MAX)
         buffers = [left.popleft() for _ in range(count)]
         try:
-            sent = os.writev(self._fd, buffers)
+            sent = write_buffers(self._fd, buffers)
         except OSError:
             # The socket is full or broken; the transport's own attempt handles both.
             sent = 0

@@ -10,12 +10,12 @@ Only Linux lets a second socket listen there (SO_REUSEADDR). Elsewhere nothing i
 from __future__ import annotations
 
 import socket
-import sys
 
 from msgspec.structs import replace
 
 from minikafka.broker.net.socket_server import all_interfaces
 from minikafka.core.base.addresses import ClientListener
+from minikafka.system import IS_LINUX
 
 __all__ = ["ReservedPorts"]
 
@@ -34,7 +34,7 @@ class ReservedPorts:
         return tuple(each if each.port else self._reserved(each) for each in listeners)
 
     def _reserved(self, listener: ClientListener) -> ClientListener:
-        bound = _bind(listener.host) if sys.platform == "linux" else None
+        bound = _bind(listener.host) if IS_LINUX else None
         if bound is None:
             return listener
         self._sockets.append(bound)

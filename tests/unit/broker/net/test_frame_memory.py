@@ -6,7 +6,6 @@ import mmap
 
 import pytest
 
-from minikafka.broker.net import frame_memory
 from minikafka.broker.net.frame_memory import MAPPED_BYTES_MIN, new_memory
 
 
@@ -29,6 +28,5 @@ def test_large_frame_has_memory_if_the_kernel_maps_none(
     def refuse(*_: object, **__: object) -> None:
         raise OSError("Cannot allocate memory")
 
-    monkeypatch.setattr(frame_memory, "_FLAGS", 1)
     monkeypatch.setattr(mmap, "mmap", refuse)
     assert isinstance(new_memory(MAPPED_BYTES_MIN).obj, bytearray)
