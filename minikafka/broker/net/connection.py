@@ -8,25 +8,27 @@ from __future__ import annotations
 
 import asyncio
 import socket
-import sys
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from functools import cache
 from struct import Struct
-from typing import Protocol, TypeAlias
+from typing import Protocol, TypeAlias, cast
 
+from minikafka.broker.net.descriptors import make_room
 from minikafka.broker.net.frame_memory import new_memory
 from minikafka.broker.net.socket_writer import SocketWriter
 from minikafka.broker.net.turns import Turns
 from minikafka.core.security.session import OPEN_SESSION, Session
+from minikafka.system import IS_WINDOWS
 
-__all__ = ["LENGTH", "Buffer", "Connection", "FrameHandler", "Slot"]
+__all__ = ["LENGTH", "Buffer", "Connection", "FrameHandler", "OnRefused", "Slot"]
 
 Buffer: TypeAlias = bytes | bytearray | memoryview
+OnRefused: TypeAlias = Callable[[str | None, str, memoryview | None], None]
+"""Gets the client id, the reason and the frame of a connection that the broker closes."""
 
 LENGTH = Struct(">i")
-RESET_ON_CLOSE = Struct("HH" if sys.platform == "win32" else "ii").pack(1, 0)
+RESET_ON_CLOSE = Struct("HH" if IS_WINDOWS else "ii").pack(1, 0)
 # Size of the read buffer: small at first, because most connections are idle, and larger after a
 # read has filled it.
 SCRATCH_BYTES_MIN = 8 * 1024
@@ -35,8 +37,6 @@ SCRATCH_BYTES = 128 * 1024
 PENDING_MAX = 1_000
 # Approximate limit of one write; the next one waits if the client does not read.
 WRITE_BYTES = 256 * 1024
-# Descriptors that clients cannot use: modules are imported and logs opened when they are needed.
-_OWN_DESCRIPTORS = 64
 _HTTP_METHODS = (
     b"GET ",
     b"HEAD",
@@ -52,17 +52,6 @@ _HTTP_METHODS = (
 
 def _nothing() -> None:
     pass
-
-
-@cache
-def _descriptors_for_clients() -> int:
-    """Return the limit for the descriptors of clients; the broker's files need the rest."""
-    try:
-        from resource import RLIM_INFINITY, RLIMIT_NOFILE, getrlimit
-    except ImportError:  # Windows
-        return sys.maxsize
-    limit = getrlimit(RLIMIT_NOFILE)[0]
-    return sys.maxsize if limit == RLIM_INFINITY else limit - min(_OWN_DESCRIPTORS, limit // 4)
 
 
 def _bad_frame(data: bytes, frame_bytes_max: int) -> str:
@@ -103,9 +92,9 @@ class Slot:
         """Close the connection instead of responding."""
         self._connection.close()
 
-    def refuse(self, reason: str) -> None:
-        """Close the connection because of what the client sent."""
-        self._connection.refuse(reason)
+    def refuse(self, reason: str, frame: memoryview | None = None) -> None:
+        """Close the connection because of what the client sent; see `Connection.refuse`."""
+        self._connection.refuse(reason, frame)
 
     def hang_up(self) -> None:
         """Close the connection instead of responding, after the responses to earlier requests."""
@@ -135,6 +124,7 @@ class Connection(asyncio.BufferedProtocol):
         client_id: from the first request; None before.
         refusal: why the broker closed the connection, if the client made a mistake.
         on_made: called once when the connection is open; may be None.
+        on_refused: called by `refuse`; may be None.
         session: the authenticated state of the client.
     """
 
@@ -154,6 +144,7 @@ class Connection(asyncio.BufferedProtocol):
         self.session: Session = OPEN_SESSION
         self.closed = False
         self.on_made: Callable[[Connection], None] | None = None
+        self.on_refused: OnRefused | None = None
         self._handler = handler
         self._frame_bytes_max = frame_bytes_max
         self._turns = turns
@@ -174,11 +165,16 @@ class Connection(asyncio.BufferedProtocol):
         self._last: Slot | None = None
         self._postponed: deque[Callable[[], None]] = deque()
 
+    @property
+    def was_made(self) -> bool:
+        """True after the event loop has given the connection its transport."""
+        return self._transport is not None
+
     # called by asyncio
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        assert isinstance(transport, asyncio.Transport)
-        self._transport = transport
+        # The transports of uvloop have the methods of this class, and do not inherit from it.
+        self._transport = transport = cast("asyncio.Transport", transport)
         self._writer = SocketWriter.of(transport)
         peer = transport.get_extra_info("peername")
         if peer:
@@ -187,7 +183,7 @@ class Connection(asyncio.BufferedProtocol):
         if self.closed:
             # The listener stopped after it accepted this connection.
             transport.close()
-        elif sock is not None and sock.fileno() >= _descriptors_for_clients():
+        elif sock is not None and not make_room(sock.fileno()):
             self.refuse(
                 "the process has no file descriptors left; raise the limit with ulimit -n"
             )
@@ -257,9 +253,15 @@ class Connection(asyncio.BufferedProtocol):
                     self._writer.finish()
                 self._transport.close()
 
-    def refuse(self, reason: str) -> None:
-        """Close the connection because of what the client sent."""
+    def refuse(self, reason: str, frame: memoryview | None = None) -> None:
+        """Close the connection because of what the client sent.
+
+        Args:
+            frame: the request that is the cause, if there is one.
+        """
         self.refusal = reason
+        if self.on_refused is not None and not self.closed:
+            self.on_refused(self.client_id, reason, frame)
         self.close()
 
     def close_at(self, slot: Slot) -> None:

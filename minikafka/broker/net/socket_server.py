@@ -3,27 +3,23 @@
 from __future__ import annotations
 
 import asyncio
-import errno
 import logging
 import os
 import socket
 from asyncio.proactor_events import BaseProactorEventLoop
+from asyncio.tasks import sleep  # tests often replace `asyncio.sleep`
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from functools import partial
 from itertools import count
-from typing import Any, Protocol
+from typing import Protocol
 
-from minikafka.broker.net.connection import Connection, FrameHandler
+from minikafka.broker.net.connection import Connection, FrameHandler, OnRefused
+from minikafka.broker.net.descriptors import make_room
+from minikafka.broker.net.forks import keep_from_forks
 from minikafka.broker.net.turns import Turns
 
-__all__ = [
-    "Protection",
-    "Server",
-    "accept_no_more",
-    "all_interfaces",
-    "report_lack_of_descriptors",
-]
+__all__ = ["Protection", "Server", "accept_no_more", "all_interfaces"]
 
 _ACCEPT_TURNS = 2
 
@@ -58,6 +54,7 @@ class Server:
     Attributes:
         handler: as above.
         port: the port that is bound, after `start`.
+        on_refused: see `Connection`.
     """
 
     def __init__(
@@ -84,7 +81,9 @@ class Server:
         self._all_gone: asyncio.Future[None] | None = None
         self._held = False
         self._mistakes: set[tuple[str, str]] = set()  # reported already
+        self._is_handed_over = False
         self.port = 0
+        self.on_refused: OnRefused | None = None
 
     def protect(self, handler: FrameHandler, protection: Protection) -> None:
         """Replace the handler and the protection, before `start`."""
@@ -134,7 +133,7 @@ class Server:
                 connection.close()
                 return connection
             self._connections[connection] = None
-            connection.on_made = self._on_made
+            connection.on_made, connection.on_refused = self._on_made, self.on_refused
             if self._held:
                 connection.hold()
             return (
@@ -149,6 +148,8 @@ class Server:
             create = partial(loop.create_server, accept, sock=listener)
         self._server = await create(backlog=1024, start_serving=accept_now)
         self.port = self._server.sockets[0].getsockname()[1]
+        keep_from_forks(self._server)
+        make_room(self._server.sockets[0].fileno())
 
     def listener(self) -> socket.socket | None:
         """Return a second reference to the listening socket, which stays open after `stop`.
@@ -159,7 +160,8 @@ class Server:
         if self._server is None or isinstance(self._server.get_loop(), BaseProactorEventLoop):
             return None
         sockets = self._server.sockets
-        return sockets[0].dup() if len(sockets) == 1 else None
+        self._is_handed_over = len(sockets) == 1
+        return sockets[0].dup() if self._is_handed_over else None
 
     async def open(self) -> None:
         """Accept connections from now on. Further calls do nothing, or raise the same error.
@@ -204,24 +206,35 @@ class Server:
         try:
             await accept_no_more(server)
         finally:
-            server.close()
+            self._close_listener(server)
         for connection in list(self._connections):
             if reset:
                 connection.abort()
             else:
                 connection.close()
         if self._connections:
-            loop = asyncio.get_running_loop()
-            self._all_gone = loop.create_future()
-            late = loop.call_later(FLUSH_S, self._abort_all)
+            self._all_gone = asyncio.get_running_loop().create_future()
+            late = self._turns.later(FLUSH_S, self._abort_all)
             try:
                 await self._all_gone
             finally:
                 late.cancel()
 
+    def _close_listener(self, server: asyncio.Server) -> None:
+        """Stop listening, also in a process that was just forked and still has the socket."""
+        with ExitStack() as copies:
+            with suppress(OSError):  # no descriptor is left
+                for each in server.sockets:
+                    if each.fileno() >= 0 and not self._is_handed_over:
+                        copies.callback(_shut_down, each.dup())
+            server.close()
+
     def _abort_all(self) -> None:
         for connection in list(self._connections):
             connection.abort()
+            if not connection.was_made:
+                # The loop has failed to set it up, and will never report its end.
+                self._lost(connection)
 
     def _lost(self, connection: Connection) -> None:
         self._connections.pop(connection, None)
@@ -236,27 +249,9 @@ class Server:
             self._all_gone.set_result(None)
 
 
-def report_lack_of_descriptors(loop: asyncio.AbstractEventLoop) -> None:
-    """Report once that the process has no file descriptors left for connections.
-
-    asyncio would print a traceback for each attempt to accept one. Other errors of the loop are
-    reported as usual.
-    """
-    reported = False
-
-    def handle(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
-        nonlocal reported
-        error = context.get("exception")
-        if not isinstance(error, OSError) or error.errno not in (errno.EMFILE, errno.ENFILE):
-            loop.default_exception_handler(context)
-        elif not reported:
-            reported = True
-            logger.error(
-                "no file descriptors are left, so new connections wait: raise the limit with "
-                "ulimit -n, or close connections"
-            )
-
-    loop.set_exception_handler(handle)
+def _shut_down(listener: socket.socket) -> None:
+    with listener, suppress(OSError):  # only Linux can shut a listener down
+        listener.shutdown(socket.SHUT_RDWR)
 
 
 def all_interfaces(port: int) -> socket.socket:
@@ -293,4 +288,4 @@ async def accept_no_more(server: asyncio.Server) -> None:
         with suppress(NotImplementedError):
             loop.remove_reader(listening.fileno())
     for _ in range(_ACCEPT_TURNS):
-        await asyncio.sleep(0)
+        await sleep(0)

@@ -56,14 +56,19 @@ class SteadyTime:
 
     Only the thread of the loop may use them, except for `last_time`.
 
+    Args:
+        clock: returns seconds; the default is the loop's `time`.
+
     Attributes:
         last_time: the last result of `time`, for other threads.
     """
 
-    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+    def __init__(
+        self, loop: asyncio.AbstractEventLoop, clock: Callable[[], float] | None = None
+    ) -> None:
         self._loop = loop
-        self._loop_time = loop.time
-        self._read = self.last_time = loop.time()
+        self._loop_time = clock or loop.time
+        self._read = self.last_time = self._loop_time()
         self._heap: list[tuple[float, int, _SteadyTimer]] = []
         self._count = 0
         self._sweep_at = SWEEP_MIN
@@ -112,6 +117,12 @@ class SteadyTime:
         if self._tick is None or when < self._tick_at:
             self._arm()
         return timer
+
+    def catch_up(self) -> None:
+        """Make the calls that are overdue: the loop omits the tick if its own clock stands still."""
+        if self._tick is not None and (self.time() >= self._tick_at or self._left <= 0):
+            self._tick.cancel()
+            self._on_tick()
 
     def _arm(self) -> None:
         """Set the next tick: for the next timer, or earlier."""

@@ -13,7 +13,7 @@ import asyncio
 import ssl
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from typing import Any
+from typing import Any, cast
 
 from minikafka.broker.net.connection import Buffer, Connection
 
@@ -51,8 +51,8 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
     # the protocol of the socket
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        assert isinstance(transport, asyncio.Transport)
-        self._socket, self._loop = transport, asyncio.get_running_loop()
+        self._socket = cast("asyncio.Transport", transport)  # uvloop's is no subclass
+        self._loop = asyncio.get_running_loop()
         self._connection.connection_made(self)
 
     def data_received(self, data: bytes) -> None:

@@ -11,9 +11,10 @@ from unittest.mock import Mock
 
 import pytest
 
-from minikafka.broker.net import socket_server
+from minikafka.broker.net import descriptors, socket_server
 from minikafka.broker.net.connection import Connection, Slot
-from minikafka.broker.net.socket_server import _ACCEPT_TURNS, Server, report_lack_of_descriptors
+from minikafka.broker.net.descriptors import report_lack_of_descriptors
+from minikafka.broker.net.socket_server import _ACCEPT_TURNS, Server
 from minikafka.broker.net.turns import Turns
 
 HOST = "127.0.0.1"
@@ -262,9 +263,12 @@ async def test_stop_does_not_wait_for_a_client_that_does_not_read(
     writer.transport.abort()
 
 
-async def test_lack_of_descriptors_is_reported_once(caplog: pytest.LogCaptureFixture) -> None:
+async def test_lack_of_descriptors_is_reported_once(
+    caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """asyncio tries again every second; other errors keep their traceback."""
     loop = asyncio.get_running_loop()
+    monkeypatch.setattr(descriptors, "raise_descriptor_limit", Mock())  # at the hard limit
     report_lack_of_descriptors(loop)
     for _ in range(3):
         error = OSError(errno.EMFILE, "Too many open files")
@@ -303,3 +307,30 @@ async def test_listener_is_copied_as_a_socket(monkeypatch: pytest.MonkeyPatch) -
     await server.stop()
     with copy, socket.create_connection((HOST, server.port)) as client:
         assert client.getpeername() == copy.getsockname()
+
+
+async def test_stop_ends_although_a_connection_was_never_set_up(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """The loop reports no end of a connection for which it has made no transport."""
+    monkeypatch.setattr(socket_server, "FLUSH_S", 0.01)
+    transports = []
+    monkeypatch.setattr(Connection, "connection_made", lambda _, made: transports.append(made))
+    server = await listening(Echo())
+    with socket.create_connection((HOST, server.port)):
+        while not transports:  # noqa: ASYNC110 - no event reports it
+            await asyncio.sleep(0)
+        await server.stop()
+    assert server.connection_count == 0
+    transports[0].abort()
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux can shut a listener down")
+async def test_port_closes_although_another_process_has_the_socket() -> None:
+    """A child has the socket for a moment after the fork; here a copy stands for it."""
+    server = await listening(Echo())
+    assert server._server is not None
+    with server._server.sockets[0].dup():
+        await server.stop()
+        with pytest.raises(ConnectionRefusedError):
+            await asyncio.open_connection(HOST, server.port)
