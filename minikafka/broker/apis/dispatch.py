@@ -29,7 +29,7 @@ from minikafka.core.wire.codec import (
     encode_response,
 )
 from minikafka.core.wire.framing import FrameError
-from minikafka.core.wire.releases import get_release
+from minikafka.core.wire.releases import RELEASES, Release, get_release
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.versions import SERVED, ApiKey
 
@@ -100,12 +100,12 @@ class Dispatcher:
             key, version = header.api_key, header.api_version
             served = _EVERY_VERSION if from_broker else self._release.served
             if version not in served.get(key, ()):
-                self._unserved(header, slot)
+                self._unserved(header, frame, slot)
                 return
             registration = REGISTERED[key]
             request = decode_request(key, version, frame, header.body_position)
         except FrameError as error:
-            slot.refuse(f"it sent an invalid request: {error}")
+            slot.refuse(f"it sent an invalid request: {error}", frame)
             return
         context = RequestContext(
             self._broker,
@@ -308,6 +308,7 @@ class Dispatcher:
             except (KafkaError, CloseConnection, asyncio.CancelledError) as error:
                 logger.debug("closing a connection: %s", error)
                 journal.add_frame(broker, header, frame, request, None, None, faults)
+                journal.add_close(broker, header, str(error))
                 slot.hang_up()
                 return
             self._reply(header, request, response, slot, frame, faults)
@@ -401,9 +402,9 @@ class Dispatcher:
         except (KafkaError, CloseConnection) as error:
             logger.debug("closing a connection: %s", error)
             if client_frame is not None:
-                self._traffic.journal.add_frame(
-                    self._broker.node_id, header, client_frame, request, None, None
-                )
+                journal, broker = self._traffic.journal, self._broker.node_id
+                journal.add_frame(broker, header, client_frame, request, None, None)
+                journal.add_close(broker, header, str(error) or "the broker stops")
             slot.close()
             return
         self._send(header, request, value, slot, client_frame)
@@ -480,16 +481,27 @@ class Dispatcher:
                 self._broker.node_id, header, client_frame, request, buffers, response, faults
             )
 
-    def _unserved(self, header: RequestHeader, slot: Slot) -> None:
+    def _unserved(self, header: RequestHeader, frame: memoryview, slot: Slot) -> None:
         """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""
         if header.api_key != ApiKey.API_VERSIONS:
-            slot.close()
+            slot.refuse(_not_served(header.api_key, header.api_version, self._release), frame)
             return
         # Imported here because a cluster that no client connects to does not need it.
         from minikafka.broker.apis.k18_api_versions import unsupported_version
 
         response = build_response(ApiKey.API_VERSIONS, 0, unsupported_version(self._release))
         slot.answer(encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response))
+
+
+def _not_served(key: int, version: int, release: Release) -> str:
+    """Describe a request that a release does not serve, and name a release that serves it."""
+    served = release.served.get(key)
+    has = f"v{served[0]} to v{served[-1]}" if served else "no version of it for clients"
+    text = f"it sent {SERVED[key].title} v{version}, and Kafka {release.name} serves {has}"
+    for name in reversed(RELEASES):
+        if version in get_release(name).served.get(key, ()):
+            return f'{text}; use another release of the client, or version="{name}"'
+    return text
 
 
 def as_object(api_key: int, version: int, value: Any) -> Any:

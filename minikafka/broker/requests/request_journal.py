@@ -20,7 +20,7 @@ from minikafka.core.wire.produce import ProduceRequest
 if TYPE_CHECKING:
     from minikafka.broker.requests.fault_rules import ActiveFault
 
-__all__ = ["ENTRIES_MAX", "RequestJournal"]
+__all__ = ["ENTRIES_MAX", "NO_REQUEST", "RequestJournal"]
 
 ENTRIES_MAX = 5_000
 """Requests that the journal keeps."""
@@ -28,6 +28,8 @@ BYTES_MAX = 8 << 20
 """Approximate memory of all requests and responses in the journal."""
 RECORDS_BYTES_MAX = 16 << 10
 """A request or response above this size is kept without its records."""
+NO_REQUEST = -1
+"""The API key of an entry for a connection that was closed without a readable request."""
 
 _OBJECT_BYTES = 1_000  # estimate for a request or response that was not sent as bytes
 
@@ -94,6 +96,17 @@ class RequestJournal:
             response = _without_batches(response, RECORDS_BYTES_MAX)
         self.exchanges.append((broker, header, request, response, faults, 2 * _OBJECT_BYTES))
         self._size += 2 * _OBJECT_BYTES
+        self._trim()
+
+    def add_close(self, broker: int, header: RequestHeader, reason: str) -> None:
+        """Record why a connection closes; in the entry of the request, if that was just added."""
+        exchanges = self.exchanges
+        if exchanges and exchanges[-1][1] is header:
+            _, _, request, _, faults, size = exchanges[-1]
+            exchanges[-1] = (broker, header, request, reason, faults, size)
+            return
+        exchanges.append((broker, header, None, reason, (), _OBJECT_BYTES))
+        self._size += _OBJECT_BYTES
         self._trim()
 
     def _trim(self) -> None:

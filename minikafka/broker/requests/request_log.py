@@ -11,7 +11,7 @@ from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.hidden_secrets import without_secrets
 from minikafka.broker.requests.protocol_names import api_named
-from minikafka.broker.requests.request_journal import RequestJournal
+from minikafka.broker.requests.request_journal import NO_REQUEST, RequestJournal
 from minikafka.broker.requests.request_parts import parts_of
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.errors import ErrorCode
@@ -27,9 +27,9 @@ class Exchange(NamedTuple):
     """One request and its response, not decoded yet.
 
     Args:
-        request: the frame, or the request as an object.
-        response: the encoded response, or the response as an object. None if the client got no
-            response.
+        request: the frame, or the request as an object; None if the broker did not read it.
+        response: the encoded response, or the response as an object. A text is the reason for
+            which the broker closed the connection instead. None if the client got no response.
         faults: the fault rules that changed it.
     """
 
@@ -45,21 +45,26 @@ class RecordedRequest:
     """One request of a client, with its response.
 
     Attributes:
-        api: name of the API, for example "Produce".
+        api: name of the API, for example "Produce"; "" if the broker closed a connection without
+            a readable request.
         version: of the request and the response.
         client_id: the client's `client.id`; "" if it has none.
         broker: id of the broker that got the request.
         topics: names of the topics in the request; the id of a topic that no longer exists.
         request: the decoded request. The records of a large Produce request are None. Passwords,
-            tokens and keys are `[hidden]`, also in the response.
+            tokens and keys are `[hidden]`, also in the response. None if the broker closed the
+            connection without reading the request.
         response: the decoded response, without the records of a large Fetch response; None if the
             client got no response.
         errors: the different error codes in the response, without NONE.
         faults: the fault rules that changed the request or its response.
+        closed: why the broker closed the connection instead of responding; None if it did not.
     """
 
     def __init__(self, exchange: Exchange, topic_name: Callable[[UUID], str | None]) -> None:
-        self.api = SERVED[exchange.header.api_key].title
+        key = exchange.header.api_key
+        self.api = "" if key == NO_REQUEST else SERVED[key].title
+        self.closed = exchange.response if isinstance(exchange.response, str) else None
         self.version = exchange.header.api_version
         self.client_id = exchange.header.client_id or ""
         self.broker = exchange.broker
@@ -71,6 +76,8 @@ class RecordedRequest:
     def request(self) -> Any:
         """Decode the request."""
         header, request = self._exchange.header, self._exchange.request
+        if request is None:
+            return None
         if isinstance(request, memoryview):
             key, version = header.api_key, header.api_version
             request = decode_request(key, version, request, header.body_position)
@@ -80,6 +87,8 @@ class RecordedRequest:
     def response(self) -> Any:
         """Decode the response."""
         header, response = self._exchange.header, self._exchange.response
+        if self.closed is not None:
+            return None
         if isinstance(response, (bytes, bytearray, memoryview)):
             frame = memoryview(response)[LENGTH_BYTES:]
             response = decode_response(header.api_key, header.api_version, frame)[1]
@@ -103,11 +112,14 @@ class RecordedRequest:
 
     def __repr__(self) -> str:
         """Return one line with the API, the client, the broker, the topics and the errors."""
-        text = f"{self.api} v{self.version} from {self.client_id!r} to broker {self.broker}"
+        what = f"{self.api} v{self.version}" if self.api else "connection"
+        text = f"{what} from {self.client_id!r} to broker {self.broker}"
         if self.topics:
             text += f" for {', '.join(self.topics)}"
         if self.errors:
             text += f": {', '.join(code.name for code in self.errors)}"
+        elif self.closed is not None:
+            text += f": closed the connection: {self.closed}"
         elif self.response is None:
             text += ": no response"
         return f"<{text}{' (by a fault rule)' if self.faults else ''}>"

@@ -59,7 +59,7 @@ class ConnectionGate:
             elif each.delay_ms:
                 self._at(now_ms + each.delay_ms, connection)
             else:
-                connection.close()
+                connection.refuse("its address has reached max.connections.per.ip")
         if next_ms is not None and (self._wake_ms is None or next_ms < self._wake_ms):
             self._wake_ms = next_ms
             self._at(next_ms)
@@ -69,7 +69,7 @@ class ConnectionGate:
 
         def fire() -> None:
             if closing is not None:
-                closing.close()
+                closing.refuse("its address exceeds the quota connection_creation_rate")
             else:
                 self._wake_ms = None
                 self._go_on()

@@ -129,12 +129,11 @@ class SaslListener:
             self._handler.on_frame(frame, connection, slot)
         elif session.has_expired(now_ms):
             # As in Kafka, clients that do not authenticate again in time just lose the connection.
-            slot.close()
+            slot.refuse("its SASL session has expired; see connections.max.reauth.ms", frame)
         else:
             name = SERVED[key].name if key in SERVED else str(key)
-            self._refuse(
-                slot, f"Unexpected Kafka request of type {name} during SASL handshake."
-            )
+            reason = f"Unexpected Kafka request of type {name} during SASL handshake."
+            self._refuse(slot, reason, frame)
 
     def _on_token(self, token: bytes, session: SaslSession, slot: Slot) -> None:
         clock = self._broker().clock
@@ -145,12 +144,12 @@ class SaslListener:
         else:
             slot.answer([LENGTH.pack(len(response)) + response])
 
-    def _refuse(self, slot: Slot, reason: str) -> None:
+    def _refuse(self, slot: Slot, reason: str, frame: memoryview | None = None) -> None:
         """Close a connection after the delay that slows down guessing."""
 
         async def close() -> None:
             await broker.purgatory.pause(delay_ms)
-            slot.refuse(reason)
+            slot.refuse(reason, frame)
 
         broker = self._broker()
         delay_ms = self._configs().whole("connection.failed.authentication.delay.ms")

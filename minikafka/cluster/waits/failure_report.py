@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from itertools import islice
 from typing import Protocol
 
 from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
@@ -60,11 +59,17 @@ def _faults(cluster: Reported) -> Iterator[str]:
 
 
 def _last_failed(requests: RequestLog) -> Iterable[RecordedRequest]:
-    """Return the newest requests with an error, oldest first."""
-    newest = requests[-_EXAMINED_MAX:]
-    found = islice((each for each in reversed(newest) if _failed(each)), _REQUESTS_MAX)
-    return reversed(list(found))
+    """Return the newest requests with an error, oldest first.
+
+    A refused client connects again and again, so each reason for a close appears once.
+    """
+    found: dict[object, RecordedRequest] = {}
+    for each in filter(_failed, reversed(requests[-_EXAMINED_MAX:])):
+        found.setdefault(each if each.closed is None else (each.client_id, each.closed), each)
+        if len(found) == _REQUESTS_MAX:
+            break
+    return reversed(found.values())
 
 
 def _failed(request: RecordedRequest) -> bool:
-    return bool(request.faults) or not _USUAL.issuperset(request.errors)
+    return bool(request.faults or request.closed) or not _USUAL.issuperset(request.errors)

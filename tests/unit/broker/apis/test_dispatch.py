@@ -36,7 +36,7 @@ class OneSlot:
         """Hear that the slot has its answer."""
         self.outcome = "answered"
 
-    def close(self) -> None:
+    def refuse(self, reason: str, frame: memoryview | None) -> None:
         """Hear that the slot is not going to have one."""
         self.outcome = "closed"
 
