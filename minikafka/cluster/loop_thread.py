@@ -1,23 +1,54 @@
 """One thread with one event loop, for synchronous callers.
 
 Rules of this file: `close_` runs on the same loop as `open_` and releases what that acquired.
-After `close` the thread has ended. A call from the loop's own thread is refused: it would wait
-for itself.
+`close` always ends, and so does each call that is under way. A call from the loop's own thread is
+refused: it would wait for itself. So is a call from a forked process, which lacks the thread.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import threading
+import os
+import sys
+import traceback
 from collections.abc import Callable, Coroutine
-from concurrent.futures import Future
-from typing import ParamSpec, TypeVar
+from typing import Any, Generic, ParamSpec, TypeVar
+
+from minikafka.cluster.system_threads import Latch, SystemThread
+from minikafka.cluster.timing.own_loop import OwnLoop
 
 __all__ = ["LoopThread"]
 
 T = TypeVar("T")
 P = ParamSpec("P")
+
+CLOSE_S = 30.0
+"""How long `close` waits for the thread."""
+
+_CLOSED = "the cluster is closed: create a new one"
+
+
+class _Call(Generic[T]):
+    """A coroutine that runs on the loop while another thread waits for it."""
+
+    __slots__ = ("_coroutine", "_task", "done")
+
+    def __init__(self, coroutine: Coroutine[None, None, T]) -> None:
+        self._coroutine = coroutine
+        self._task: asyncio.Task[T] | None = None
+        self.done = Latch()
+
+    def begin(self) -> None:
+        self._task = asyncio.get_running_loop().create_task(self._coroutine)
+        self._task.add_done_callback(lambda _: self.done.set())
+
+    def result(self) -> T:
+        if self._task is None:
+            self._coroutine.close()
+        if self._task is None or not self._task.done() or self._task.cancelled():
+            raise RuntimeError(_CLOSED)
+        return self._task.result()
 
 
 class LoopThread:
@@ -33,48 +64,66 @@ class LoopThread:
     ) -> None:
         self._open = open_
         self._close = close_
-        self._thread: threading.Thread | None = None
+        self._thread: SystemThread | None = None
+        self._process_id = os.getpid()
         self._loop: asyncio.AbstractEventLoop | None = None
-        self._closing: asyncio.Event | None = None
+        self._opened = Latch()
+        self._failure: BaseException | None = None
+        self._closing = asyncio.Event()
+        self._closed = False
+        self._is_stuck = False
+        self._calls: dict[_Call[Any], None] = {}
         self._first: list[Callable[[], Coroutine[None, None, None]]] = []
 
     def start(self) -> None:
         """Start the thread and wait for `open_`; an exception of `open_` is raised here."""
         if self._thread is not None:
             raise RuntimeError("a cluster can be started only once: create a new one")
-        started: Future[None] = Future()
-        # A daemon thread, so that a program can end without closing its cluster.
-        self._thread = threading.Thread(
-            target=self._run, args=(started,), name="minikafka", daemon=True
-        )
-        self._thread.start()
+        self._process_id = os.getpid()
+        self._thread = SystemThread(self._run, "minikafka")
         try:
-            started.result()
+            self._opened.wait()
+            if self._failure is not None:
+                raise self._failure
         except BaseException:
             self.close()
             raise
 
     def close(self) -> None:
-        """Run `close_` and end the thread. Further calls have no effect."""
-        thread, loop, closing = self._thread, self._loop, self._closing
-        if thread is None:
+        """Run `close_` and end the thread. Further calls, and those after a fork, have no effect.
+
+        Raises:
+            TimeoutError: the thread has not ended within `CLOSE_S`.
+        """
+        if self._thread is None or self._process_id != os.getpid() or self._is_stuck:
             return
         self._refuse_own_thread()
-        if loop is not None and closing is not None and thread.is_alive():
-            # RuntimeError: the loop has ended since the check.
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(closing.set)
-        thread.join()
-        self._loop = None
+        self._closed = True
+        loop = self._loop
+        if loop is not None:
+            with contextlib.suppress(RuntimeError):  # the loop has ended
+                loop.call_soon_threadsafe(self._closing.set)
+        if not self._thread.join(CLOSE_S):
+            self._is_stuck = True
+            self._abandon()
+            place = _place_of(self._thread)
+            raise TimeoutError(f"the cluster did not close within {CLOSE_S:g} s{place}")
 
     def run(self, coroutine: Coroutine[None, None, T]) -> T:
         """Run a coroutine on the loop and return its result."""
+        call = _Call(coroutine)
+        self._calls[call] = None
         try:
-            loop = self._running_loop()
-        except RuntimeError:
-            coroutine.close()
-            raise
-        return asyncio.run_coroutine_threadsafe(coroutine, loop).result()
+            try:
+                self._running_loop().call_soon_threadsafe(call.begin)
+            except RuntimeError:
+                coroutine.close()
+                self._running_loop()  # raises a clearer error than a closed loop
+                raise
+            call.done.wait()
+        finally:
+            del self._calls[call]
+        return call.result()
 
     async def run_from_loop(self, coroutine: Coroutine[None, None, T]) -> T:
         """Run a coroutine on this loop while the caller's own loop continues.
@@ -106,32 +155,54 @@ class LoopThread:
         return self.run(called())
 
     def _running_loop(self) -> asyncio.AbstractEventLoop:
-        if self._loop is None:
-            if self._thread is not None and not self._thread.is_alive():
-                raise RuntimeError("the cluster is closed: create a new one")
+        loop = self._loop
+        if loop is None or loop.is_closed():
+            if self._opened.is_set:
+                raise RuntimeError(_CLOSED)
             raise RuntimeError("the cluster is not running: call start() or use `with`")
+        if self._process_id != os.getpid():
+            raise RuntimeError(
+                "the cluster runs in the parent of this forked process: call it there, or "
+                "connect a client to its bootstrap_servers"
+            )
         self._refuse_own_thread()
-        return self._loop
+        return loop
 
     def _refuse_own_thread(self) -> None:
-        if threading.current_thread() is self._thread:
+        if self._loop is not None and asyncio._get_running_loop() is self._loop:
             raise RuntimeError("Cluster would block its own event loop: use AsyncCluster there")
 
-    def _run(self, started: Future[None]) -> None:
+    def _run(self) -> None:
         try:
-            asyncio.run(self._live(started))
+            with asyncio.Runner(loop_factory=OwnLoop) as runner:
+                runner.run(self._live())
         except BaseException as error:
-            if not started.done():
-                started.set_exception(error)
-            else:
+            if self._opened.is_set:
                 raise
+            self._failure = error
+        finally:
+            self._abandon()
 
-    async def _live(self, started: Future[None]) -> None:
+    def _abandon(self) -> None:
+        """End the waits of all callers."""
+        self._loop = None
+        self._opened.set()
+        for call in tuple(self._calls):
+            call.done.set()
+
+    async def _live(self) -> None:
         await self._open()
-        self._closing = asyncio.Event()
         self._loop = asyncio.get_running_loop()
-        started.set_result(None)
-        await self._closing.wait()
+        self._opened.set()
+        if not self._closed:  # Ctrl-C may have ended `start`
+            await self._closing.wait()
         while self._first:
             await self._first.pop()()
         await self._close()
+
+
+def _place_of(thread: SystemThread) -> str:
+    """Return the last lines that a thread has entered, for an error message."""
+    frame = sys._current_frames().get(thread.ident)
+    lines = "" if frame is None else "".join(traceback.format_stack(frame, 5)).rstrip()
+    return lines and f"; its thread is in\n{lines}"

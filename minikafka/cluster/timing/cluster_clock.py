@@ -13,6 +13,7 @@ from collections.abc import Mapping
 
 from minikafka.cluster.hosting import Hosting, LocalHosting
 from minikafka.cluster.node import Node
+from minikafka.cluster.timing.pauses import pause
 from minikafka.cluster.timing.settling import are_settled, check_now, next_deadline_ms
 
 __all__ = ["ClusterClock", "duration_ms"]
@@ -115,11 +116,11 @@ class ClusterClock:
         """Wait until the brokers have finished their work, or `SETTLE_S` is used up."""
         if isinstance(self._hosting, LocalHosting):
             for _ in range(TURNS):
-                await asyncio.sleep(0)
+                await pause(self._hosting.time, 0)
         else:
-            await asyncio.sleep(POLL_S)
+            await pause(self._hosting.time, POLL_S)
         while self._patience_s > 0 and not are_settled(
             [node.broker for node in self._nodes.values() if not node.paused]
         ):
             self._patience_s -= POLL_S
-            await asyncio.sleep(POLL_S)
+            await pause(self._hosting.time, POLL_S)

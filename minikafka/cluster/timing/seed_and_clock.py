@@ -1,11 +1,33 @@
-"""The only source of randomness and of the wall clock for a cluster."""
+"""The only source of randomness and of the machine's time for a cluster.
+
+Brokers keep the machine's time if a test freezes or moves its own, as brokers in a container do.
+OpenSSL and librdkafka keep it, too, so they would refuse certificates of another year.
+"""
 
 from __future__ import annotations
 
 import os
+import sys
 import time
+from collections.abc import Callable
+from importlib.machinery import BuiltinImporter
+from importlib.util import module_from_spec
+from types import BuiltinFunctionType, ModuleType
 
-__all__ = ["fresh_seed", "wall_ms"]
+__all__ = ["fresh_seed", "is_time_replaced", "monotonic_s", "wall_ms"]
+
+
+def _second_time_module() -> ModuleType:
+    """Return a new instance of the module `time`, whose functions no test has replaced."""
+    spec = BuiltinImporter.find_spec("time")
+    assert spec is not None
+    return module_from_spec(spec)
+
+
+_TIME = _second_time_module()
+
+monotonic_s: Callable[[], float] = _TIME.monotonic
+"""Returns the seconds of the machine's monotonic clock."""
 
 
 def fresh_seed() -> str:
@@ -17,6 +39,21 @@ def fresh_seed() -> str:
     return os.urandom(16).hex()  # noqa: TID251 - the seed itself
 
 
+def is_time_replaced() -> bool:
+    """Return True while a test replaces the function from which asyncio reads the time."""
+    return type(time.monotonic) is not BuiltinFunctionType  # noqa: TID251 - not called
+
+
 def wall_ms() -> int:
-    """Return the wall clock's time in milliseconds since 1970."""
-    return time.time_ns() // 1_000_000  # noqa: TID251 - injected from here
+    """Return the wall clock's time in milliseconds since 1970; the virtual time in a simulation."""
+    time_ns = time.time_ns  # noqa: TID251 - injected from here
+    if type(time_ns) is not BuiltinFunctionType:
+        is_simulated = str(getattr(time_ns, "__module__", "")).startswith("minikafka.")
+        time_ns = time_ns if is_simulated else _TIME.time_ns
+    elif "time_machine" in sys.modules:
+        # It replaces the C function of all instances of the module.
+        try:
+            return int(sys.modules["time_machine"].escape_hatch.time.time_ns()) // 1_000_000
+        except (AttributeError, ValueError):  # it is being imported, or does not travel
+            pass
+    return time_ns() // 1_000_000

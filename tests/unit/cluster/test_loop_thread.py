@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import threading
+from concurrent.futures import ThreadPoolExecutor
+from unittest.mock import Mock
 
 import pytest
 
+from minikafka.cluster import loop_thread
 from minikafka.cluster.loop_thread import LoopThread
 
 
@@ -109,3 +112,57 @@ def test_call_from_the_loop_itself_is_refused() -> None:
             thread.call(lambda: thread.call(asyncio.get_running_loop))
     finally:
         thread.close()
+
+
+def test_close_ends_the_call_of_another_thread() -> None:
+    """A thread that still waits for the cluster gets an error."""
+    resource, begun = Resource(), threading.Event()
+    thread = LoopThread(resource.open, resource.close)
+    thread.start()
+
+    async def wait() -> None:
+        begun.set()
+        await asyncio.Event().wait()
+
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(thread.run, wait())
+        begun.wait()
+        thread.close()
+        with pytest.raises(RuntimeError, match="the cluster is closed"):
+            waiting.result()
+
+
+def test_close_ends_although_the_loop_is_blocked(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The error names the blocking call, and the thread ends when that call returns."""
+    monkeypatch.setattr(loop_thread, "CLOSE_S", 0.01)
+    resource, begun, free = Resource(), threading.Event(), threading.Event()
+    thread = LoopThread(resource.open, resource.close)
+    thread.start()
+    running = thread.call(threading.current_thread)
+
+    def block_the_loop() -> None:
+        begun.set()
+        free.wait()
+
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(thread.call, block_the_loop)
+        begun.wait()
+        with pytest.raises(TimeoutError, match=r"(?s)did not close within .*block_the_loop"):
+            thread.close()
+        with pytest.raises(RuntimeError, match="the cluster is closed"):
+            waiting.result()
+    thread.close()
+    free.set()
+    running.join()
+    assert resource.closed_on is running
+
+
+def test_interrupted_start_closes_what_it_opens(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Ctrl-C comes before the loop runs."""
+    resource = Resource()
+    thread = LoopThread(resource.open, resource.close)
+    monkeypatch.setattr(thread, "_opened", Mock(wait=Mock(side_effect=KeyboardInterrupt)))
+    with pytest.raises(KeyboardInterrupt):
+        thread.start()
+    assert resource.closed_on is not None
+    assert own_threads() == []

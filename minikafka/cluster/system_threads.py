@@ -1,0 +1,122 @@
+"""Threads of the operating system, also after gevent or eventlet has patched the process.
+
+Their greenlets take turns in one thread. Brokers in a greenlet would stand still whenever the test
+calls a client that blocks in C, such as confluent-kafka.
+"""
+
+from __future__ import annotations
+
+import sys
+import threading
+import time
+from collections.abc import Callable
+from functools import cache
+from importlib import import_module
+from typing import Any
+
+__all__ = ["Latch", "SystemThread", "has_greenlets", "unpatched"]
+
+_TURN_S = 0.001
+"""A greenlet that waits for a thread blocks the other greenlets for so long at a time."""
+
+
+def _patcher() -> Any:
+    """Return the module of gevent or eventlet that has patched this process, or None."""
+    gevent, eventlet = sys.modules.get("gevent.monkey"), sys.modules.get("eventlet.patcher")
+    if getattr(gevent, "saved", None):
+        return gevent
+    return eventlet if getattr(eventlet, "already_patched", None) else None
+
+
+def has_greenlets() -> bool:
+    """Return True if gevent or eventlet has patched the standard library."""
+    return _patcher() is not None
+
+
+def unpatched(module: str, name: str) -> Any:
+    """Return a function or class of the standard library as it was before such a patch."""
+    patcher = _patcher()
+    if patcher is None:
+        return getattr(import_module(module), name)
+    return _original(patcher, module, name)
+
+
+@cache
+def _original(patcher: Any, module: str, name: str) -> Any:
+    if patcher.__name__ == "gevent.monkey":
+        return patcher.get_original(module, name)
+    # eventlet imports the module again, and `selectors` must get the original `select` then.
+    patched, sys.modules["select"] = import_module("select"), patcher.original("select")
+    try:
+        return getattr(patcher.original(module), name)
+    finally:
+        sys.modules["select"] = patched
+
+
+class Latch:
+    """An event that one thread sets once, and that threads and greenlets can wait for."""
+
+    __slots__ = ("_lock", "is_set")
+
+    def __init__(self) -> None:
+        self.is_set = False
+        self._lock = unpatched("_thread", "allocate_lock")()
+        self._lock.acquire()
+
+    def set(self) -> None:
+        """End all waits. Further calls have no effect."""
+        if not self.is_set:
+            self.is_set = True
+            self._lock.release()
+
+    def block(self, timeout_s: float | None = None) -> bool:
+        """Block this thread with all its greenlets; return False after the timeout."""
+        if self._lock.acquire(timeout=-1 if timeout_s is None else timeout_s):
+            self._lock.release()
+        return self.is_set
+
+    def wait(self, timeout_s: float | None = None) -> bool:
+        """Wait while the other greenlets of this thread run; return False after the timeout."""
+        if not has_greenlets():
+            return self.block(timeout_s)
+        left_s = float("inf") if timeout_s is None else timeout_s
+        while not self.block(_TURN_S) and left_s > 0:
+            time.sleep(_TURN_S)  # noqa: TID251 - the patched function switches greenlets
+            left_s -= 2 * _TURN_S
+        return self.is_set
+
+
+class SystemThread:
+    """A running thread that does not keep the process alive.
+
+    Attributes:
+        ident: the key of the thread in `sys._current_frames()`; 0 until the thread runs.
+    """
+
+    def __init__(self, work: Callable[[], object], name: str) -> None:
+        self.ident = 0
+        self._ended = Latch()
+        self._thread: threading.Thread | None = None
+        get_ident = unpatched("_thread", "get_ident")
+
+        def run() -> None:
+            self.ident = get_ident()
+            try:
+                work()
+            finally:
+                self._ended.set()
+
+        if has_greenlets():
+            unpatched("_thread", "start_new_thread")(run, ())
+        else:
+            # Debuggers and coverage.py see only the threads of `threading`.
+            self._thread = threading.Thread(target=run, name=name, daemon=True)
+            self._thread.start()
+
+    def join(self, timeout_s: float | None = None) -> bool:
+        """Wait until the thread has ended; return False after the timeout."""
+        if not self._ended.wait(timeout_s):
+            return False
+        if self._thread is not None and not has_greenlets():
+            self._thread.join()
+        return True

@@ -1,0 +1,81 @@
+"""A call that blocks the event loop of the brokers is named, and a frozen loop stops no timer."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+import time
+from collections.abc import Callable
+from unittest import mock
+
+import pytest
+
+from minikafka import AsyncCluster
+from minikafka.cluster.timing import loop_watch
+from minikafka.cluster.timing.loop_watch import LoopWatch
+from minikafka.cluster.timing.pauses import pause
+
+
+@pytest.fixture(autouse=True)
+def _impatient(monkeypatch: pytest.MonkeyPatch) -> None:
+    for name, seconds in (("PROBE_S", 0.001), ("BLOCKED_S", 0.004), ("LOGGED_S", 0.012)):
+        monkeypatch.setattr(loop_watch, name, seconds)
+
+
+def block_until(condition: Callable[[], object]) -> None:
+    """Block as a client does."""
+    while not condition():
+        time.sleep(0.1)
+
+
+async def test_blocking_call_is_in_the_summary_and_in_a_failed_wait(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    """The log has it, too, because the call may never return."""
+    async with AsyncCluster(1) as cluster:
+        block_until(lambda: "time.sleep(0.1)" in caplog.text)
+        assert "the event loop of the brokers was blocked" in cluster.summary()
+        with pytest.raises(TimeoutError, match=r"by test_loop_watch.py:\d+: time.sleep"):
+            await cluster.wait_until(lambda: False, timeout=0)
+    assert "minikafka-watch" not in [thread.name for thread in threading.enumerate()]
+
+
+def test_call_between_two_runs_of_the_loop_is_named() -> None:
+    """The loop does not run during a synchronous fixture that uses `async_kafka`."""
+    loop = asyncio.SelectorEventLoop()
+    watch = LoopWatch(loop)
+    block_until(lambda: "time.sleep(0.1)" in (watch.blocked() or ""))
+    watch.close()
+    loop.close()
+    assert "needs the fixture `kafka`" in watch.blocked()
+
+
+def test_callback_of_a_library_is_not_blamed_on_the_test() -> None:
+    """The line that runs the loop is not the cause."""
+    loop = asyncio.SelectorEventLoop()
+    made: list[LoopWatch] = []
+    loop.call_soon(lambda: made.append(LoopWatch(loop)))
+    loop.call_soon(time.sleep, 0.1)
+    loop.call_soon(loop.stop)
+    loop.run_forever()
+    made[0].close()
+    loop.close()
+    assert "run_forever" not in (made[0].blocked() or "")
+
+
+def test_timers_run_while_the_time_is_frozen_and_afterwards() -> None:
+    """The time of the loop jumps ahead, stands still, and jumps back."""
+
+    async def run() -> float:
+        watch = LoopWatch(asyncio.get_running_loop())
+        began = watch.time.time()
+        with mock.patch("time.monotonic", return_value=1e10):
+            await pause(watch.time, 0.01)
+            later = asyncio.Event()
+            watch.time.call_later(0.01, later.set)
+        await later.wait()
+        watch.close()
+        return watch.time.time() - began
+
+    with asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner:
+        assert 0.02 <= runner.run(run()) < 1_000
