@@ -1,12 +1,14 @@
 """The pytest plugin: the fixtures with Kafka clusters, and the options of simulated tests.
 
 If minikafka is installed, every pytest run imports this module. So it imports only pytest; the
-first test that needs a cluster imports the rest.
+first test that needs a cluster imports the rest. It uses only what pytest 6.2 and pluggy 0.12
+have: no `StashKey`, and no hook with `wrapper=True`.
 """
 
 from __future__ import annotations
 
 import inspect
+import re
 import sys
 from argparse import ArgumentTypeError
 from collections.abc import (
@@ -18,9 +20,10 @@ from collections.abc import (
     Mapping,
     Sequence,
 )
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from importlib.machinery import PathFinder
 from pathlib import Path
+from types import ModuleType
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 import pytest
@@ -39,20 +42,26 @@ __all__ = [
     "pytest_addoption",
     "pytest_collection_modifyitems",
     "pytest_configure",
-    "pytest_fixture_setup",
+    "pytest_load_initial_conftests",
     "pytest_pyfunc_call",
     "pytest_runtest_makereport",
 ]
 
 T = TypeVar("T")
+_Topics = dict[str, dict[str, Any]]
+"""The arguments of `create_topic`, by the name of the topic."""
 
 _MARKER = (
     "kafka(brokers=3, config=None, topics=None, racks=None, seed=None, transport='memory', "
-    "version=None, import_from=None, security=None, users=None, schema_registry=False)"
+    "version=None, import_from=None, security=None, users=None, schema_registry=False, "
+    "defaults=None)"
 )
 _MARKER_HELP = (
-    "options of the cluster in the fixture `kafka`; topics is {name: partitions} or [name, ...]"
+    "options of the cluster in the fixture `kafka`; topics is [name, ...], {name: partitions} "
+    "or {name: {'partitions': 3, 'cleanup.policy': 'compact'}}"
 )
+_INVALID = "invalid pytest.mark.kafka: "
+_LOOP_SCOPES = ("function", "class", "module", "package", "session")
 
 
 class _UnchangedModules:
@@ -74,15 +83,28 @@ sys.meta_path.insert(0, _UnchangedModules)
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the marker `kafka`."""
+    """Register the marker `kafka`, and the fixtures that depend on pytest-asyncio."""
     config.addinivalue_line("markers", f"{_MARKER}: {_MARKER_HELP}")
     has_settings = config.getoption("kafka_command_config") is not None
     if has_settings and not config.getoption("kafka_bootstrap"):
         raise pytest.UsageError("--kafka-command-config needs --kafka-bootstrap HOST:PORT")
+    _add_asyncio_fixtures(config)
+    if _is_exporting(config):
+        _exported(config)  # if a conftest.py has loaded this plugin
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the options for an existing Kafka cluster and for simulated tests."""
+    parser.addini(
+        "kafka_env",
+        "NAME={address}: start one Kafka cluster before any import, and set these variables",
+        type="linelist",
+    )
+    parser.addini(
+        "kafka_options",
+        "NAME=VALUE: options of the cluster of kafka_env and kafka_session, as in the marker kafka",
+        type="linelist",
+    )
     _add_cluster_options(parser.getgroup("kafka", "Kafka clusters in tests (minikafka)"))
     group = parser.getgroup("minikafka", "simulated Kafka clusters (minikafka.sim)")
     group.addoption("--sim-seed", type=int, metavar="N", help="run only this seed")
@@ -218,11 +240,11 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 
 def _invalid(problem: str) -> BaseException:
     # Without a traceback: the cause is in the test's marker.
-    return pytest.fail.Exception(f"invalid pytest.mark.kafka: {problem}", pytrace=False)
+    return pytest.fail.Exception(_INVALID + problem, pytrace=False)
 
 
-def _marked(node: pytest.Item) -> tuple[dict[str, Any], dict[str, int]]:
-    """Return the options of the cluster, and the partitions of the topics to create."""
+def _marked(node: pytest.Item) -> tuple[dict[str, Any], _Topics]:
+    """Return the options of the cluster, and the topics to create."""
     options: dict[str, Any] = {}
     for marker in node.iter_markers("kafka"):
         if marker.args:
@@ -247,19 +269,32 @@ def _check_names(options: Iterable[str]) -> None:
             raise _invalid(f"there is no option {name!r}: {fix}")
 
 
-def _topics(given: object) -> dict[str, int]:
+def _topics(given: object) -> _Topics:
     if given is None:
         return {}
-    if isinstance(given, (list, tuple)) and not any(isinstance(name, tuple) for name in given):
-        return {str(name): 1 for name in given}
+    if isinstance(given, (list, tuple)) and all(isinstance(name, str) for name in given):
+        return {name: {} for name in given}
     if not isinstance(given, Mapping):
         raise _invalid(f"topics must be {{name: partitions}} or [name, ...], not {given!r}")
-    for name, partitions in given.items():
-        if not isinstance(partitions, int) or isinstance(partitions, bool) or partitions < 1:
+    return {str(name): _topic(f"topics[{name!r}]", each) for name, each in given.items()}
+
+
+def _topic(where: str, given: object) -> dict[str, Any]:
+    """Return the arguments of `create_topic`; a key with a dot is a topic config."""
+    keys = dict(given) if isinstance(given, Mapping) else {"partitions": given}
+    partitions, config = keys.get("partitions", 1), keys.pop("config", None) or {}
+    if not isinstance(partitions, int) or isinstance(partitions, bool) or partitions < 1:
+        raise _invalid(f"{where} must be a number of partitions, not {partitions!r}")
+    if not isinstance(config, Mapping):
+        raise _invalid(f"the config of {where} must be {{name: value}}, not {config!r}")
+    config = {**config, **{key: keys.pop(key) for key in tuple(keys) if "." in str(key)}}
+    for key in keys:
+        if key not in ("partitions", "replication_factor"):
             raise _invalid(
-                f"topics[{name!r}] must be a number of partitions, not {partitions!r}"
+                f"{where} has no key {key!r}: use partitions, replication_factor, or a topic "
+                "config such as 'cleanup.policy'"
             )
-    return {str(name): partitions for name, partitions in given.items()}
+    return {**keys, "config": config}
 
 
 def _made(kind: Callable[..., T], options: Mapping[str, Any]) -> T:
@@ -270,10 +305,10 @@ def _made(kind: Callable[..., T], options: Mapping[str, Any]) -> T:
         raise _invalid(str(error)) from None
 
 
-def _create_topics(cluster: Any, topics: Mapping[str, int]) -> None:
-    for name, partitions in topics.items():
+def _create_topics(cluster: Any, topics: _Topics) -> None:
+    for name, arguments in topics.items():
         with _creating(name):
-            cluster.create_topic(name, partitions=partitions)
+            cluster.create_topic(name, **arguments)
 
 
 @contextmanager
@@ -283,7 +318,7 @@ def _creating(topic: str) -> Iterator[None]:
 
     try:
         yield
-    except KafkaError as error:
+    except (KafkaError, TypeError, ValueError) as error:
         raise _invalid(f"cannot create the topic {topic!r}: {error}") from None
 
 
@@ -292,9 +327,9 @@ def _creating(topic: str) -> Iterator[None]:
 
 def _existing(config: pytest.Config, options: Mapping[str, Any]) -> Any:
     """Return the cluster of `--kafka-bootstrap`, or None; skip a test that it cannot run."""
-    servers, settings = (
-        config.getoption(f"kafka_{name}") for name in ("bootstrap", "command_config")
-    )
+    # Before the conftest.py files are loaded, only the namespace of known options is filled.
+    given = config.option if "kafka_bootstrap" in config.option else config.known_args_namespace
+    servers, settings = given.kafka_bootstrap, given.kafka_command_config
     if servers is None:
         return None
     from minikafka.cluster.remote.existing_cluster import ExistingCluster
@@ -355,9 +390,13 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """A new `minikafka.Cluster` for each test, with three brokers.
 
     `@pytest.mark.kafka(brokers=..., config=..., topics=...)` sets its options. An option on the
-    test overrides the same option on its class, and that overrides the module's.
+    test overrides the same option on its class, and that overrides the module's. With the
+    setting `kafka_env`, a test that sets only `topics` gets the cluster of that setting.
     """
     options, topics = _marked(request.node)
+    if _is_exporting(request.config) and not options:
+        yield _exported(request.config)  # `_kafka_session_state` restores it
+        return
     made = _existing(request.config, options) or _made(_cluster_class(), options)
     with made as cluster, _reported(request.node, cluster), _cleaned(cluster):
         _create_topics(cluster, topics)
@@ -365,12 +404,9 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 
 
 def _new_async_kafka() -> Callable[[pytest.FixtureRequest], AsyncIterator[AsyncCluster]]:
-    async def async_kafka(request: pytest.FixtureRequest) -> AsyncIterator[AsyncCluster]:
-        """A new `minikafka.AsyncCluster` for each `async def` test, in the event loop of the test.
+    """Return a new function for each fixture, because pytest-asyncio marks the function."""
 
-        The marker `kafka` sets its options, as for the fixture `kafka`. The test runs with
-        pytest-asyncio or with the pytest plugin of anyio.
-        """
+    async def run_cluster(request: pytest.FixtureRequest) -> AsyncIterator[AsyncCluster]:
         import asyncio
 
         from minikafka.cluster.cluster import AsyncCluster
@@ -390,53 +426,65 @@ def _new_async_kafka() -> Callable[[pytest.FixtureRequest], AsyncIterator[AsyncC
             return
         async with _made(AsyncCluster, options) as cluster:
             with _reported(request.node, cluster):
-                for name, partitions in topics.items():
+                for name, arguments in topics.items():
                     with _creating(name):
-                        await cluster.create_topic(name, partitions=partitions)
+                        await cluster.create_topic(name, **arguments)
                 yield cluster
 
-    return async_kafka
+    return run_cluster
 
 
-_async_kafka = _new_async_kafka()
-async_kafka = pytest.fixture(_async_kafka)
+_async_kafka_anyio = pytest.fixture(name="_async_kafka_anyio")(_new_async_kafka())
 
 
-@pytest.hookimpl(wrapper=True, tryfirst=True)
-def pytest_fixture_setup(
-    fixturedef: Any, request: pytest.FixtureRequest
-) -> Generator[None, object, object]:
-    """Let the plugin that runs the test run `async_kafka`, too."""
-    if fixturedef.argname == "async_kafka" and fixturedef.func.__module__ == __name__:
-        # Both plugins look at this function: pytest-asyncio in strict mode runs only functions
-        # that its decorator has marked, and anyio must get one that is not marked.
-        fixturedef.func = _function_for(request)
-    return (yield)
+def _add_asyncio_fixtures(config: pytest.Config) -> None:
+    """Add a fixture of pytest-asyncio for each scope of event loops that its release has."""
+    fixture = getattr(sys.modules.get("pytest_asyncio"), "fixture", None)
+    if fixture is None or not config.pluginmanager.hasplugin("asyncio"):
+        return
+    has_scopes = "loop_scope" in inspect.signature(fixture).parameters
+    plugin = ModuleType("minikafka-asyncio")
+    for scope in _LOOP_SCOPES if has_scopes else _LOOP_SCOPES[:1]:
+        name, options = f"_async_kafka_{scope}", {"loop_scope": scope} if has_scopes else {}
+        setattr(plugin, name, fixture(name=name, **options)(_new_async_kafka()))
+    config.pluginmanager.register(plugin)
 
 
-def _function_for(request: pytest.FixtureRequest) -> Callable[..., Any]:
+@pytest.fixture
+def async_kafka(request: pytest.FixtureRequest) -> AsyncCluster:
+    """A new `minikafka.AsyncCluster` for each `async def` test, in the event loop of the test.
+
+    The marker `kafka` sets its options, as for the fixture `kafka`. The test runs with
+    pytest-asyncio or with the pytest plugin of anyio.
+    """
     test = getattr(request.node, "obj", None)
     if not (inspect.iscoroutinefunction(test) or hasattr(test, "hypothesis")):
         pytest.fail(
             "async_kafka is for `async def` tests: use the fixture kafka", pytrace=False
         )
-    if "anyio_backend" in request.fixturenames:
-        return _async_kafka
-    if not request.config.pluginmanager.hasplugin("asyncio"):
+    runner = "anyio" if "anyio_backend" in request.fixturenames else _loop_scope(request)
+    cluster: AsyncCluster = request.getfixturevalue(f"_async_kafka_{runner}")
+    return cluster
+
+
+def _loop_scope(request: pytest.FixtureRequest) -> str:
+    """Return the scope of the test's event loop, in which the cluster has to run."""
+    plugins = request.config.pluginmanager
+    if not plugins.hasplugin("asyncio"):
         message = "async_kafka needs pytest-asyncio, or the marker pytest.mark.anyio"
         pytest.fail(message, pytrace=False)
-    import pytest_asyncio
-
-    # The cluster has to run in the test's own loop, which may live longer than the test.
     marker = request.node.get_closest_marker("asyncio")
     given = {} if marker is None else marker.kwargs
-    scope = given.get("loop_scope", given.get("scope"))
-    function = _new_async_kafka()
-    pytest_asyncio.fixture(
-        function,
-        loop_scope=scope or request.config.getini("asyncio_default_test_loop_scope"),
-    )
-    return function
+    default = "function"
+    with suppress(ValueError):  # before pytest-asyncio 0.26
+        default = request.config.getini("asyncio_default_test_loop_scope")
+    scope = str(given.get("loop_scope") or given.get("scope") or default)
+    if not hasattr(plugins.get_plugin("minikafka-asyncio"), f"_async_kafka_{scope}"):
+        message = (
+            f"async_kafka in a loop of the scope {scope!r} needs pytest-asyncio 0.24 or later"
+        )
+        pytest.fail(message, pytrace=False)
+    return scope
 
 
 @pytest.fixture(scope="session")
@@ -454,38 +502,57 @@ def kafka_session(
     Fixtures of the session, a module or a class may use it, too. Their changes stay for all
     their tests. Of the marker `kafka`, only `topics` applies to tests with this cluster.
     """
-    options = dict(kafka_session_options)
+    if not _is_exporting(request.config):
+        with _session_cluster(request.config, kafka_session_options) as cluster:
+            yield cluster
+    elif kafka_session_options:
+        message = "with kafka_env, move kafka_session_options to the setting kafka_options"
+        pytest.fail(f"{message}: the cluster starts before any fixture", pytrace=False)
+    else:
+        yield _exported(request.config)
+
+
+@contextmanager
+def _session_cluster(config: pytest.Config, given: Mapping[str, Any]) -> Iterator[Cluster]:
+    options = {**_configured_options(config), **given}
     topics = _topics(options.pop("topics", None))
     _check_names(options)
-    with (
-        _existing(request.config, options) or _made(_cluster_class(), options) as cluster,
-        _cleaned(cluster),
-    ):
+    made = _existing(config, options) or _made(_cluster_class(), options)
+    with made as cluster, _cleaned(cluster):
         _create_topics(cluster, topics)
         yield cluster
 
 
 @pytest.fixture
-def _kafka_session_state(
-    request: pytest.FixtureRequest, kafka_session: Cluster
-) -> Iterator[None]:
+def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
     """Restore the cluster of the session after a test."""
+    names = request.fixturenames
+    if _is_exporting(request.config):
+        cluster = _exported(request.config)
+    else:
+        cluster = request.getfixturevalue("kafka_session")
+    if not any(each.__module__.startswith("minikafka.") for each in type(cluster).__mro__):
+        yield  # the project has a fixture of its own with this name
+        return
     options, topics = _marked(request.node)
-    if options and "kafka" not in request.fixturenames:
+    if "kafka_session" not in names and (options or "async_kafka" in names):
+        topics = {}  # the marker is for another cluster
+    elif options and "kafka" not in names:
         raise _invalid(
             f"{', '.join(options)} cannot be set for a test with kafka_session: override the "
-            "fixture kafka_session_options"
+            "fixture kafka_session_options, or use the setting kafka_options"
         )
-    with _cleaned(kafka_session, restored=True), _reported(request.node, kafka_session):
-        _create_topics(kafka_session, topics)
+    with _cleaned(cluster, restored=True), _reported(request.node, cluster):
+        _create_topics(cluster, topics)
         yield
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Restore the cluster of `kafka_session` after each test that uses it, even indirectly."""
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Restore the cluster of the session after each test that uses it, even indirectly."""
     for item in items:
         names: list[str] = getattr(item, "fixturenames", [])
-        if "kafka_session" in names:
+        is_user = "kafka_session" in names or _is_exporting(config)
+        if is_user and hasattr(item, "_fixtureinfo") and "_kafka_session_state" not in names:
             # After the fixtures of the session and the module, before those of the test.
             names.insert(_first_of_test(item), "_kafka_session_state")
 
@@ -498,15 +565,103 @@ def _first_of_test(item: Any) -> int:
     return len(item.fixturenames)
 
 
-# --- the report of a failure -----------------------------------------------------------------
+# --- the address in the environment ----------------------------------------------------------
 
-_CLUSTERS = pytest.StashKey[list[Any]]()
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """Export the address before pytest-django reads the settings, and before any conftest.py."""
+    if _is_exporting(early_config):
+        _exported(early_config)
+
+
+def _is_exporting(config: pytest.Config) -> bool:
+    return bool(config.getini("kafka_env"))
+
+
+def _exported(config: pytest.Config) -> Cluster:
+    """Return the cluster of the setting `kafka_env`; the first call starts it."""
+    cluster: Cluster | None = getattr(config, "_minikafka_cluster", None)
+    if cluster is not None:
+        return cluster
+    variables = _pairs(config, "kafka_env", "KAFKA_BOOTSTRAP_SERVERS={address}")
+    with ExitStack() as stack:
+        try:
+            cluster = stack.enter_context(_session_cluster(config, {}))
+        except (pytest.fail.Exception, pytest.skip.Exception, OSError, ValueError) as error:
+            problem = str(error).removeprefix(_INVALID)
+            raise pytest.UsageError(
+                f"no cluster for kafka_env and kafka_options: {problem}"
+            ) from None
+        patch = stack.enter_context(pytest.MonkeyPatch.context())
+        for name, text in variables.items():
+            patch.setenv(name, _filled(text, cluster))
+        config.add_cleanup(stack.pop_all().close)
+    vars(config)["_minikafka_cluster"] = cluster
+    return cluster
+
+
+def _pairs(config: pytest.Config, setting: str, example: str) -> dict[str, str]:
+    """Return the lines of a setting, each of the form NAME=VALUE."""
+    found = {}
+    for line in config.getini(setting):
+        name, sign, value = (part.strip() for part in str(line).partition("="))
+        if not (name and sign):
+            raise pytest.UsageError(
+                f"each line of {setting} must look like {example}, not {line!r}"
+            )
+        found[name] = value
+    return found
+
+
+def _configured_options(config: pytest.Config) -> dict[str, Any]:
+    """Return the setting `kafka_options`. A value is a literal of Python or JSON, or a word."""
+    import ast
+    import json
+
+    options: dict[str, Any] = {}
+    for name, text in _pairs(config, "kafka_options", "brokers=1").items():
+        options[name] = text
+        for parse in (ast.literal_eval, json.loads):
+            with suppress(SyntaxError, ValueError):
+                options[name] = parse(text)
+    return options
+
+
+def _filled(text: str, cluster: Cluster) -> str:
+    """Return the value of a variable with the addresses of a cluster for its placeholders."""
+    address = cluster.bootstrap_servers.partition(",")[0]
+    host, _, port = address.rpartition(":")
+    values: dict[str, Callable[[], str]] = {
+        "address": lambda: address,
+        "addresses": lambda: cluster.bootstrap_servers,
+        "host": lambda: host.strip("[]"),
+        "port": lambda: port,
+        "registry": lambda: cluster.schema_registry_url,
+        "ca_file": lambda: cluster.ca_file,
+    }
+
+    def value(found: re.Match[str]) -> str:
+        if found[1] not in values:
+            known = ", ".join(f"{{{name}}}" for name in values)
+            raise pytest.UsageError(
+                f"kafka_env has the unknown placeholder {found[0]}: use {known}"
+            )
+        try:
+            return values[found[1]]()
+        except (RuntimeError, ValueError, pytest.skip.Exception) as error:
+            raise pytest.UsageError(f"kafka_env cannot fill in {found[0]}: {error}") from None
+
+    return re.sub(r"(?<!\$)\{(\w+)\}", value, text)
+
+
+# --- the report of a failure -----------------------------------------------------------------
 
 
 @contextmanager
 def _reported(node: pytest.Item, cluster: Any) -> Iterator[None]:
     """Include the cluster in the report if the test fails meanwhile."""
-    clusters = node.stash.setdefault(_CLUSTERS, [])
+    clusters = vars(node).setdefault("_minikafka_clusters", [])
     clusters.append(cluster)
     try:
         yield
@@ -514,16 +669,13 @@ def _reported(node: pytest.Item, cluster: Any) -> Iterator[None]:
         clusters.remove(cluster)
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(
-    item: pytest.Item,
-) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     """Add the state of the test's cluster to the report of a failure."""
-    report = yield
-    if report.failed:
-        for cluster in item.stash.get(_CLUSTERS, ()):
-            report.sections.append(("Kafka cluster", _described(cluster)))
-    return report
+    outcome = yield
+    if outcome.excinfo is None and outcome.get_result().failed:
+        for cluster in getattr(item, "_minikafka_clusters", ()):
+            outcome.get_result().sections.append(("Kafka cluster", _described(cluster)))
 
 
 def _described(cluster: Any) -> str:

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import ast
 import inspect
+import os
 import re
 import subprocess
 import sys
+import threading
 from importlib import import_module
 
 import pytest
 
 import minikafka
+from minikafka import pytest_plugin
 from minikafka.sim.scenario import import_brokers
 
 # Where the package is installed its entry point has loaded the plugin; elsewhere this does.
@@ -384,3 +388,158 @@ def test_misspelt_option_names_the_nearest(project: pytest.Pytester) -> None:
         "topics=['a b']": "invalid pytest.mark.kafka: cannot create the topic 'a b': INVALID_T*",
     }
     check_markers(project, said)
+
+
+# --- topic configs, the exported address, and other projects' fixtures -------------------------
+
+
+def test_topics_of_the_marker_have_configs(project: pytest.Pytester) -> None:
+    """Configs stand beside the partitions, or under `config` as in `create_topic`."""
+    project.makepyfile(
+        """
+        import pytest
+
+        @pytest.mark.kafka(topics={
+            "prices": {"partitions": 2, "replication_factor": 1, "cleanup.policy": "compact"},
+            "logs": {"config": {"retention.ms": 5}},
+            "orders": 3,
+        })
+        def test_one(kafka):
+            topics = kafka.overview().topics
+            assert [len(topics[name].partitions) for name in ("prices", "logs", "orders")] == [2, 1, 3]
+            assert len(kafka.isr("prices", 1)) == 1
+            assert topics["prices"].config["cleanup.policy"] == "compact"
+            assert topics["logs"].config["retention.ms"] == "5"
+        """
+    )
+    project.runpytest_inprocess().assert_outcomes(passed=1)
+
+
+def test_wrong_topic_of_the_marker_is_named(project: pytest.Pytester) -> None:
+    """No key of a topic is ignored."""
+    said = {
+        "topics={'a': {'partition': 3}}": "*has no key 'partition': use partitions, *",
+        "topics={'a': {'config': 'compact'}}": "*must be {name: value}, not 'compact'",
+        "topics={'a': {'cleanup.polcy': 'compact'}}": "*topic 'a': INVALID_CONFIG*",
+        "topics={'a': {'replication_factor': '1'}}": "*topic 'a': *replication_factor*",
+    }
+    check_markers(project, said)
+
+
+def test_exported_cluster_is_there_at_import_and_new_for_each_test(
+    project: pytest.Pytester,
+) -> None:
+    """The variables end with the run. A test without a fixture leaves nothing behind either."""
+    project.makeini(
+        """
+        [pytest]
+        kafka_env =
+            SHOP_SERVERS = {addresses}
+            SHOP_URL=kafka://{host}:{port}
+        kafka_options =
+            brokers=2
+            version=3.9
+            topics=["orders"]
+            config={"auto.create.topics.enable": false}
+        """
+    )
+    project.makepyfile(
+        """
+        import os
+        import pytest
+        from confluent_kafka import Producer
+
+        SERVERS = os.environ["SHOP_SERVERS"]
+
+        def test_without_fixture():
+            assert os.environ["SHOP_URL"] == "kafka://" + SERVERS.split(",")[0]
+            producer = Producer({"bootstrap.servers": SERVERS})
+            producer.produce("orders", b"tea")
+            assert producer.flush(120) == 0
+
+        @pytest.mark.kafka(topics=["own"])
+        @pytest.mark.parametrize("turn", [1, 2])
+        def test_same_cluster(kafka, kafka_session, turn):
+            assert kafka is kafka_session
+            assert (kafka.bootstrap_servers, kafka.brokers) == (SERVERS, (1, 2))
+            assert kafka.records("orders") == kafka.records("own") == []
+            kafka.client().produce("own", 0, [b"tea"])
+            kafka.crash(1)
+
+        @pytest.mark.kafka(brokers=1, topics=["orders"])
+        def test_other_cluster(kafka):
+            assert kafka.bootstrap_servers not in SERVERS
+        """
+    )
+    project.runpytest_inprocess().assert_outcomes(passed=4)
+    assert "SHOP_SERVERS" not in os.environ
+
+
+@pytest.mark.parametrize(
+    ("settings", "message"),
+    [
+        (
+            ["kafka_env=SERVERS"],
+            "*must look like KAFKA_BOOTSTRAP_SERVERS={address}, not 'SERVERS'",
+        ),
+        (["kafka_env=A={adress}"], "*unknown placeholder {adress}: use {address}, *"),
+        (["kafka_env=A={registry}"], "*{registry}: *schema_registry=True"),
+        (["kafka_env=A={address}", "kafka_options=broker=1"], "*did you mean 'brokers'?"),
+    ],
+)
+def test_wrong_setting_is_one_line(
+    project: pytest.Pytester, settings: list[str], message: str
+) -> None:
+    """The run ends before any test, and leaves no cluster."""
+    result = project.runpytest_inprocess(*(f"-o{each}" for each in settings))
+    assert result.ret == pytest.ExitCode.USAGE_ERROR
+    result.stderr.fnmatch_lines([message])
+    assert "minikafka" not in [thread.name for thread in threading.enumerate()]
+
+
+def test_fixtures_of_a_project_may_have_our_names(project: pytest.Pytester) -> None:
+    """The plugin leaves them alone, and the marker that belongs to them."""
+    project.makepyfile(
+        """
+        import pytest
+
+        @pytest.fixture
+        def kafka_session():
+            return "theirs"
+
+        @pytest.fixture
+        def async_kafka():
+            return "theirs"
+
+        @pytest.mark.kafka("slow")
+        def test_one(kafka_session, async_kafka):
+            assert kafka_session == async_kafka == "theirs"
+        """
+    )
+    project.runpytest_inprocess().assert_outcomes(passed=1)
+
+
+def test_plugin_uses_only_what_old_releases_have() -> None:
+    """pluggy 1.0 has no `wrapper=True`, and pytest 6.2 has no stash: each run would end."""
+    tree = ast.parse(inspect.getsource(pytest_plugin))
+    nodes = list(ast.walk(tree))
+    assert "wrapper" not in {each.arg for each in nodes if isinstance(each, ast.keyword)}
+    used = {each.attr for each in nodes if isinstance(each, ast.Attribute)}
+    assert not used & {"StashKey", "stash"}
+
+
+def test_marker_asks_for_the_defaults_of_kafka(project: pytest.Pytester) -> None:
+    """`__consumer_offsets` then has 50 partitions."""
+    project.makepyfile(
+        """
+        import pytest
+        from confluent_kafka.admin import AdminClient, ConfigResource
+
+        @pytest.mark.kafka(brokers=1, defaults="kafka")
+        def test_one(kafka):
+            admin = AdminClient({"bootstrap.servers": kafka.bootstrap_servers})
+            (answer,) = admin.describe_configs([ConfigResource("broker", "1")]).values()
+            assert answer.result()["offsets.topic.num.partitions"].value == "50"
+        """
+    )
+    project.runpytest_inprocess().assert_outcomes(passed=1)
