@@ -1,0 +1,114 @@
+"""A failover with a real client works whatever the test does to its process.
+
+Each environment needs a process of its own. `tests/support/changed_process.py` has its tests.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+PROJECT = Path(__file__).parent.parent / "support" / "changed_process.py"
+UNIX = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no fork and no uvloop")
+
+pytestmark = [pytest.mark.client, pytest.mark.slow]
+
+SETTINGS = """
+import os
+
+DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}}
+KAFKA = {"bootstrap.servers": os.environ["KAFKA_SERVERS"], "enable.idempotence": True}
+if "KAFKA_CA" in os.environ:
+    KAFKA["security.protocol"], KAFKA["ssl.ca.location"] = "SASL_SSL", os.environ["KAFKA_CA"]
+    KAFKA |= {"sasl.mechanism": "PLAIN", "sasl.username": "shop", "sasl.password": "tea"}
+"""
+DJANGO_TESTS = """
+import pytest
+from confluent_kafka import Producer
+from django.conf import settings
+from django.test import TestCase
+
+producer = Producer({**settings.KAFKA, "topic.metadata.refresh.interval.ms": 100})
+
+def write(value):
+    errors = []
+    producer.produce("orders", value, on_delivery=lambda error, _: errors.append(error))
+    producer.flush(120)
+    assert errors == [None]
+
+class Earlier(TestCase):
+    def test_write(self):
+        write(b"earlier")
+
+@pytest.mark.django_db
+def test_failover(kafka):
+    write(b"before")
+    kafka.crash(kafka.leader("orders", 0))
+    write(b"after")
+    assert [record.value for record in kafka.records("orders")] == [b"before", b"after"]
+"""
+
+
+def passes(folder: Path, *arguments: str, **variables: str) -> str:
+    """Run pytest with only the plugins in `arguments` and ours; return its last line."""
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", "-q", "--tb=short", *arguments, "-pminikafka"],
+        cwd=folder,
+        env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", **variables},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout.splitlines()[-1]
+
+
+@pytest.mark.parametrize(
+    ("environment", "tests"),
+    [
+        pytest.param("uvloop", 4, marks=UNIX),
+        ("freezegun", 4),
+        ("time-machine", 4),
+        ("mock", 4),
+        ("gevent", 3),
+        ("eventlet", 3),
+        pytest.param("fork", 4, marks=UNIX),
+    ],
+)
+def test_brokers_do_not_depend_on_the_process(
+    environment: str, tests: int, tmp_path: Path
+) -> None:
+    """Each has a failover over plaintext and one over SASL_SSL, and tests of its own."""
+    (tmp_path / "test_shop.py").write_bytes(PROJECT.read_bytes())
+    assert passes(tmp_path, ENVIRONMENT=environment).startswith(f"{tests} passed")
+
+
+@pytest.mark.parametrize("security", ["plaintext", "sasl_ssl"])
+def test_django_reads_the_address_in_its_settings(security: str, tmp_path: Path) -> None:
+    """pytest-django imports the settings first, and one producer serves all tests."""
+    variables, options = ["KAFKA_SERVERS={addresses}"], ['topics=["orders"]']
+    if security == "sasl_ssl":
+        variables += ["KAFKA_CA={ca_file}"]
+        options += ["security=sasl_ssl", 'users={"shop": "tea"}']
+    lines = ["[pytest]", "DJANGO_SETTINGS_MODULE = settings"]
+    lines += [
+        "\n  ".join(["kafka_env =", *variables]),
+        "\n  ".join(["kafka_options =", *options]),
+    ]
+    (tmp_path / "pytest.ini").write_text("\n".join(lines))
+    (tmp_path / "settings.py").write_text(SETTINGS)
+    (tmp_path / "test_shop.py").write_text(DJANGO_TESTS)
+    assert passes(tmp_path, "-pdjango").startswith("2 passed")
+
+
+def test_freezegun_imports_no_broker() -> None:
+    """freezegun reads the names of all modules, also in a run that needs no cluster."""
+    code = (
+        "import sys, freezegun, minikafka; freezegun.freeze_time('2020-01-01').start(); "
+        "print(*(name for name in sys.modules if name.startswith('minikafka.cluster')))"
+    )
+    assert subprocess.check_output([sys.executable, "-c", code], text=True).split() == []
