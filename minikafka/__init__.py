@@ -80,4 +80,6 @@ def __getattr__(name: str) -> object:
 
 
 def __dir__() -> list[str]:
-    return sorted(__all__)
+    # freezegun reads each listed name of each module, which would import the whole package.
+    is_scanned = "freezegun" in sys.modules
+    return sorted(name for name in __all__ if not is_scanned or name in globals())

@@ -42,6 +42,8 @@ __all__ = [
     "LOOK_S",
     "RESET_ON_CLOSE",
     "ProcessFamily",
+    "SystemLoop",
+    "after_fork",
     "apart",
     "can_fork",
     "close_locked",
@@ -62,6 +64,7 @@ __all__ = [
     "on_signals",
     "open_file",
     "open_locked",
+    "raise_descriptor_limit",
     "read_at",
     "reap_children",
     "receive_descriptors",
@@ -78,6 +81,11 @@ __all__ = [
 
 IS_WINDOWS = os.name == "nt"
 IS_LINUX = sys.platform == "linux"
+
+if sys.platform == "win32":
+    SystemLoop = asyncio.ProactorEventLoop  # `select` takes only 512 sockets there
+else:
+    SystemLoop = asyncio.SelectorEventLoop
 
 # --- signals -----------------------------------------------------------------------------------
 
@@ -370,6 +378,12 @@ _ADDR_NO_RANDOMIZE = 0x0040000
 _ASK_ONLY = 0xFFFFFFFF
 
 
+def after_fork(work: Callable[[], object]) -> None:
+    """Call a function in each process that is forked from now on."""
+    if sys.platform != "win32":
+        os.register_at_fork(after_in_child=work)
+
+
 def can_fork() -> bool:
     """Return True if the system has `fork`, and the user has not set MINIKAFKA_NO_FORK.
 
@@ -450,6 +464,17 @@ def descriptor_limit() -> int | None:
         if limit != resource.RLIM_INFINITY:
             return limit
     return None
+
+
+def raise_descriptor_limit(wanted: int) -> None:
+    """Raise the soft limit of open files and sockets, as far as the hard limit allows."""
+    if sys.platform != "win32":
+        import resource
+
+        hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        soft = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
+        with suppress(OSError, ValueError):  # macOS has a further limit
+            resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
 
 
 def open_file(path: Path, flags: int = 0) -> int:

@@ -14,7 +14,7 @@ import sys
 from collections.abc import Coroutine
 from typing import Any
 
-from minikafka.broker.net.socket_server import report_lack_of_descriptors
+from minikafka.broker.net.descriptors import report_lack_of_descriptors
 
 # Imported now, because the first message may report that no more files can be opened.
 from minikafka.cli.output import printable_lines

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import asyncio
 from typing import Any
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.broker.apis.registry import CloseConnection
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.timing.pauses import pause
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.versions import ApiKey
 
@@ -65,7 +65,7 @@ async def call_controller(view: ClusterView, key: ApiKey, version: int, request:
         broker = _forwarding_broker(view)
         if broker is not None:
             return await call(view, broker, key, version, request)
-        await asyncio.sleep(_ELECTION_POLL_S)
+        await pause(next(iter(view.nodes.values())).time, _ELECTION_POLL_S)
     raise KafkaError(
         ErrorCode.NOT_CONTROLLER,
         "the voters have elected no controller: heal the network and resume paused brokers",

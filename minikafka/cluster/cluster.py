@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING, Self
 from msgspec.structs import replace
 
 from minikafka.broker.net.network import Network, Transport
-from minikafka.broker.net.steady_time import SteadyTime
 from minikafka.broker.requests.client_traffic import ClientTraffic
 from minikafka.cluster import cluster_topics, moving
 from minikafka.cluster.calls import CLIENT_ID
@@ -36,6 +35,7 @@ from minikafka.cluster.request_faults import InterceptedRequests, RequestFaults
 from minikafka.cluster.restoring import RestorableCluster
 from minikafka.cluster.security.secured_cluster import SecuredCluster
 from minikafka.cluster.timing.cluster_clock import ClusterClock
+from minikafka.cluster.timing.loop_watch import LoopWatch
 from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
 from minikafka.cluster.timing.sooner import sooner
 from minikafka.cluster.visible import VisibleCluster
@@ -200,7 +200,8 @@ class AsyncCluster(
             raise RuntimeError("a cluster can be started only once: create a new one")
         if self._hosting is None:
             loop = asyncio.get_running_loop()
-            time = SteadyTime(loop)
+            self._watch = LoopWatch(loop)
+            time = self._watch.time
             self._hosting = LocalHosting(
                 Network(loop, self._transport, time=time, opener=self._link_opener()),
                 LoopClock(time.time, wall_ms),
@@ -309,6 +310,8 @@ class AsyncCluster(
         # Every node is stopped even if another one raises. The nodes skip the controlled
         # shutdown, because the last broker could not hand over its leaderships.
         async with AsyncExitStack() as stack:
+            if self._watch is not None:
+                stack.callback(self._watch.close)
             stack.callback(self._reserved_ports.release)
             for broker in sorted(self._nodes):
                 node = self._nodes.pop(broker)

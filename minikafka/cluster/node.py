@@ -90,6 +90,7 @@ class Node:
 
     Attributes:
         listeners: for clients; with the real ports after `start`.
+        time: the clock and the timers of its network.
     """
 
     def __init__(
@@ -107,6 +108,7 @@ class Node:
         self.node_id = node_id
         self.config = config
         self.listeners = place.listeners
+        self.time = place.network.time
         self._place = place
         self._taken_over = sockets or [None] * len(place.listeners)
         self._cluster_id = cluster_id
@@ -144,7 +146,7 @@ class Node:
             protection = SecureListener(listener, lambda: self.broker, handler, chance)
             handler = protection.handler
             self._secure_listeners.append(protection)
-        return Server(
+        server = Server(
             handler,
             self.config.socket_request_max_bytes,
             self._place.network.turns,
@@ -153,6 +155,9 @@ class Node:
             protection,
             None if listener is None else partial(self._made, listener.name),
         )
+        if listener is not None and self._traffic is not None:
+            server.on_refused = partial(self._traffic.refused, self.node_id)
+        return server
 
     def _made(self, listener: str, connection: Connection) -> None:
         """Apply the limits for connections, if there are any."""

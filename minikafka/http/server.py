@@ -12,6 +12,7 @@ from importlib import import_module
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
+from minikafka.broker.net.forks import keep_from_forks
 from minikafka.broker.net.http.guard import Admission, Limits, is_loopback
 from minikafka.broker.net.socket_server import accept_no_more, all_interfaces
 from minikafka.cluster.cluster import AsyncCluster
@@ -114,6 +115,7 @@ class HttpServer:
             self._listener = await loop.create_server(self._protocol, sock=listening)
         else:
             self._listener = await loop.create_server(self._protocol, self._host, self._port)
+        keep_from_forks(self._listener)
         self._port = self._listener.sockets[0].getsockname()[1]
         if self._thread is not None:
             self._thread.before_close(self._close)

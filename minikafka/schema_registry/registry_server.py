@@ -21,6 +21,7 @@ from typing import Self, TypeVar
 import msgspec
 from aiohttp import web
 
+from minikafka.broker.net.forks import keep_from_forks
 from minikafka.broker.net.http.connections import ConnectionFactory, read_body, reported
 from minikafka.broker.net.http.errors import REQUEST_TIMEOUT, TOO_LARGE, HttpError
 from minikafka.broker.net.http.guard import Admission, Limits, negotiated
@@ -139,6 +140,7 @@ class SchemaRegistryServer:
         connections = ConnectionFactory(api.handle, _refusal, _LIMITS)
         loop = asyncio.get_running_loop()
         listener = await loop.create_server(connections.protocol, self._host, self._port)
+        keep_from_forks(listener)
         self._running = listener, connections, api
         self._port = listener.sockets[0].getsockname()[1]
 

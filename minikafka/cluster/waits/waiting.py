@@ -49,7 +49,7 @@ class Changes:
                 if not waiter.done():
                     waiter.set_result(None)
 
-    async def wait(self, timeout_s: float) -> None:
+    async def wait(self, timeout_s: float, time: TimeSource | None = None) -> None:
         """Sleep until the next change, for `timeout_s` or some milliseconds at most.
 
         Cancellation: safe at any point.
@@ -57,7 +57,7 @@ class Changes:
         loop = asyncio.get_running_loop()
         waiter: asyncio.Future[None] = loop.create_future()
         self._waiters.append(waiter)
-        timer = loop.call_later(min(timeout_s, _RECHECK_S), _settle, waiter)
+        timer = (time or loop).call_later(min(timeout_s, _RECHECK_S), _settle, waiter)
         try:
             await waiter
         finally:
@@ -70,21 +70,21 @@ class Changes:
         look: Look,
         timeout_s: float,
         status: Callable[[], str],
-        now: Callable[[], float] | None = None,
+        time: TimeSource | None = None,
     ) -> None:
         """Return when `look` reports that the condition holds.
 
         Args:
             look: called often in the loop's thread; must not block.
-            now: the time in seconds; the default is the loop's.
+            time: the default is the loop.
 
         Raises:
             TimeoutError: see `Attempts`.
         """
-        now = now or asyncio.get_running_loop().time
-        attempts = Attempts(look, timeout_s, now, status)
+        time = time or asyncio.get_running_loop()
+        attempts = Attempts(look, timeout_s, time.time, status)
         while not attempts.succeeded():
-            await self.wait(attempts.left_s)
+            await self.wait(attempts.left_s, time)
 
 
 class Attempts:

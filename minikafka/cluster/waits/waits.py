@@ -20,6 +20,7 @@ from minikafka.core.base.clock import TimeSource
 if TYPE_CHECKING:
     from minikafka.cluster.overview import Overview
     from minikafka.cluster.partition_state import Record
+    from minikafka.cluster.timing.loop_watch import LoopWatch
     from minikafka.cluster.waits.group_view import Group
     from minikafka.cluster.waits.observed_cluster import ObservedCluster
 
@@ -36,6 +37,7 @@ class WaitingCluster:
     # Set by AsyncCluster.
     _view: ClusterView
     _changes: Changes
+    _watch: LoopWatch | None = None
 
     @property
     def _time(self) -> TimeSource:
@@ -78,9 +80,12 @@ class WaitingCluster:
     def summary(self) -> str:
         """Return the topics and groups as text, in a few lines.
 
-        Internal topics are included if they have a problem. Failed waits show this text.
+        Internal topics are included if they have a problem, and so is a call that has blocked
+        the brokers' event loop. Failed waits show this text.
         """
-        return self._observed.summary(self.overview())
+        state = self._observed.summary(self.overview())
+        blocked = None if self._watch is None else self._watch.blocked()
+        return state if blocked is None else f"{blocked}\n{state}"
 
     async def wait_until(self, predicate: Callable[[], object], timeout: float = 10.0) -> None:
         """Wait until `predicate()` returns true. It is called after every change of the cluster.
@@ -155,11 +160,11 @@ class WaitingCluster:
 
     async def next_change(self, timeout: float) -> None:
         """Wait for the next change of the cluster, for some milliseconds at most."""
-        await self._changes.wait(timeout)
+        await self._changes.wait(timeout, self._time)
 
     def _countdown(self, seconds: float) -> Countdown:
         """Start the countdown of a wait in another thread."""
         return Countdown(self._time, seconds)
 
     async def _wait_for(self, look: Look, timeout_s: float) -> None:
-        await self._changes.wait_until(look, timeout_s, self.summary, self._time.time)
+        await self._changes.wait_until(look, timeout_s, self.summary, self._time)

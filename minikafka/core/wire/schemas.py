@@ -8,6 +8,7 @@ clients/src/main/resources/common/message.
 
 from __future__ import annotations
 
+import datetime
 import sys
 from datetime import timedelta
 from functools import lru_cache
@@ -55,17 +56,21 @@ class SchemaField(Struct, frozen=True):
 
 @lru_cache(maxsize=1)
 def _load_kio() -> None:
-    """Import kio without Hypothesis.
+    """Import kio without Hypothesis, and with the real class `datetime`.
 
     If Hypothesis is installed, kio registers strategies with it, which takes longer than the
-    rest of a broker's start.
+    rest of a broker's start. kio cannot derive its types from the class that freezegun provides.
     """
     unimported = "hypothesis" not in sys.modules
     if unimported:
         sys.modules["hypothesis"] = None  # type: ignore[assignment]  # "import" raises then
+    present = datetime.datetime
+    real = [each for each in getattr(present, "__mro__", ()) if each.__name__ == "datetime"]
+    datetime.datetime = real[-1] if real else present  # type: ignore[misc]
     try:
         import kio.index  # noqa: F401 - for its effect
     finally:
+        datetime.datetime = present  # type: ignore[misc]
         if unimported:
             del sys.modules["hypothesis"]
 
