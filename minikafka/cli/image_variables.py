@@ -13,7 +13,7 @@ from pathlib import Path
 from msgspec import Struct
 
 from minikafka.core.base.config_listeners import listener_protocols
-from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.base.config_own import JAAS_FILE, LIKE_ZOOKEEPER
 from minikafka.core.base.properties import decoded_text, parse_properties
 from minikafka.core.security.sasl.login_modules import (
     PLAIN_MODULE,
@@ -112,6 +112,8 @@ def image_settings(environment: Mapping[str, str], root: Path = Path("/")) -> Im
         config = config | variables.configs()
     else:
         config = bitnami.config()
+    if "zookeeper.connect" in config:
+        config.setdefault(LIKE_ZOOKEEPER, "true")
     users = {} if bitnami is None else bitnami.scram_users
     return ImageSettings(config, cluster_id or None, users, tuple(variables.without_effect))
 

@@ -12,8 +12,13 @@ from pathlib import Path
 
 import pytest
 
+from minikafka import Cluster
 from minikafka.cli import container, main
+from minikafka.cli.image_variables import image_settings
 from minikafka.cli.up_options import UpOptions
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 from tests.support.processes import free_ports
 
 MINIKAFKA = [sys.executable, "-m", "minikafka"]
@@ -98,3 +103,22 @@ def test_volume_keeps_the_logs(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("minikafka.cli.broker_command.broker", lambda typed: typed.data)
     assert str(container.container_up(UpOptions(), lambda _: 1)) == "/bitnami/kafka/data"
     assert main(["up", "--in-container", "--topic", "orders"]) == 2
+
+
+@pytest.mark.filterwarnings("ignore::minikafka.ConfigWarning")
+@pytest.mark.parametrize(
+    ("variables", "version", "error"),
+    [
+        ({"KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181"}, None, "LEADER_NOT_AVAILABLE"),
+        ({}, "3.2", "LEADER_NOT_AVAILABLE"),
+        ({}, "3.3", "UNKNOWN_TOPIC_OR_PARTITION"),
+    ],
+)
+def test_new_topic_has_the_error_of_its_kind_of_broker(
+    variables: dict[str, str], version: str | None, error: str
+) -> None:
+    """Programs that were written for a broker with ZooKeeper retry only after its error."""
+    request = build_request(ApiKey.METADATA, 1, {"topics": [{"name": "new"}]})
+    with Cluster(1, image_settings(variables).config, version=version) as kafka:
+        (topic,) = kafka.client().call(1, "Metadata", 1, request).topics
+    assert ErrorCode(int(topic.error_code)).name == error

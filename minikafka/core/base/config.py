@@ -90,6 +90,7 @@ class BrokerConfig(Struct, frozen=True):
     default_replication_factor: int
     min_insync_replicas: int
     auto_create_topics_enable: bool
+    zookeeper_errors_enable: bool
     delete_topic_enable: bool
     unclean_leader_election_enable: bool
     auto_leader_rebalance_enable: bool
@@ -250,6 +251,11 @@ class BrokerConfig(Struct, frozen=True):
     def log_directory(self) -> str:
         """The first of log.dirs, or else log.dir; only a name, because logs are in memory."""
         return (self.text("log.dirs") or self.text("log.dir") or "").split(",")[0].strip()
+
+    @property
+    def is_like_zookeeper(self) -> bool:
+        """True if clients get the errors of a broker with ZooKeeper, as in the releases up to 3.2."""
+        return self.zookeeper_errors_enable or self.release < "3.3"
 
     def topic_default(self, name: str) -> str | None:
         """Return the text of topic config `name` for topics that do not set it.

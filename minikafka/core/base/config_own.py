@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from minikafka.core.base.config_keys import read_table
 
-__all__ = ["ALLOWED_URLS", "JAAS_FILE", "OWN_KEYS", "REGISTERS"]
+__all__ = ["ALLOWED_URLS", "JAAS_FILE", "LIKE_ZOOKEEPER", "OWN_KEYS", "REGISTERS"]
 
 # System properties of Java. The command line takes them from KAFKA_OPTS.
 JAAS_FILE = "java.security.auth.login.config"
@@ -13,9 +13,13 @@ ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls"
 REGISTERS = "broker.registration.enable"
 """False for a node that is only a controller: it gets no partitions, and clients do not see it."""
 
+LIKE_ZOOKEEPER = "zookeeper.errors.enable"
+"""True to report a topic that is being created as a broker with ZooKeeper does."""
+
 OWN_KEYS = read_table(f"""
 log.memory.max.bytes LONG ~ R 0..
 {REGISTERS} BOOLEAN true R
+{LIKE_ZOOKEEPER} BOOLEAN false R
 {JAAS_FILE} STRING ~ R
 {ALLOWED_URLS} STRING ~ R
 """)
