@@ -8,7 +8,7 @@ Behaviour
     listener are left out. If such a broker leads a partition, its error is LISTENER_NOT_FOUND.
     A missing topic is UNKNOWN_TOPIC_OR_PARTITION even if this request creates it
     (auto.create.topics.enable and the flag in the request): clients retry. An invalid name is
-    INVALID_TOPIC_EXCEPTION.
+    INVALID_TOPIC_EXCEPTION. With ZooKeeper, a topic that it creates is LEADER_NOT_AVAILABLE.
     If the request has a topic id, names are ignored (version 12 on).
 
 Versions
@@ -240,6 +240,9 @@ def _missing(names: list[str], request: Any, context: RequestContext) -> list[Sh
     ]
     if creatable and creates:
         context.broker.work.spawn(create_missing(creatable, context))
+        if context.broker.config.is_like_zookeeper:
+            # kafkajs retries only after this error.
+            codes |= dict.fromkeys(creatable, ErrorCode.LEADER_NOT_AVAILABLE)
     return [
         *(
             topic_shape(name, None, code, (), _operations(request, name, context))
