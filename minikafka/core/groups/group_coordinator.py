@@ -37,7 +37,7 @@ from minikafka.core.groups.classic.rebalance import expect_heartbeat, prepare_re
 from minikafka.core.groups.committed_offsets import OffsetTable, committed_at_ms
 from minikafka.core.groups.consumer import classic_members
 from minikafka.core.groups.consumer.consumer_heartbeat import consumer_heartbeat
-from minikafka.core.groups.consumer.consumer_leaving import resume
+from minikafka.core.groups.fencing import resume
 from minikafka.core.groups.group_commands import (
     UNKNOWN_MEMBER,
     CommitOffsets,
@@ -67,7 +67,7 @@ from minikafka.core.groups.records.group_records import (
 )
 from minikafka.core.groups.records.share_group_records import SHARE_RECORDS
 from minikafka.core.groups.records.streams_group_records import STREAMS_RECORDS, StreamsRecord
-from minikafka.core.groups.share.share_heartbeat import expect_share_member, share_heartbeat
+from minikafka.core.groups.share.share_heartbeat import share_heartbeat
 from minikafka.core.groups.share.share_state import (
     share_topics_removed,
 )
@@ -76,12 +76,13 @@ from minikafka.core.groups.state.classic_group import (
     ClassicGroup,
     GroupState,
 )
-from minikafka.core.groups.state.consumer_group import ConsumerGroup, replay_consumer_record
+from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimes
 from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.groups.state.group_timers import TimerKey
-from minikafka.core.groups.state.share_group import ShareGroup, replay_share_record
-from minikafka.core.groups.state.streams_group import StreamsGroup, replay_streams_record
+from minikafka.core.groups.state.modern_group import replay_record
+from minikafka.core.groups.state.share_group import ShareGroup
+from minikafka.core.groups.state.streams_group import StreamsGroup
 
 if TYPE_CHECKING:
     from minikafka.core.groups.streams.streams_commands import (
@@ -136,7 +137,7 @@ class GroupCoordinator:
             elif isinstance(record, CONSUMER_RECORDS):
                 self._replay_consumer(record)
             elif isinstance(record, SHARE_RECORDS):
-                replay_share_record(self._table.shares, record)
+                replay_record(ShareGroup, self._table.shares, record)
             elif isinstance(record, STREAMS_RECORDS):
                 self._replay_streams(record)
             else:
@@ -160,13 +161,13 @@ class GroupCoordinator:
             if classic.members or classic.protocol_type is not None:
                 raise BrokerBug(f"{record.group_id} is a group of both protocols")
             self._table.drop(record.group_id)
-        replay_consumer_record(self._table.consumers, record)
+        replay_record(ConsumerGroup, self._table.consumers, record)
 
     def _replay_streams(self, record: StreamsRecord) -> None:
         if record.value is not None:
             # No record deletes a group that only has offsets, so the new type replaces it.
             self._table.drop(record.group_id)
-        replay_streams_record(self._table.streams, record)
+        replay_record(StreamsGroup, self._table.streams, record)
 
     def commit(self, records: Iterable[GroupRecord]) -> None:
         """Apply committed records, in the order of the log, to the state that clients can read."""
@@ -174,11 +175,11 @@ class GroupCoordinator:
             if isinstance(record, OFFSET_RECORDS):
                 self._committed.replay(record)
             elif isinstance(record, CONSUMER_RECORDS):
-                replay_consumer_record(self._committed_consumers, record)
+                replay_record(ConsumerGroup, self._committed_consumers, record)
             elif isinstance(record, SHARE_RECORDS):
-                replay_share_record(self._committed_shares, record)
+                replay_record(ShareGroup, self._committed_shares, record)
             elif isinstance(record, STREAMS_RECORDS):
-                replay_streams_record(self._committed_streams, record)
+                replay_record(StreamsGroup, self._committed_streams, record)
 
     def loaded(self, now: Moment) -> None:
         """Start after the replay of the log. Each member gets a new session.
@@ -193,16 +194,8 @@ class GroupCoordinator:
             if len(group.members) > self._table.limits.group_max_size:
                 waiting = prepare_rebalance(self._table, group, now)
                 assert not waiting.records, "members have to join first"
-        for consumers in self._table.consumers.values():
-            resume(self._table, consumers, now)
-        for shares in self._table.shares.values():
-            for member_id in shares.members:
-                expect_share_member(self._table, shares.group_id, member_id, now)
-        if self._table.streams:
-            from minikafka.core.groups.streams.streams_leaving import resume_streams_group
-
-            for streams in self._table.streams.values():
-                resume_streams_group(self._table, streams, now)
+        for modern in self._table.modern_groups():
+            resume(self._table, modern, now)
 
     def on_times(
         self, times: Mapping[str, GroupTimes], default: GroupTimes | None = None
@@ -391,7 +384,7 @@ class GroupCoordinator:
         return self._written.unstable(group_id)
 
     def check_fetch(self, group_id: str, member_id: str | None, member_epoch: int) -> None:
-        """Check the epoch of a member that fetches offsets; see `ConsumerGroup.check_fetch`."""
+        """Check the epoch of a member that fetches offsets; see `ModernGroup.check_fetch`."""
         consumers = self._committed_consumers.get(group_id)
         group = consumers or self._committed_streams.get(group_id)
         if group is not None:
@@ -515,11 +508,7 @@ class GroupCoordinator:
             if group.group_id != group_id:
                 raise BrokerBug(f"group {group.group_id} stands under {group_id}")
             group.check_invariants()
-        for group_id, consumers in self._table.consumers.items():
-            if group_id in self._table.groups:
-                raise BrokerBug(f"group {group_id} is there twice")
-            consumers.check_invariants()
-        for shares in self._table.shares.values():
-            shares.check_invariants()
-        for streams in self._table.streams.values():
-            streams.check_invariants()
+        for modern in self._table.modern_groups():
+            if isinstance(modern, ConsumerGroup) and modern.group_id in self._table.groups:
+                raise BrokerBug(f"group {modern.group_id} is there twice")
+            modern.check_invariants()

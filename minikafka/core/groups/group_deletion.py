@@ -15,7 +15,6 @@ from minikafka.core.groups.records.group_records import GroupMetadata, GroupReco
 from minikafka.core.groups.state.classic_group import ClassicGroup, GroupState
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_table import GroupTable
-from minikafka.core.groups.state.share_group import ShareGroup
 from minikafka.core.groups.state.streams_group import StreamsGroup
 
 __all__ = ["delete_expired", "delete_groups"]
@@ -56,22 +55,15 @@ def delete_expired(table: GroupTable, written: OffsetTable, now: Moment) -> Deci
     return Decision(tuple(records), None)
 
 
-def _modern(
-    table: GroupTable, group_id: str
-) -> ConsumerGroup | ShareGroup | StreamsGroup | None:
-    found = table.consumers.get(group_id) or table.shares.get(group_id)
-    return found or table.streams.get(group_id)
-
-
 def _is_empty(table: GroupTable, group_id: str) -> bool:
-    modern = _modern(table, group_id)
+    modern = table.modern(group_id)
     if modern is not None:
         return not modern.members
     return table.groups[group_id].state is GroupState.EMPTY
 
 
 def _tombstones(table: GroupTable, group_id: str) -> tuple[GroupRecord, ...]:
-    modern = _modern(table, group_id)
+    modern = table.modern(group_id)
     if modern is not None:
         return modern.tombstones()
     return (GroupMetadata(group_id, None),)

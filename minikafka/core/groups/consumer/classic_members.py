@@ -14,16 +14,6 @@ from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.consumer.consumer_change import Change, static_member
-from minikafka.core.groups.consumer.consumer_checks import (
-    check_not_fenced,
-    check_room,
-    known_static,
-)
-from minikafka.core.groups.consumer.consumer_leaving import (
-    expect_consumer,
-    fence_members,
-    schedule_fencing,
-)
 from minikafka.core.groups.consumer.group_migration import (
     classic_records,
     classic_resumes,
@@ -36,6 +26,7 @@ from minikafka.core.groups.embedded_protocol import (
     assignment_bytes,
     read_subscription,
 )
+from minikafka.core.groups.fencing import expect_session, fence_members, schedule_fencing
 from minikafka.core.groups.group_commands import (
     UNKNOWN_MEMBER,
     Heartbeat,
@@ -120,7 +111,7 @@ def _join(
         if downgrades:
             classic_resumes(table, group.group_id, then, rebalances=rebalances)
         else:
-            _expect(table, group.group_id, updated, then)
+            expect_session(table, group, updated, then)
             deadline_ms = then.ms + updated.rebalance_timeout_ms
             schedule_fencing(table, _SYNC, group.group_id, updated.member_id, deadline_ms)
         answer.set(
@@ -145,9 +136,7 @@ def _member(
         return group.members.get(member_id) or ConsumerMember(member_id)
     if command.member_id == UNKNOWN_MEMBER:
         return static_member(group, member_id, instance_id, records, speaks_classic=True)
-    member = known_static(group, instance_id)
-    check_not_fenced(member, member_id, instance_id)
-    return member
+    return group.member(member_id, instance_id)
 
 
 def _updated(
@@ -179,7 +168,7 @@ def _check_joining(
     limits = table.limits.consumer
     if not (limits.upgrades or limits.downgrades):
         raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
-    check_room(group, member_id, command.group_instance_id, limits.max_size)
+    group.check_room(member_id, command.group_instance_id, limits.max_size)
     _check_protocols(group, command)
 
 
@@ -200,22 +189,13 @@ def _check_protocols(group: ConsumerGroup, command: JoinGroup) -> None:
     raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
 
 
-def _expect(table: GroupTable, group_id: str, member: ConsumerMember, now: Moment) -> None:
-    assert member.classic is not None
-    expect_consumer(table, group_id, member.member_id, now, member.classic.session_timeout_ms)
-
-
 def _classic(group: ConsumerGroup, member_id: str, instance_id: str | None) -> ConsumerMember:
     """Return a classic member by its ids.
 
     Raises:
         KafkaError: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID.
     """
-    if instance_id is None:
-        member = group.member(member_id)
-    else:
-        member = known_static(group, instance_id)
-        check_not_fenced(member, member_id, instance_id)
+    member = group.member(member_id, instance_id)
     if member.classic is None:
         raise KafkaError(
             ErrorCode.UNKNOWN_MEMBER_ID,
@@ -243,7 +223,7 @@ def sync_mixed(
             answer.set(SyncAnswer(error))
             return
         table.timers.cancel((_SYNC, group.group_id, member.member_id))
-        _expect(table, group.group_id, member, then)
+        expect_session(table, group, member, then)
         assert member.classic is not None
         subscription = read_subscription(member.classic.protocols[0][1])
         version = 0 if subscription is None else subscription.version
@@ -299,7 +279,7 @@ def heartbeat_mixed(
     member = _classic(group, command.member_id, command.group_instance_id)
     if command.generation_id != member.epoch:
         raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
-    _expect(table, group.group_id, member, now)
+    expect_session(table, group, member, now)
     if (
         member.epoch < group.assignment_epoch
         or member.state is MemberState.UNREVOKED_PARTITIONS
@@ -315,7 +295,7 @@ def leave_mixed(
 ) -> Decision[tuple[ErrorCode, ...]]:
     """Remove members of either protocol, and return the error of each."""
     errors: list[ErrorCode] = []
-    gone: dict[str, ConsumerMember] = {}
+    gone: dict[str, None] = {}
     for leaving in command.members:
         try:
             member = _leaving(group, leaving)
@@ -323,18 +303,14 @@ def leave_mixed(
             errors.append(refusal.code)
         else:
             errors.append(ErrorCode.NONE)
-            gone[member.member_id] = member
+            gone[member.member_id] = None
     if not gone:
         return Decision((), tuple(errors))
-    decision = fence_members(table, group, tuple(gone.values()), now)
-    return Decision(decision.records, tuple(errors), decision.settled, decision.replays)
+    return fence_members(table, group, tuple(gone), now, tuple(errors))
 
 
 def _leaving(group: ConsumerGroup, leaving: LeavingMember) -> ConsumerMember:
-    if leaving.group_instance_id is None:
-        return group.member(leaving.member_id)
-    member = known_static(group, leaving.group_instance_id)
-    if leaving.member_id != UNKNOWN_MEMBER:
+    if leaving.group_instance_id is not None and leaving.member_id == UNKNOWN_MEMBER:
         # An administrator removes a static member by its instance id alone.
-        check_not_fenced(member, leaving.member_id, leaving.group_instance_id)
-    return member
+        return group.holder(leaving.group_instance_id)
+    return group.member(leaving.member_id, leaving.group_instance_id)

@@ -36,12 +36,11 @@ from minikafka.core.groups.assignors import (
     assign_ranges,
     assign_uniformly,
 )
-from minikafka.core.groups.consumer.consumer_checks import check_released
-from minikafka.core.groups.consumer.consumer_leaving import expect_revocation, removal
 from minikafka.core.groups.consumer.regex_subscriptions import (
     ExpressionChange,
     update_expressions,
 )
+from minikafka.core.groups.fencing import expect_revocation
 from minikafka.core.groups.records.consumer_group_records import (
     ConsumerRecord,
     GroupEpoch,
@@ -298,10 +297,10 @@ def static_member(
     if holder is None:
         return group.members.get(member_id, ConsumerMember(member_id))
     if not speaks_classic and holder.classic is None:
-        check_released(holder, member_id, instance_id)
+        holder.check_released(member_id)
     group_id = group.group_id
     member = replace(holder, member_id=member_id, epoch=0, previous_epoch=0)
-    records += removal(group_id, holder.member_id)
+    records += group.removal(holder.member_id)
     records.append(member.metadata_record(group_id))
     target = group.targets.get(holder.member_id, NO_PARTITIONS)
     records.append(TargetAssignment(group_id, member_id, target))
@@ -339,10 +338,11 @@ class Change:
         """
         group, updated, table = self._group, self._updated, self._table
         epoch = self.next_epoch()
-        if epoch <= group.assignment_epoch or not self._may_assign():
+        interval_ms = table.times_of(group.group_id).assignment_interval_ms
+        timestamp_ms = self._now.timestamp_ms
+        if epoch <= group.assignment_epoch or not group.may_assign(interval_ms, timestamp_ms):
             return self.follow_target(owned)
         assignor = self._assignor(self._member, updated)
-        timestamp_ms = self._now.timestamp_ms
         added, target = next_targets(
             group, epoch, updated, table.topics, assignor, timestamp_ms
         )
@@ -354,12 +354,6 @@ class Change:
         group, updated = self._group, self._updated
         target = group.target_of(updated.member_id, updated.instance_id)
         return self._reconciled(group.assignment_epoch, target, owned)
-
-    def _may_assign(self) -> bool:
-        """Return whether enough time has passed since the last target assignment."""
-        last_ms = self._group.assigned_at_ms
-        interval_ms = self._table.times_of(self._group.group_id).assignment_interval_ms
-        return not last_ms or not interval_ms or self._now.timestamp_ms >= last_ms + interval_ms
 
     def _assignor(
         self, former: ConsumerMember | None = None, updated: ConsumerMember | None = None
@@ -413,9 +407,5 @@ class Change:
             return updated
         self._records.append(reconciled.assignment_record(group.group_id))
         if reconciled.classic is None:
-            if reconciled.state is MemberState.UNREVOKED_PARTITIONS:
-                expect_revocation(self._table, group.group_id, reconciled, self._now)
-            else:
-                key = ("revocation", group.group_id, reconciled.member_id)
-                self._table.timers.cancel(key)
+            expect_revocation(self._table, group.group_id, reconciled, self._now)
         return reconciled

@@ -7,19 +7,16 @@ Counterpart: GroupMetadataManager.consumerGroupHeartbeat. KIP-848.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import Decision, Moment
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.assignable_topics import Partitions
 from minikafka.core.groups.consumer.consumer_change import Change, static_member
-from minikafka.core.groups.consumer.consumer_checks import (
-    check_epoch,
-    check_heartbeat,
-    check_not_fenced,
-    check_room,
-    known_static,
-)
-from minikafka.core.groups.consumer.consumer_leaving import expect_consumer, leave, resume
 from minikafka.core.groups.consumer.group_migration import upgrade
+from minikafka.core.groups.fencing import expect_session, fence_members, resume
 from minikafka.core.groups.group_commands import (
     JOIN_EPOCH,
     LEAVE_EPOCH,
@@ -31,8 +28,9 @@ from minikafka.core.groups.records.group_records import GroupMetadata, GroupReco
 from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
 from minikafka.core.groups.state.group_table import GroupTable
+from minikafka.core.groups.state.modern_group import check_ids, invalid_request
 
-__all__ = ["consumer_heartbeat"]
+__all__ = ["check_heartbeat", "consumer_heartbeat"]
 
 
 def consumer_heartbeat(
@@ -47,26 +45,25 @@ def consumer_heartbeat(
     """
     check_heartbeat(command, table.limits.consumer.assignors)
     if command.member_epoch in (LEAVE_EPOCH, LEAVE_STATIC_EPOCH):
-        return leave(table, command, now)
+        return _leave(table, command, now)
     joins = command.member_epoch == JOIN_EPOCH
     records: list[GroupRecord] = []
     group = _group(table, command.group_id, joins, records, now)
     limit = table.limits.consumer.max_size
-    check_room(group, command.member_id, command.instance_id, limit)
+    group.check_room(command.member_id, command.instance_id, limit)
     member_id = command.member_id or table.new_uuid()
-    if command.instance_id is None:
-        member = _member(group, member_id, joins)
-        check_epoch(member, command.member_epoch, command.owned)
-    elif joins:
-        member = static_member(group, member_id, command.instance_id, records)
+    if not joins:
+        member = group.member(member_id, command.instance_id)
+        owns_no_more = _is_part(command.owned, member.assigned)
+        group.check_epoch(member, command.member_epoch, owns_no_more=owns_no_more)
+    elif command.instance_id is None:
+        member = group.members.get(member_id, ConsumerMember(member_id))
     else:
-        member = known_static(group, command.instance_id)
-        check_not_fenced(member, member_id, command.instance_id)
-        check_epoch(member, command.member_epoch, command.owned)
+        member = static_member(group, member_id, command.instance_id, records)
     changed = _updated(member, command)
     change = Change(table, group, member, changed, records, now, command.may_describe)
     updated = change.carry_out(command.owned)
-    expect_consumer(table, group.group_id, updated.member_id, now)
+    expect_session(table, group, updated, now)
     told = command.is_full or member.assigned != updated.assigned
     answer = ConsumerHeartbeatAnswer(
         updated.member_id,
@@ -75,6 +72,57 @@ def consumer_heartbeat(
         updated.assigned if told else None,
     )
     return Decision(tuple(records), answer)
+
+
+def check_heartbeat(command: ConsumerHeartbeat, assignors: Sequence[str]) -> None:
+    """Check the fields of a request, independent of its group.
+
+    Raises:
+        KafkaError: INVALID_REQUEST, UNSUPPORTED_ASSIGNOR.
+    """
+    epoch = command.member_epoch
+    needs_id = command.makes_own_id or epoch > 0 or epoch == LEAVE_EPOCH
+    member_id = command.member_id if needs_id else None
+    check_ids(member_id, command.group_id, command.instance_id, command.rack_id)
+    if epoch == JOIN_EPOCH:
+        _check_joining(command)
+    elif epoch == LEAVE_STATIC_EPOCH and command.instance_id is None:
+        raise invalid_request("InstanceId can't be null.")
+    elif epoch < LEAVE_STATIC_EPOCH:
+        raise invalid_request("MemberEpoch is invalid.")
+    assignor = command.server_assignor
+    if assignor is not None and assignor not in assignors:
+        raise KafkaError(
+            ErrorCode.UNSUPPORTED_ASSIGNOR,
+            f"ServerAssignor {assignor} is not supported. "
+            f"Supported assignors: {', '.join(assignors)}.",
+        )
+
+
+def _check_joining(command: ConsumerHeartbeat) -> None:
+    if command.rebalance_timeout_ms == -1:
+        raise invalid_request("RebalanceTimeoutMs must be provided in first request.")
+    if command.owned is None or command.owned:
+        raise invalid_request("TopicPartitions must be empty when (re-)joining.")
+    if command.topic_names is None and command.regex is None:
+        raise invalid_request(
+            "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null "
+            "when (re-)joining."
+        )
+
+
+def _leave(
+    table: GroupTable, command: ConsumerHeartbeat, now: Moment
+) -> Decision[ConsumerHeartbeatAnswer]:
+    """Remove a member. A static member can also leave temporarily, and return within its session."""
+    group = table.consumers.get(command.group_id)
+    if group is None:
+        raise table.not_found(command.group_id, "consumer")
+    member = group.member(command.member_id, command.instance_id)
+    answer = ConsumerHeartbeatAnswer(command.member_id, command.member_epoch)
+    if command.member_epoch == LEAVE_STATIC_EPOCH:
+        return Decision((member.away().assignment_record(group.group_id),), answer)
+    return fence_members(table, group, (member.member_id,), now, answer)
 
 
 def _group(
@@ -96,10 +144,11 @@ def _group(
     return ConsumerGroup(group_id)
 
 
-def _member(group: ConsumerGroup, member_id: str, joins: bool) -> ConsumerMember:
-    if joins and member_id not in group.members:
-        return ConsumerMember(member_id)
-    return group.member(member_id)
+def _is_part(owned: Partitions | None, assigned: Partitions) -> bool:
+    return owned is not None and all(
+        topic_id in assigned and all(number in assigned[topic_id] for number in numbers)
+        for topic_id, numbers in owned.items()
+    )
 
 
 def _updated(member: ConsumerMember, command: ConsumerHeartbeat) -> ConsumerMember:

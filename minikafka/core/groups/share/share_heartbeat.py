@@ -16,7 +16,7 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
-from minikafka.core.base.decisions import NOTHING, Decision, Moment
+from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
@@ -24,6 +24,7 @@ from minikafka.core.groups.assignable_topics import (
     group_hash,
 )
 from minikafka.core.groups.assignors import GroupSpec, MemberSpec, assign_simply
+from minikafka.core.groups.fencing import expect_session, fence_members
 from minikafka.core.groups.group_commands import (
     JOIN_EPOCH,
     LEAVE_EPOCH,
@@ -40,9 +41,10 @@ from minikafka.core.groups.records.share_group_records import (
 )
 from minikafka.core.groups.share.share_state import missing_state
 from minikafka.core.groups.state.group_table import GroupTable
+from minikafka.core.groups.state.modern_group import check_ids, invalid_request
 from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
 
-__all__ = ["check_share_heartbeat", "expect_share_member", "share_heartbeat"]
+__all__ = ["check_share_heartbeat", "share_heartbeat"]
 
 
 def share_heartbeat(
@@ -60,9 +62,8 @@ def share_heartbeat(
     if command.member_epoch == LEAVE_EPOCH:
         member = group.member(command.member_id)
         answer = ShareHeartbeatAnswer(member.member_id, LEAVE_EPOCH)
-        fenced = _fence(table, group, member)
-        return Decision(fenced.records, answer, fenced.settled, fenced.replays)
-    _check_room(group, command.member_id, table.limits.share.max_size)
+        return fence_members(table, group, (member.member_id,), now, answer)
+    group.check_room(command.member_id, None, table.limits.share.max_size)
     known = group.members.get(command.member_id)
     member = known or (
         ShareMember(command.member_id) if joins else group.member(command.member_id)
@@ -72,12 +73,12 @@ def share_heartbeat(
     records: list[ShareGroupRecord] = []
     epoch = _next_epoch(table, group, member, updated, records, is_new=known is None)
     updated = _reconciled(table, group, epoch, updated, records, now)
-    expect_share_member(table, group.group_id, updated.member_id, now)
+    expect_session(table, group, updated, now)
     told = joins or command.topic_names is not None or member.assigned != updated.assigned
     answer = ShareHeartbeatAnswer(
         updated.member_id,
         updated.epoch,
-        table.share_times_of(group.group_id)[1],
+        table.share_times_of(group.group_id).heartbeat_interval_ms,
         updated.assigned if told else None,
         epoch,
         missing_state(table, group, updated, records, now),
@@ -87,43 +88,20 @@ def share_heartbeat(
 
 def check_share_heartbeat(command: ShareHeartbeat) -> None:
     """Raise KafkaError INVALID_REQUEST if a field is invalid, independent of the group."""
-    _check_text(command.member_id, "MemberId can't be empty.")
-    _check_text(command.group_id, "GroupId can't be empty.")
-    _check_text(command.rack_id, "RackId can't be empty.")
+    check_ids(command.member_id, command.group_id, None, command.rack_id)
     if command.member_epoch == JOIN_EPOCH and not command.topic_names:
-        raise _invalid("SubscribedTopicNames must be set in first request.")
+        raise invalid_request("SubscribedTopicNames must be set in first request.")
     if command.member_epoch < LEAVE_EPOCH:
-        raise _invalid("MemberEpoch is invalid.")
-
-
-def _check_text(text: str | None, message: str) -> None:
-    if text is not None and not text.strip():
-        raise _invalid(message)
-
-
-def _invalid(message: str) -> KafkaError:
-    return KafkaError(ErrorCode.INVALID_REQUEST, message)
+        raise invalid_request("MemberEpoch is invalid.")
 
 
 def _group(table: GroupTable, group_id: str, joins: bool) -> ShareGroup:
     group = table.shares.get(group_id)
     if group is not None:
         return group
-    if table.is_known(group_id):
-        text = f"Group {group_id} is not a share group."
-        raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, text)
-    if not joins:
-        text = f"Share group {group_id} not found."
-        raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, text)
+    if table.is_known(group_id) or not joins:
+        raise table.not_found(group_id, "share", "Share group")
     return ShareGroup(group_id)
-
-
-def _check_room(group: ShareGroup, member_id: str, size_max: int) -> None:
-    if len(group.members) >= size_max and member_id not in group.members:
-        raise KafkaError(
-            ErrorCode.GROUP_MAX_SIZE_REACHED,
-            f"The share group has reached its maximum capacity of {size_max} members.",
-        )
 
 
 def _check_epoch(member: ShareMember, epoch: int) -> None:
@@ -210,10 +188,8 @@ def _reconciled(
         epoch: the group epoch. A new target assignment is computed if the last one is older, but
             at most once in `group.share.assignment.interval.ms` (KIP-1263).
     """
-    interval_ms = table.share_times_of(group.group_id)[2]
-    last_ms = group.assigned_at_ms
-    waits = last_ms and interval_ms and now.timestamp_ms < last_ms + interval_ms
-    if epoch > group.assignment_epoch and not waits:
+    interval_ms = table.share_times_of(group.group_id).assignment_interval_ms
+    if epoch > group.assignment_epoch and group.may_assign(interval_ms, now.timestamp_ms):
         target_epoch = epoch
         target = _next_targets(table, group, epoch, updated, records, now)
     else:
@@ -256,44 +232,3 @@ def _next_targets(
     target_epoch = StoredShareTarget(epoch, now.timestamp_ms)
     records.append(ShareTargetEpoch(group.group_id, target_epoch))
     return found[updated.member_id]
-
-
-# --- leaving -----------------------------------------------------------------------------
-
-
-def _fence(table: GroupTable, group: ShareGroup, member: ShareMember) -> Decision[None]:
-    """Remove a member. The next heartbeat of another member distributes its partitions.
-
-    If the records are not committed, the member stays, and gets a new session.
-    """
-    group_id, key = group.group_id, ("session", group.group_id, member.member_id)
-    hashed = group_hash(table.topics, group.subscribed(gone=member.member_id))
-    table.timers.cancel(key)
-    stored = StoredEpoch(group.epoch + 1, hashed)
-
-    def settled(error: ErrorCode, then: Moment) -> None:
-        if error is not ErrorCode.NONE and not table.timers.is_set(key):
-            expect_share_member(table, group_id, member.member_id, then)
-
-    records: tuple[ShareGroupRecord, ...] = (
-        *group.removal(member.member_id),
-        ShareEpoch(group_id, stored),
-    )
-    if len(group.members) == 1:
-        # The next member need not wait for `group.share.assignment.interval.ms`.
-        records = (*records, ShareTargetEpoch(group_id, StoredShareTarget(stored.epoch)))
-    return Decision(records, None, settled, replays=True)
-
-
-def expect_share_member(table: GroupTable, group_id: str, member_id: str, now: Moment) -> None:
-    """Restart the session timeout of a member, after which it is removed."""
-
-    def expire(then: Moment) -> Decision[None]:
-        group = table.shares.get(group_id)
-        member = None if group is None else group.members.get(member_id)
-        if group is None or member is None:
-            return NOTHING
-        return _fence(table, group, member)
-
-    deadline_ms = now.ms + table.share_times_of(group_id)[0]
-    table.timers.schedule_until_taken(("session", group_id, member_id), deadline_ms, expire)

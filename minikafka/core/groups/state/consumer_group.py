@@ -16,13 +16,17 @@ from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum, IntEnum
 from typing import TypeVar
 
-from msgspec import Struct
 from msgspec.structs import replace
 
-from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
-from minikafka.core.groups.assignable_topics import NO_PARTITIONS, Partitions
-from minikafka.core.groups.group_commands import LEAVE_EPOCH, OffsetToCommit
+from minikafka.core.groups.assignable_topics import (
+    NO_PARTITIONS,
+    Partitions,
+    Topics,
+    group_hash,
+)
+from minikafka.core.groups.group_commands import LEAVE_EPOCH, LEAVE_STATIC_EPOCH, OffsetToCommit
 from minikafka.core.groups.records.consumer_group_records import (
     ClassicMemberMetadata,
     ConsumerRecord,
@@ -33,19 +37,19 @@ from minikafka.core.groups.records.consumer_group_records import (
     RegularExpression,
     StoredAssignment,
     StoredConsumer,
+    StoredEpoch,
     StoredExpression,
     StoredTarget,
     TargetAssignment,
     TargetEpoch,
 )
-from minikafka.core.groups.state.modern_group import ModernGroup
+from minikafka.core.groups.state.modern_group import ModernGroup, ModernMember
 
 __all__ = [
     "ConsumerGroup",
     "ConsumerMember",
     "ConsumerState",
     "MemberState",
-    "replay_consumer_record",
 ]
 
 
@@ -62,12 +66,10 @@ class MemberState(IntEnum):
     """A newer release wrote another state."""
 
 
-class ConsumerMember(Struct, frozen=True):
+class ConsumerMember(ModernMember, frozen=True):
     """A member.
 
     Attributes:
-        epoch: the group epoch that the member has reached, or -2 for a static member that is away.
-        previous_epoch: the epoch before, valid because the response with `epoch` can be lost.
         topic_names: ascending.
         regex: a subscription in addition to `topic_names`; "" or None if there is none.
         assigned: the partitions that the member can read.
@@ -76,22 +78,39 @@ class ConsumerMember(Struct, frozen=True):
         classic: set if the member uses the classic protocol.
     """
 
-    member_id: str
-    epoch: int = 0
-    previous_epoch: int = -1
     state: MemberState = MemberState.STABLE
-    instance_id: str | None = None
-    rack_id: str | None = None
-    rebalance_timeout_ms: int = -1
-    client_id: str = ""
-    client_host: str = ""
     topic_names: tuple[str, ...] = ()
     regex: str | None = ""
     server_assignor: str | None = None
-    assigned: Partitions = {}
-    pending_revocation: Partitions = {}
+    assigned: Partitions = NO_PARTITIONS
+    pending_revocation: Partitions = NO_PARTITIONS
     assignment_epochs: Mapping[tuple[TopicId, int], int] = {}
     classic: ClassicMemberMetadata | None = None
+
+    @property
+    def is_revoking(self) -> bool:
+        """See `ModernMember`. A classic member confirms by joining again."""
+        return self.state is MemberState.UNREVOKED_PARTITIONS and self.classic is None
+
+    @property
+    def epoch_error(self) -> tuple[ErrorCode, str]:
+        """See `ModernMember`."""
+        if self.classic is None:
+            return super().epoch_error
+        return ErrorCode.ILLEGAL_GENERATION, "generation id"
+
+    def away(self) -> ConsumerMember:
+        """Return a static member after it has left temporarily. It has revoked its partitions."""
+        return replace(
+            self,
+            epoch=LEAVE_STATIC_EPOCH,
+            pending_revocation=NO_PARTITIONS,
+            assignment_epochs={
+                (topic_id, number): 0
+                for topic_id, numbers in self.assigned.items()
+                for number in numbers
+            },
+        )
 
     def is_reconciled_to(self, assignment_epoch: int) -> bool:
         """Return whether the member has its whole target assignment of that epoch."""
@@ -194,19 +213,16 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
     """A consumer group.
 
     Attributes:
-        static_members: member ids by group.instance.id.
         owners: the owner of each partition, by member id.
         expressions: the resolved regular expressions.
         has_partition_metadata: an older release wrote a record that has to be deleted.
-        assigned_at_ms: the time at which `targets` was computed; 0 if the next assignment need not
-            wait for `group.consumer.assignment.interval.ms`.
     """
+
+    KIND = "consumer"
+    EPOCH_RECORD = GroupEpoch
 
     def __init__(self, group_id: str) -> None:
         super().__init__(group_id)
-        self.epoch = self.assignment_epoch = 1
-        self.assigned_at_ms = 0
-        self.static_members: dict[str, str] = {}
         self.owners: dict[tuple[TopicId, int], str] = {}
         self.expressions: dict[str, StoredExpression] = {}
         self.has_partition_metadata = False
@@ -234,11 +250,6 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
     def state_name(self) -> str:
         """The name of the state that clients get."""
         return self.state.value
-
-    def static_member(self, instance_id: str | None) -> ConsumerMember | None:
-        """Return the member with this group.instance.id, or None."""
-        member_id = None if instance_id is None else self.static_members.get(instance_id)
-        return None if member_id is None else self.members[member_id]
 
     def target_of(self, member_id: str, instance_id: str | None) -> Partitions:
         """Return the target of a member. A static member gets that of the member it replaces."""
@@ -329,23 +340,10 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         if member_epoch < 0 and not self.members:
             return
         member = self.member(member_id)
-        if member.classic is None and not speaks_epochs:
-            raise KafkaError(
-                ErrorCode.UNSUPPORTED_VERSION,
-                "OffsetCommit version 9 or above must be used by members using the consumer "
-                "group protocol",
-            )
-        _check_commit(member, member_epoch, offsets)
-
-    def check_fetch(self, member_id: str | None, member_epoch: int) -> None:
-        """Permit requests of members in their epoch, and of clients that are no members.
-
-        Raises:
-            KafkaError: as `check_commit`.
-        """
-        if member_id is None and member_epoch < 0:
-            return
-        _check_epoch(self.member(member_id or ""), member_epoch)
+        speaks_epochs = speaks_epochs or member.classic is not None
+        self._check_commit_epoch(member, member_epoch, speaks_epochs=speaks_epochs)
+        if member_epoch < member.epoch:
+            _check_assignment_epochs(member, member_epoch, offsets)
 
     def is_subscribed_to(self, topic: str) -> bool:
         """Return whether a member subscribes to the topic."""
@@ -387,7 +385,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
                 _put(self.expressions, regex, found)
             case MemberMetadata(_, member_id, stored):
                 if stored is None:
-                    self._remove(member_id)
+                    self._count(self._remove(member_id), -1)
                 else:
                     self._set(self._known(member_id).with_metadata(stored))
             case CurrentAssignment(_, member_id, current):
@@ -399,20 +397,10 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
     def _known(self, member_id: str) -> ConsumerMember:
         return self.members.get(member_id) or ConsumerMember(member_id)
 
-    def _replay_target_epoch(self, target: StoredTarget | None) -> None:
-        if target is None and self.targets:
-            raise BrokerBug(f"group {self.group_id} has targets, but no epoch of them")
-        self.assignment_epoch, self.assigned_at_ms = target or (-1, 0)
-
     def _set(self, member: ConsumerMember) -> None:
-        former = self.members.get(member.member_id)
-        self._count(former, -1)
+        self._count(self.members.get(member.member_id), -1)
         self._count(member, 1)
-        if former is not None and former.instance_id != member.instance_id:
-            self._forget_instance(former)
-        self.members[member.member_id] = member
-        if member.instance_id is not None:
-            self.static_members[member.instance_id] = member.member_id
+        self._store(member)
 
     def _count(self, member: ConsumerMember | None, change: int) -> None:
         if member is not None:
@@ -445,21 +433,31 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
                     if self.owners.get((topic_id, number)) == member.member_id:
                         del self.owners[topic_id, number]
 
-    def _remove(self, member_id: str) -> None:
-        member = self.members.get(member_id)
-        if member is None:
-            return
-        if member.epoch != LEAVE_EPOCH or member_id in self.targets:
-            raise BrokerBug(f"member {member_id} of {self.group_id} goes, its assignment stays")
-        del self.members[member_id]
-        self._count(member, -1)
-        self._forget_instance(member)
+    def removal(self, member_id: str) -> tuple[ConsumerRecord, ...]:
+        """Return the records that delete a member, in the order that the replay needs."""
+        group_id = self.group_id
+        return (
+            CurrentAssignment(group_id, member_id, None),
+            TargetAssignment(group_id, member_id, None),
+            MemberMetadata(group_id, member_id, None),
+        )
 
-    def _forget_instance(self, member: ConsumerMember) -> None:
-        instance_id = member.instance_id
-        # Another member may have replaced this one.
-        if instance_id is not None and self.static_members.get(instance_id) == member.member_id:
-            del self.static_members[instance_id]
+    def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[ConsumerRecord, ...]:
+        """Return the records that remove members, and begin the next epoch."""
+        group_id, members = self.group_id, [self.members[each] for each in gone]
+        records = [record for member_id in gone for record in self.removal(member_id)]
+        left = self.regexes(members)
+        records += [
+            RegularExpression(group_id, regex, None)
+            for regex in self.regexes()
+            if regex not in left
+        ]
+        stored = StoredEpoch(self.epoch + 1, group_hash(topics, self.subscribed(members)))
+        records.append(GroupEpoch(group_id, stored))
+        if len(gone) == len(self.members):
+            # The next member need not wait for `group.consumer.assignment.interval.ms`.
+            records.append(TargetEpoch(group_id, StoredTarget(stored.epoch)))
+        return tuple(records)
 
     def tombstones(self, renamed: tuple[str, str] | None = None) -> tuple[ConsumerRecord, ...]:
         """Return the records that delete the group, in the order that the replay needs.
@@ -483,20 +481,17 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
 
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two commands."""
+        super().check_invariants()
         owned: dict[tuple[TopicId, int], str] = {}
         for member_id, member in self.members.items():
-            assert member.member_id == member_id
             for partitions in (member.assigned, member.pending_revocation):
                 for topic_id, numbers in partitions.items():
                     for number in numbers:
                         assert (topic_id, number) not in owned, "two owners"
                         owned[topic_id, number] = member_id
-            assert member.epoch <= self.epoch
         assert owned == self.owners
         names = {name for member in self.members.values() for name in member.topic_names}
         assert names == self._topics.keys()
-        for instance_id, member_id in self.static_members.items():
-            assert self.members[member_id].instance_id == instance_id
         given = [
             (topic_id, number)
             for target in self.targets.values()
@@ -504,7 +499,6 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
             for number in numbers
         ]
         assert len(given) == len(set(given)), "two targets"
-        assert self.assignment_epoch <= self.epoch
 
 
 def _put(into: dict[str, T], key: str, value: T | None) -> None:
@@ -533,17 +527,10 @@ def _changed(
     return changed
 
 
-def _check_commit(
+def _check_assignment_epochs(
     member: ConsumerMember, received: int, offsets: Sequence[OffsetToCommit]
 ) -> None:
-    if received == member.epoch:
-        return
-    code, name = _epoch_error(member)
-    if received > member.epoch:
-        raise KafkaError(
-            code,
-            f"Received {name} {received} is newer than current member epoch {member.epoch}.",
-        )
+    code, name = member.epoch_error
     for offset in offsets:
         since = member.assignment_epochs.get((offset.topic_id, offset.partition))
         partition = f"{offset.topic}-{offset.partition}"
@@ -557,41 +544,3 @@ def _check_commit(
                 f"Received {name} {received} is older than assignment epoch {since} for "
                 f"partition {partition}.",
             )
-
-
-def _epoch_error(member: ConsumerMember) -> tuple[ErrorCode, str]:
-    """Return the error for a wrong epoch, and the name of the epoch in this member's protocol."""
-    if member.classic is None:
-        return ErrorCode.STALE_MEMBER_EPOCH, "member epoch"
-    return ErrorCode.ILLEGAL_GENERATION, "generation id"
-
-
-def _check_epoch(member: ConsumerMember, received: int) -> None:
-    if received == member.epoch:
-        return
-    code, name = _epoch_error(member)
-    raise KafkaError(
-        code,
-        f"The received {name} {received} does not match the expected member epoch "
-        f"{member.epoch}.",
-    )
-
-
-def replay_consumer_record(groups: dict[str, ConsumerGroup], record: ConsumerRecord) -> None:
-    """Apply a record to `groups`. The first record creates the group, and its tombstone deletes it.
-
-    Tombstones of missing groups and members are ignored.
-    """
-    group = groups.get(record.group_id)
-    if isinstance(record, GroupEpoch) and record.value is None:
-        if group is None:
-            return
-        if group.members or group.targets or group.assignment_epoch != -1:
-            raise BrokerBug(f"group {record.group_id} is deleted, but not empty")
-        del groups[record.group_id]
-        return
-    if group is None:
-        if record.value is None:
-            return
-        group = groups[record.group_id] = ConsumerGroup(record.group_id)
-    group.replay(record)

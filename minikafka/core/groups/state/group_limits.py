@@ -75,13 +75,13 @@ class StreamsSettings(Struct, frozen=True):
 class GroupTimes(Struct, frozen=True):
     """The intervals of one group.
 
-    `share` has the session timeout and the heartbeat interval of share groups, and `streams` all
-    configs of streams groups. The other fields are for consumer groups.
+    `share` has those of a share group, and `streams` all configs of a streams group. The other
+    fields are for a consumer group.
     """
 
     session_timeout_ms: int
     heartbeat_interval_ms: int
-    share: tuple[int, int, int] | None = None
+    share: GroupTimes | None = None
     streams: StreamsSettings | None = None
     assignment_interval_ms: int = 0
 
@@ -98,10 +98,10 @@ class GroupTimes(Struct, frozen=True):
         return cls(
             whole("consumer.session.timeout.ms"),
             whole("consumer.heartbeat.interval.ms"),
-            (
+            cls(
                 whole("share.session.timeout.ms"),
                 whole("share.heartbeat.interval.ms"),
-                whole("share.assignment.interval.ms"),
+                assignment_interval_ms=whole("share.assignment.interval.ms"),
             ),
             StreamsSettings.of(lambda name: values[f"streams.{name}"]),
             whole("consumer.assignment.interval.ms"),

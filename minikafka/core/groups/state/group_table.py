@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from functools import cached_property
+from typing import TypeAlias
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import short_id
@@ -11,12 +12,20 @@ from minikafka.core.base.seeds import Generator, Seeds, random_id
 from minikafka.core.groups.assignable_topics import NO_TOPICS, Topics
 from minikafka.core.groups.state.classic_group import ClassicGroup
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
-from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimes, StreamsSettings
+from minikafka.core.groups.state.group_limits import (
+    GroupLimits,
+    GroupTimes,
+    ShareGroupLimits,
+    StreamsSettings,
+)
 from minikafka.core.groups.state.group_timers import Timers
 from minikafka.core.groups.state.share_group import ShareGroup
 from minikafka.core.groups.state.streams_group import StreamsGroup
 
-__all__ = ["NEW_MEMBER_JOIN_TIMEOUT_MS", "GroupTable"]
+__all__ = ["NEW_MEMBER_JOIN_TIMEOUT_MS", "GroupTable", "HeartbeatGroup"]
+
+HeartbeatGroup: TypeAlias = ConsumerGroup | ShareGroup | StreamsGroup
+"""A `ModernGroup` of any type."""
 
 NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000
 """The time limit for the JoinGroup of a new member. A live client sends the request again."""
@@ -72,36 +81,42 @@ class GroupTable:
         """Return the intervals of a consumer group: its own configs, or the broker's."""
         return self.times.get(group_id, self.default_times)
 
-    def share_times_of(self, group_id: str) -> tuple[int, int, int]:
-        """Return the session timeout, heartbeat interval and assignment interval of a share group."""
+    def share_times_of(self, group_id: str) -> GroupTimes | ShareGroupLimits:
+        """Return the intervals of a share group: its own configs, or the broker's."""
         own = self.times.get(group_id)
-        limits = self.limits.share
-        default = (
-            limits.session_timeout_ms,
-            limits.heartbeat_interval_ms,
-            limits.assignment_interval_ms,
-        )
-        return default if own is None or own.share is None else own.share
+        return self.limits.share if own is None or own.share is None else own.share
 
     def streams_settings(self, group_id: str) -> StreamsSettings:
         """Return the configs of a streams group: its own, or the broker's."""
         own = self.times.get(group_id)
         return self.limits.streams if own is None or own.streams is None else own.streams
 
+    def session_timeout_ms(self, group: HeartbeatGroup) -> int:
+        """Return the session timeout of the members that use the group's own protocol."""
+        if isinstance(group, ShareGroup):
+            return self.share_times_of(group.group_id).session_timeout_ms
+        if isinstance(group, StreamsGroup):
+            return self.streams_settings(group.group_id).session_timeout_ms
+        return self.times_of(group.group_id).session_timeout_ms
+
+    def modern(self, group_id: str) -> HeartbeatGroup | None:
+        """Return a consumer group, share group or streams group, or None."""
+        found = self.consumers.get(group_id) or self.shares.get(group_id)
+        return found or self.streams.get(group_id)
+
+    def modern_groups(self) -> tuple[HeartbeatGroup, ...]:
+        """Return all groups but the classic ones."""
+        return (*self.consumers.values(), *self.shares.values(), *self.streams.values())
+
     def is_known(self, group_id: str) -> bool:
         """Return whether a group of any type has this id."""
-        return any(
-            group_id in each
-            for each in (self.groups, self.consumers, self.shares, self.streams)
-        )
+        return group_id in self.groups or self.modern(group_id) is not None
 
     def see_topics(self, topics: Topics, changed: Iterable[str]) -> None:
         """Set the current topics. Groups check the changed ones at the next heartbeat."""
         self.topics = topics
         names = tuple(changed)
-        groups: tuple[ConsumerGroup | ShareGroup | StreamsGroup, ...]
-        groups = (*self.consumers.values(), *self.shares.values(), *self.streams.values())
-        for group in groups:
+        for group in self.modern_groups():
             subscribed = group.subscribed()
             if any(name in subscribed for name in names):
                 group.fresh_epoch = -1

@@ -7,11 +7,18 @@ Counterpart: org.apache.kafka.coordinator.group.modern.share.ShareGroup, ShareGr
 
 from __future__ import annotations
 
-from msgspec import Struct
+from collections.abc import Sequence
+
 from msgspec.structs import replace
 
-from minikafka.core.base.errors import BrokerBug
-from minikafka.core.groups.assignable_topics import NO_PARTITIONS, Partitions, partitions_of
+from minikafka.core.groups.assignable_topics import (
+    NO_PARTITIONS,
+    Partitions,
+    Topics,
+    group_hash,
+    partitions_of,
+)
+from minikafka.core.groups.records.consumer_group_records import StoredEpoch
 from minikafka.core.groups.records.share_group_records import (
     ShareAssignment,
     ShareEpoch,
@@ -25,28 +32,20 @@ from minikafka.core.groups.records.share_group_records import (
     StoredShareTarget,
     StoredStatePartitions,
 )
-from minikafka.core.groups.state.modern_group import ModernGroup
+from minikafka.core.groups.state.modern_group import ModernGroup, ModernMember
 
-__all__ = ["ShareGroup", "ShareMember", "replay_share_record"]
+__all__ = ["ShareGroup", "ShareMember"]
 
 
-class ShareMember(Struct, frozen=True):
+class ShareMember(ModernMember, frozen=True):
     """A member.
 
     Attributes:
-        epoch: the group epoch that the member has reached.
-        previous_epoch: the epoch before, valid because the response with `epoch` can be lost.
         topic_names: ascending.
     """
 
-    member_id: str
-    epoch: int = 0
-    previous_epoch: int = -1
-    rack_id: str | None = None
-    client_id: str = ""
-    client_host: str = ""
     topic_names: tuple[str, ...] = ()
-    assigned: Partitions = {}
+    assigned: Partitions = NO_PARTITIONS
 
     def metadata_record(self, group_id: str) -> ShareMemberMetadata:
         """Return the record of the member's subscription."""
@@ -65,14 +64,14 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
     """A share group.
 
     Attributes:
-        assigned_at_ms: the time at which `targets` was computed, wall-clock.
         state: the partitions that have share state.
     """
 
+    KIND = "share"
+    EPOCH_RECORD = ShareEpoch
+
     def __init__(self, group_id: str) -> None:
         super().__init__(group_id)
-        self.epoch = self.assignment_epoch = 1
-        self.assigned_at_ms = 0
         self.state = StoredStatePartitions()
 
     @property
@@ -81,17 +80,15 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
         return "Stable" if self.members else "Empty"
 
     def subscribed(
-        self, changed: ShareMember | None = None, gone: str | None = None
+        self, changed: ShareMember | None = None, gone: Sequence[str] = ()
     ) -> dict[str, None]:
         """Return the names of all topics that members subscribe to.
 
         Args:
             changed: a new member, or one that replaces the member with its id.
-            gone: the id of a member to leave out.
+            gone: the ids of members to leave out.
         """
-        members = dict(self.members)
-        if gone is not None:
-            members.pop(gone, None)
+        members = {each: member for each, member in self.members.items() if each not in gone}
         if changed is not None:
             members[changed.member_id] = changed
         return dict.fromkeys(name for each in members.values() for name in each.topic_names)
@@ -132,6 +129,11 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
             case ShareStatePartitions(_, state):
                 self.state = StoredStatePartitions() if state is None else state
 
+    @property
+    def is_cleared(self) -> bool:
+        """See `ModernGroup`. Only the members must go first."""
+        return not self.members
+
     def _known(self, member_id: str) -> ShareMember:
         return self.members.get(member_id) or ShareMember(member_id)
 
@@ -157,6 +159,16 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
             ShareMemberMetadata(group_id, member_id, None),
         )
 
+    def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[ShareGroupRecord, ...]:
+        """Return the records that remove members, and begin the next epoch."""
+        stored = StoredEpoch(self.epoch + 1, group_hash(topics, self.subscribed(gone=gone)))
+        records = [record for member_id in gone for record in self.removal(member_id)]
+        records.append(ShareEpoch(self.group_id, stored))
+        if len(gone) == len(self.members):
+            # The next member need not wait for `group.share.assignment.interval.ms`.
+            records.append(ShareTargetEpoch(self.group_id, StoredShareTarget(stored.epoch)))
+        return tuple(records)
+
     def tombstones(self) -> tuple[ShareGroupRecord, ...]:
         """Return the records that delete the group, which has no members."""
         group_id = self.group_id
@@ -167,26 +179,5 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
 
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two commands."""
-        assert self.assignment_epoch <= self.epoch
+        super().check_invariants()
         assert self.targets.keys() <= self.members.keys()
-        for member_id, member in self.members.items():
-            assert member.member_id == member_id
-            assert member.epoch <= self.epoch
-
-
-def replay_share_record(groups: dict[str, ShareGroup], record: ShareGroupRecord) -> None:
-    """Apply a record to `groups`. The first record creates the group, and its tombstone deletes it.
-
-    Tombstones of missing groups and members are ignored.
-    """
-    group = groups.get(record.group_id)
-    if isinstance(record, ShareEpoch) and record.value is None:
-        if group is not None and group.members:
-            raise BrokerBug(f"group {record.group_id} is deleted, but not empty")
-        groups.pop(record.group_id, None)
-        return
-    if group is None:
-        if record.value is None:
-            return
-        group = groups[record.group_id] = ShareGroup(record.group_id)
-    group.replay(record)

@@ -13,14 +13,15 @@ Rules of this file
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from enum import IntEnum
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
-from minikafka.core.groups.group_commands import LEAVE_EPOCH
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.assignable_topics import Topics
+from minikafka.core.groups.group_commands import LEAVE_EPOCH, LEAVE_STATIC_EPOCH
 from minikafka.core.groups.records.streams_group_records import (
     NO_TASKS,
     AssignedTasks,
@@ -28,6 +29,7 @@ from minikafka.core.groups.records.streams_group_records import (
     StoredStreamsAssignment,
     StoredStreamsEpoch,
     StoredStreamsMember,
+    StoredStreamsTarget,
     StreamsAssignment,
     StreamsGroupEpoch,
     StreamsGroupTopology,
@@ -40,7 +42,7 @@ from minikafka.core.groups.records.streams_group_records import (
     TaskId,
     Topology,
 )
-from minikafka.core.groups.state.modern_group import ModernGroup
+from minikafka.core.groups.state.modern_group import ModernGroup, ModernMember
 
 __all__ = [
     "ConfiguredSubtopology",
@@ -50,7 +52,6 @@ __all__ = [
     "StreamsMember",
     "StreamsMemberState",
     "TaskOffsets",
-    "replay_streams_record",
 ]
 
 
@@ -67,33 +68,37 @@ class StreamsMemberState(IntEnum):
     """A newer release wrote another state."""
 
 
-class StreamsMember(Struct, frozen=True):
+class StreamsMember(ModernMember, frozen=True):
     """A member: one thread of an application.
 
     Attributes:
-        epoch: the group epoch that the member has reached, or -2 for a static member that is away.
-        previous_epoch: the epoch before, valid because the response with `epoch` can be lost.
         process_id: the process of the thread. Its threads share local state.
         endpoint: host and port for interactive queries.
         tags: names and values, sorted by name.
         pending_revocation: tasks that the member must revoke, and has not confirmed yet.
     """
 
-    member_id: str
-    epoch: int = 0
     previous_epoch: int = 0
     state: StreamsMemberState = StreamsMemberState.STABLE
-    instance_id: str | None = None
-    rack_id: str | None = None
-    client_id: str = ""
-    client_host: str = ""
-    rebalance_timeout_ms: int = -1
     topology_epoch: int = -1
     process_id: str = ""
     endpoint: tuple[str, int] | None = None
     tags: tuple[tuple[str, str], ...] = ()
     assigned: AssignedTasks = NO_TASKS
     pending_revocation: AssignedTasks = NO_TASKS
+
+    @property
+    def is_revoking(self) -> bool:
+        """See `ModernMember`."""
+        return self.state is StreamsMemberState.UNREVOKED_TASKS
+
+    def away(self) -> StreamsMember:
+        """Return a static member after it has left temporarily. It has revoked its tasks."""
+        tasks = self.assigned
+        kept = AssignedTasks(dict.fromkeys(tasks.active, 0), tasks.standby, tasks.warmup)
+        return replace(
+            self, epoch=LEAVE_STATIC_EPOCH, assigned=kept, pending_revocation=NO_TASKS
+        )
 
     def is_reconciled_to(self, assignment_epoch: int) -> bool:
         """Return whether the member has its whole target assignment of that epoch."""
@@ -205,7 +210,6 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
 
     Attributes:
         stored: the last record of the group epoch.
-        assigned_at_ms: the wall-clock time of the last target assignment; 0 for none.
         topology: None while the first record is being replayed.
         configured: the topology and the topics at the last check. Like the attributes below, it is
             not in the log, and is lost with the coordinator.
@@ -214,13 +218,13 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         endpoint_epoch: increases when the endpoints or their tasks change.
     """
 
+    KIND = "streams"
+    EPOCH_RECORD = StreamsGroupEpoch
+
     def __init__(self, group_id: str) -> None:
         super().__init__(group_id)
-        self.epoch = self.assignment_epoch = 1
         self.stored = StoredStreamsEpoch(1)
-        self.assigned_at_ms = 0
         self.topology: Topology | None = None
-        self.static_members: dict[str, str] = {}
         self.active_process: dict[TaskId, str] = {}
         self.standby_processes: dict[TaskId, set[str]] = {}
         self.warmup_processes: dict[TaskId, set[str]] = {}
@@ -282,17 +286,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         if member_epoch < 0 and not self.members:
             return
         member = self.member(member_id)
-        if not speaks_epochs:
-            raise KafkaError(
-                ErrorCode.UNSUPPORTED_VERSION,
-                "OffsetCommit version 9 or above must be used by members using the streams "
-                "group protocol",
-            )
-        if member_epoch > member.epoch:
-            raise _stale(
-                f"Received member epoch {member_epoch} is newer than current member epoch "
-                f"{member.epoch}."
-            )
+        self._check_commit_epoch(member, member_epoch, speaks_epochs=speaks_epochs)
         if member_epoch < member.epoch:
             for topic, partition in partitions:
                 self._check_task(member, member_epoch, topic, partition)
@@ -314,21 +308,6 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
                 f"task {name}."
             )
 
-    def check_fetch(self, member_id: str | None, member_epoch: int) -> None:
-        """Permit requests of members in their epoch, and of clients that are no members.
-
-        Raises:
-            KafkaError: UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH.
-        """
-        if member_id is None and member_epoch < 0:
-            return
-        expected = self.member(member_id or "").epoch
-        if member_epoch != expected:
-            raise _stale(
-                f"The received member epoch {member_epoch} does not match the expected member "
-                f"epoch {expected}."
-            )
-
     # --- the log ---------------------------------------------------------------------------
 
     def replay(self, record: StreamsRecord) -> None:
@@ -341,9 +320,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
             case StreamsGroupTopology(_, topology):
                 self.topology = topology
             case StreamsTargetEpoch(_, target):
-                if target is None and self.targets:
-                    raise BrokerBug(f"group {self.group_id} has targets, but no epoch of them")
-                self.assignment_epoch, self.assigned_at_ms = target or (-1, 0)
+                self._replay_target_epoch(target)
             case _:
                 self._replay_member(record)
 
@@ -357,7 +334,10 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
             case StreamsTargetAssignment(value=TargetTasks() as tasks):
                 self.targets[member_id] = tasks
             case StreamsMemberMetadata(value=None):
-                self._remove(member_id)
+                if self._remove(member_id) is not None:
+                    self.task_offsets.pop(member_id, None)
+                    if not self.members:
+                        self.shutdown_member_id = None
             case StreamsMemberMetadata(value=StoredStreamsMember() as stored):
                 self._update(self._known(member_id).with_metadata(stored))
             case StreamsAssignment(value=current):
@@ -371,9 +351,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         former = self.members.get(member.member_id)
         if former is not None:
             self._release(former)
-        self.members[member.member_id] = member
-        if member.instance_id is not None:
-            self.static_members[member.instance_id] = member.member_id
+        self._store(member)
         for tasks in (member.assigned, member.pending_revocation):
             self.active_process |= dict.fromkeys(tasks.active, member.process_id)
             for held, kind in self._replicas(tasks):
@@ -394,21 +372,6 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
                 for task in held:
                     kind.get(task, set()).discard(member.process_id)
 
-    def _remove(self, member_id: str) -> None:
-        member = self.members.get(member_id)
-        if member is None:
-            return
-        if member.epoch != LEAVE_EPOCH or member_id in self.targets:
-            raise BrokerBug(f"member {member_id} of {self.group_id} goes, its assignment stays")
-        del self.members[member_id]
-        self.task_offsets.pop(member_id, None)
-        instance_id = member.instance_id
-        # Another member may have replaced this one.
-        if instance_id is not None and self.static_members.get(instance_id) == member_id:
-            del self.static_members[instance_id]
-        if not self.members:
-            self.shutdown_member_id = None
-
     def removal(self, member_id: str) -> tuple[StreamsRecord, ...]:
         """Return the records that delete a member, in the order that the replay needs."""
         group_id = self.group_id
@@ -417,6 +380,15 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
             StreamsTargetAssignment(group_id, member_id, None),
             StreamsMemberMetadata(group_id, member_id, None),
         )
+
+    def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[StreamsRecord, ...]:
+        """Return the records that remove members, and begin the next epoch with the same topics."""
+        group_id, epoch = self.group_id, self.epoch + 1
+        records = [record for member_id in gone for record in self.removal(member_id)]
+        records.append(StreamsGroupEpoch(group_id, replace(self.stored, epoch=epoch)))
+        if len(gone) == len(self.members):
+            records.append(StreamsTargetEpoch(group_id, StoredStreamsTarget(epoch, 0)))
+        return tuple(records)
 
     def tombstones(self) -> tuple[StreamsRecord, ...]:
         """Return the records that delete the group, which has no members."""
@@ -429,10 +401,9 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
 
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two commands."""
+        super().check_invariants()
         active: dict[TaskId, str] = {}
-        for member_id, member in self.members.items():
-            assert member.member_id == member_id
-            assert member.epoch <= self.epoch
+        for member in self.members.values():
             for tasks in (member.assigned, member.pending_revocation):
                 for task in tasks.active:
                     assert task not in active, f"{task} is active at two members"
@@ -440,28 +411,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         assert active == self.active_process
         targets = [task for target in self.targets.values() for task in target.active]
         assert len(targets) == len(set(targets)), "two targets"
-        assert self.assignment_epoch <= self.epoch
 
 
 def _stale(text: str) -> KafkaError:
     return KafkaError(ErrorCode.STALE_MEMBER_EPOCH, text)
-
-
-def replay_streams_record(groups: dict[str, StreamsGroup], record: StreamsRecord) -> None:
-    """Apply a record to `groups`. The first record creates the group, and its tombstone deletes it.
-
-    Tombstones of missing groups and members are ignored.
-    """
-    group = groups.get(record.group_id)
-    if isinstance(record, StreamsGroupEpoch) and record.value is None:
-        if group is None:
-            return
-        if group.members or group.assignment_epoch != -1:
-            raise BrokerBug(f"group {record.group_id} is deleted, but not empty")
-        del groups[record.group_id]
-        return
-    if group is None:
-        if record.value is None:
-            return
-        group = groups[record.group_id] = StreamsGroup(record.group_id)
-    group.replay(record)

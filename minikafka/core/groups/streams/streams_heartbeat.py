@@ -1,6 +1,7 @@
 """Handles StreamsGroupHeartbeat, the only request with which members join and leave streams groups.
 
-Counterpart: GroupMetadataManager.streamsGroupHeartbeat, TargetAssignmentBuilder. KIP-1071.
+Counterpart: GroupMetadataManager.streamsGroupHeartbeat, TargetAssignmentBuilder,
+EndpointToPartitionsManager. KIP-1071.
 
 Rules of this file
     1. The member is created or updated, and the first one sets the topology of the group.
@@ -13,11 +14,14 @@ Rules of this file
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
+
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.assignable_topics import group_hash
+from minikafka.core.groups.assignable_topics import Topics, group_hash
+from minikafka.core.groups.fencing import expect_revocation, expect_session, fence_members
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
 from minikafka.core.groups.records.group_records import GroupMetadata, GroupRecord
 from minikafka.core.groups.records.streams_group_records import (
@@ -27,7 +31,9 @@ from minikafka.core.groups.records.streams_group_records import (
     StreamsTargetAssignment,
     StreamsTargetEpoch,
     TargetTasks,
+    TaskId,
     Topology,
+    by_subtopology,
 )
 from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.core.groups.state.group_limits import StreamsSettings
@@ -37,28 +43,16 @@ from minikafka.core.groups.state.streams_group import (
     GroupStatus,
     StreamsGroup,
     StreamsMember,
-    StreamsMemberState,
     TaskOffsets,
 )
 from minikafka.core.groups.streams.internal_topics import StatusCode, configure_topics
-from minikafka.core.groups.streams.streams_checks import (
-    check_streams_epoch,
-    check_streams_heartbeat,
-    check_streams_room,
-    check_tasks,
-    known_static_member,
-)
+from minikafka.core.groups.streams.streams_checks import check_streams_heartbeat, check_tasks
 from minikafka.core.groups.streams.streams_commands import (
+    EndpointPartitions,
     StreamsHeartbeat,
     StreamsHeartbeatAnswer,
 )
-from minikafka.core.groups.streams.streams_leaving import (
-    expect_streams_member,
-    expect_task_revocation,
-    leave_streams_group,
-)
 from minikafka.core.groups.streams.task_assignor import TaskMember, TaskSource, assign_tasks
-from minikafka.core.groups.streams.task_endpoints import endpoint_partitions
 from minikafka.core.groups.streams.task_reconciliation import reconcile_tasks
 
 __all__ = ["streams_heartbeat"]
@@ -78,15 +72,29 @@ def streams_heartbeat(
     """
     check_streams_heartbeat(command)
     if command.member_epoch in (LEAVE_EPOCH, LEAVE_STATIC_EPOCH):
-        return leave_streams_group(table, command)
+        return _leave(table, command, now)
     records: list[GroupRecord] = []
     group = _group(table, command, records)
     if command.member_epoch == JOIN_EPOCH:
-        check_streams_room(group, command, table.limits.streams_max_size)
-    beat = _Beat(table, group, command, records, now)
-    answer = beat.carry_out()
-    expect_streams_member(table, group.group_id, command.member_id, now)
+        group.check_room(command.member_id, command.instance_id, table.limits.streams_max_size)
+    answer = _Beat(table, group, command, records, now).carry_out()
     return Decision(tuple(records), answer)
+
+
+def _leave(
+    table: GroupTable, command: StreamsHeartbeat, now: Moment
+) -> Decision[StreamsHeartbeatAnswer]:
+    """Remove a member. A static member can also leave temporarily, and return within its session."""
+    group = table.streams.get(command.group_id)
+    if group is None:
+        raise table.not_found(command.group_id, "streams")
+    if command.shuts_down:
+        group.request_shutdown(command.member_id)
+    member = group.member(command.member_id, command.instance_id)
+    answer = StreamsHeartbeatAnswer(command.member_id, command.member_epoch)
+    if command.member_epoch == LEAVE_STATIC_EPOCH:
+        return Decision((member.away().assignment_record(group.group_id),), answer)
+    return fence_members(table, group, (member.member_id,), now, answer)
 
 
 def _group(
@@ -151,6 +159,7 @@ class _Beat:
         reconciled = self._reconciled(updated, target_epoch, target)
         if command.shuts_down:
             group.request_shutdown(command.member_id)
+        expect_session(self._table, group, reconciled, self._now)
         return self._answer(member, reconciled, configured)
 
     # --- the member ------------------------------------------------------------------------
@@ -158,26 +167,20 @@ class _Beat:
     def _member(self) -> StreamsMember:
         group, command = self._group, self._command
         member_id, instance_id = command.member_id, command.instance_id
-        if instance_id is not None and self._joins and instance_id in group.static_members:
-            return self._returned(group.members[group.static_members[instance_id]])
         if self._joins:
+            holder = group.static_member(instance_id)
+            if holder is not None:
+                return self._returned(holder)
             return group.members.get(member_id, StreamsMember(member_id))
-        if instance_id is None:
-            member = group.member(member_id)
-        else:
-            member = known_static_member(group, instance_id, member_id)
-        check_streams_epoch(member, command.member_epoch, command.owned)
+        member = group.member(member_id, instance_id)
+        owns_no_more = _is_part(command.owned, member)
+        group.check_epoch(member, command.member_epoch, owns_no_more=owns_no_more)
         return member
 
     def _returned(self, holder: StreamsMember) -> StreamsMember:
         """Return a static member that joins in place of its old member id (KIP-345)."""
         group, member_id = self._group, self._command.member_id
-        if holder.epoch != LEAVE_STATIC_EPOCH:
-            raise KafkaError(
-                ErrorCode.UNRELEASED_INSTANCE_ID,
-                f"Static member {member_id} with instance id {holder.instance_id} cannot join "
-                f"the group because the instance id is owned by {holder.member_id} member.",
-            )
+        holder.check_released(member_id)
         if holder.member_id != member_id:
             self.replaced_id = holder.member_id
         member = replace(holder, member_id=member_id, epoch=0, previous_epoch=0)
@@ -296,12 +299,7 @@ class _Beat:
         former = group.targets.get(self.replaced_id or updated.member_id, _NO_TARGET)
         if group.assignment_epoch >= epoch:
             return group.assignment_epoch, former
-        interval_ms = settings.assignment_interval_ms
-        if (
-            group.assigned_at_ms
-            and interval_ms
-            and now.timestamp_ms < group.assigned_at_ms + interval_ms
-        ):
+        if not group.may_assign(settings.assignment_interval_ms, now.timestamp_ms):
             text = "Assignment delayed due to the configured assignment interval."
             self._tell(StatusCode.ASSIGNMENT_DELAYED, text)
             return group.assignment_epoch, former
@@ -330,11 +328,7 @@ class _Beat:
         if reconciled == updated:
             return updated
         self._records.append(reconciled.assignment_record(group.group_id))
-        if reconciled.state is StreamsMemberState.UNREVOKED_TASKS:
-            expect_task_revocation(self._table, group.group_id, reconciled, self._now)
-        else:
-            key = ("revocation", group.group_id, reconciled.member_id)
-            self._table.timers.cancel(key)
+        expect_revocation(self._table, group.group_id, reconciled, self._now)
         return reconciled
 
     # --- the response ----------------------------------------------------------------------
@@ -353,7 +347,7 @@ class _Beat:
                 for member_id, each in group.members.items()
                 if member_id not in (updated.member_id, self.replaced_id)
             ]
-            endpoints = endpoint_partitions((*shown, updated), configured, self._table.topics)
+            endpoints = _endpoint_partitions((*shown, updated), configured, self._table.topics)
         self._tell_conditions(updated, configured)
         return StreamsHeartbeatAnswer(
             updated.member_id,
@@ -387,6 +381,44 @@ class _Beat:
                 f"[{', '.join(absent)}]. Configure them via 'client.tag.<tagKey>' in your "
                 "Streams config.",
             )
+
+
+def _is_part(owned: TargetTasks | None, member: StreamsMember) -> bool:
+    assigned = member.assigned
+    return (
+        owned is not None
+        and owned.active <= frozenset(assigned.active)
+        and owned.standby <= assigned.standby
+        and owned.warmup <= assigned.warmup
+    )
+
+
+def _endpoint_partitions(
+    members: Iterable[StreamsMember], configured: ConfiguredTopology, topics: Topics
+) -> tuple[EndpointPartitions, ...]:
+    """Return the source partitions of the tasks of each member that has an endpoint."""
+
+    def partitions(tasks: Iterable[TaskId]) -> Sequence[tuple[str, tuple[int, ...]]]:
+        found = []
+        for subtopology_id, numbers in by_subtopology(tasks).items():
+            subtopology = (configured.subtopologies or {}).get(subtopology_id)
+            for name in () if subtopology is None else subtopology.source.sources:
+                topic = topics.by_name.get(name)
+                count = 0 if topic is None else topic.partition_count
+                existing = tuple(number for number in numbers if number < count)
+                if existing:
+                    found.append((name, existing))
+        return found
+
+    return tuple(
+        EndpointPartitions(
+            member.endpoint,
+            partitions(member.assigned.active),
+            partitions(member.assigned.standby | member.assigned.warmup),
+        )
+        for member in members
+        if member.endpoint is not None
+    )
 
 
 def _equal(given: Topology, known: Topology) -> bool:

@@ -31,7 +31,7 @@ def member(
 ) -> ConsumerMember:
     """Return a member in epoch 3 that has these."""
     return ConsumerMember(
-        "m", epoch, epoch - 1, state, assigned=assigned, pending_revocation=pending or {}
+        "m", epoch, epoch - 1, state=state, assigned=assigned, pending_revocation=pending or {}
     )
 
 

@@ -21,7 +21,8 @@ from minikafka.core.groups.records.consumer_group_records import (
     TargetAssignment,
     TargetEpoch,
 )
-from minikafka.core.groups.state.consumer_group import ConsumerGroup, replay_consumer_record
+from minikafka.core.groups.state.consumer_group import ConsumerGroup
+from minikafka.core.groups.state.modern_group import replay_record
 from tests.unit.core.groups.consumer_desk import ConsumerDesk
 
 T = UUID(int=1)
@@ -33,7 +34,7 @@ def folded(*records: ConsumerRecord) -> dict[str, ConsumerGroup]:
     """Return the groups that records make."""
     groups: dict[str, ConsumerGroup] = {}
     for record in records:
-        replay_consumer_record(groups, record)
+        replay_record(ConsumerGroup, groups, record)
     return groups
 
 

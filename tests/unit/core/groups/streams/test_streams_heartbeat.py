@@ -171,6 +171,15 @@ def test_a_static_member_keeps_its_tasks() -> None:
     assert desk.refused(first.command(first.epoch)) is ErrorCode.FENCED_INSTANCE_ID
 
 
+def test_instance_id_is_free_after_its_member_took_another() -> None:
+    """The group keeps no id of a member that is gone."""
+    desk = StreamsDesk()
+    desk.thread("a", instance_id="old")
+    desk.thread("a", instance_id="new").leave()
+    assert desk.streams().static_members == {}
+    assert desk.thread("b", instance_id="old").epoch > 0
+
+
 def test_one_member_can_stop_the_application() -> None:
     """All members get the status, until the group is empty."""
     desk = StreamsDesk()

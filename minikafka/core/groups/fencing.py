@@ -1,0 +1,118 @@
+"""Removes members from consumer, share and streams groups, on request or after a timeout.
+
+Counterpart: consumerGroupFenceMembers, shareGroupFenceMember and streamsGroupFenceMember of
+GroupMetadataManager, and their timeouts. KIP-848, KIP-932, KIP-1071.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TypeVar
+
+from minikafka.core.base.decisions import NOTHING, Decision, Moment
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.groups.consumer.group_migration import (
+    classic_records,
+    classic_resumes,
+    may_downgrade,
+)
+from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
+from minikafka.core.groups.state.group_table import GroupTable, HeartbeatGroup
+from minikafka.core.groups.state.modern_group import ModernMember
+
+__all__ = ["expect_revocation", "expect_session", "fence_members", "resume", "schedule_fencing"]
+
+A = TypeVar("A")
+
+
+def fence_members(
+    table: GroupTable, group: HeartbeatGroup, gone: Sequence[str], now: Moment, answer: A
+) -> Decision[A]:
+    """Remove members. The next heartbeat of another member distributes their partitions or tasks.
+
+    If only classic members remain, the group becomes a classic group, and they have to join again.
+    If the records are not committed, the members stay, and get a new session.
+
+    Args:
+        gone: the ids of the members.
+    """
+    group_id = group.group_id
+    converted = None
+    if isinstance(group, ConsumerGroup) and may_downgrade(table, group, gone):
+        converted = classic_records(table, group, gone, now)
+
+    def settled(error: ErrorCode, then: Moment) -> None:
+        if error is not ErrorCode.NONE:
+            _expect_again(table, group_id, gone, then)
+        elif converted is not None:
+            classic_resumes(table, group_id, then)
+
+    if converted is not None:
+        return Decision(converted, answer, settled, replays=True)
+    for member_id in gone:
+        for kind in ("session", "revocation", "member-join", "member-sync"):
+            table.timers.cancel((kind, group_id, member_id))
+    return Decision(group.fencing(gone, table.topics), answer, settled, replays=True)
+
+
+def _expect_again(
+    table: GroupTable, group_id: str, member_ids: Sequence[str], now: Moment
+) -> None:
+    group = table.modern(group_id)
+    if group is None:
+        return
+    for member_id in member_ids:
+        member = group.members.get(member_id)
+        if member is not None and not table.timers.is_set(("session", group_id, member_id)):
+            expect_session(table, group, member, now)
+
+
+def expect_session(
+    table: GroupTable, group: HeartbeatGroup, member: ModernMember, now: Moment
+) -> None:
+    """Restart the session timeout of a member, after which it is removed."""
+    if isinstance(member, ConsumerMember) and member.classic is not None:
+        timeout_ms = member.classic.session_timeout_ms
+    else:
+        timeout_ms = table.session_timeout_ms(group)
+    schedule_fencing(table, "session", group.group_id, member.member_id, now.ms + timeout_ms)
+
+
+def expect_revocation(
+    table: GroupTable, group_id: str, member: ModernMember, now: Moment
+) -> None:
+    """Start the rebalance timeout of a member that has to revoke; cancel that of any other."""
+    if member.is_revoking:
+        deadline_ms = now.ms + member.rebalance_timeout_ms
+        schedule_fencing(
+            table, "revocation", group_id, member.member_id, deadline_ms, member.epoch
+        )
+    else:
+        table.timers.cancel(("revocation", group_id, member.member_id))
+
+
+def resume(table: GroupTable, group: HeartbeatGroup, now: Moment) -> None:
+    """Start the deadlines of all members of a group that was read from the log."""
+    for member in group.members.values():
+        expect_session(table, group, member, now)
+        expect_revocation(table, group.group_id, member, now)
+
+
+def schedule_fencing(
+    table: GroupTable,
+    kind: str,
+    group_id: str,
+    member_id: str,
+    deadline_ms: int,
+    epoch: int | None = None,
+) -> None:
+    """Remove a member at a deadline, unless it has another epoch by then."""
+
+    def expire(then: Moment) -> Decision[None]:
+        group = table.modern(group_id)
+        member = None if group is None else group.members.get(member_id)
+        if group is None or member is None or epoch not in (None, member.epoch):
+            return NOTHING
+        return fence_members(table, group, (member_id,), then, None)
+
+    table.timers.schedule_until_taken((kind, group_id, member_id), deadline_ms, expire)
