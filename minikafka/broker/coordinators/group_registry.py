@@ -149,7 +149,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
 
     def check_heartbeat(self, command: ConsumerHeartbeat) -> None:
         """Refuse a heartbeat that every coordinator would refuse."""
-        from minikafka.core.groups.consumer.consumer_checks import check_heartbeat
+        from minikafka.core.groups.consumer.consumer_heartbeat import check_heartbeat
 
         check_heartbeat(command, self._limits.consumer.assignors)
 

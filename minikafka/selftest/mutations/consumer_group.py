@@ -7,7 +7,7 @@ from typing import Any
 from minikafka.selftest.mutations.group import answers_before_committing
 from minikafka.selftest.mutations.mutation import Mutation, Patch
 
-__all__ = ["CONSUMER_MUTATIONS"]
+__all__ = ["CONSUMER_MUTATIONS", "expect_first_session"]
 
 
 def _grants_what_is_to_be_given_up() -> list[Patch]:
@@ -48,7 +48,7 @@ def _waits_for_revocations_for_ever() -> list[Patch]:
 
 
 def _fences_once() -> list[Patch]:
-    from minikafka.core.groups.consumer import consumer_leaving
+    from minikafka.core.groups import fencing
     from minikafka.core.groups.state.group_timers import Timers
 
     def expect_again(table: Any, group_id: str, member_ids: Any, now: Any) -> None:
@@ -56,21 +56,22 @@ def _fences_once() -> list[Patch]:
 
     return [
         (Timers, "schedule_until_taken", Timers.schedule),
-        (consumer_leaving, "_expect_again", expect_again),
+        (fencing, "_expect_again", expect_again),
     ]
+
+
+def expect_first_session(table: Any, group: Any, member: Any, now: Any) -> None:
+    """Start the session of a member, and never extend it."""
+    from minikafka.core.groups.fencing import expect_session
+
+    if not table.timers.is_set(("session", group.group_id, member.member_id)):
+        expect_session(table, group, member, now)
 
 
 def _does_not_hear_heartbeats() -> list[Patch]:
     from minikafka.core.groups.consumer import consumer_heartbeat
-    from minikafka.core.groups.consumer.consumer_leaving import expect_consumer as real
 
-    def expect_consumer(
-        table: Any, group_id: str, member_id: str, now: Any, timeout_ms: int | None = None
-    ) -> None:
-        if not table.timers.is_set(("session", group_id, member_id)):
-            real(table, group_id, member_id, now, timeout_ms)
-
-    return [(consumer_heartbeat, "expect_consumer", expect_consumer)]
+    return [(consumer_heartbeat, "expect_session", expect_first_session)]
 
 
 def _consumers(

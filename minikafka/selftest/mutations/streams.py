@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from minikafka.selftest.mutations.consumer_group import expect_first_session
 from minikafka.selftest.mutations.group import answers_before_committing
 from minikafka.selftest.mutations.mutation import Mutation, Patch
 
@@ -24,13 +25,8 @@ def _lets_any_epoch_commit() -> list[Patch]:
 
 def _does_not_hear_heartbeats() -> list[Patch]:
     from minikafka.core.groups.streams import streams_heartbeat
-    from minikafka.core.groups.streams.streams_leaving import expect_streams_member as real
 
-    def expect_streams_member(table: Any, group_id: str, member_id: str, now: Any) -> None:
-        if not table.timers.is_set(("session", group_id, member_id)):
-            real(table, group_id, member_id, now)
-
-    return [(streams_heartbeat, "expect_streams_member", expect_streams_member)]
+    return [(streams_heartbeat, "expect_session", expect_first_session)]
 
 
 def _streams(
