@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from minikafka import sim
+from minikafka import faults, sim
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
@@ -18,14 +18,15 @@ from minikafka.cluster.client import (
     ProduceResult,
     ProducerIdResult,
 )
+from minikafka.cluster.client.sync_client import SyncClient
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.links import ClusterNetwork
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
 from minikafka.cluster.request_faults import RequestFaults
-from minikafka.cluster.sync import Cluster, SyncBroker, SyncClient, SyncNetwork
+from minikafka.cluster.sync import Cluster, SyncBroker
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.core.base.errors import KafkaError
-from minikafka.selftest.faults.all_kinds import KINDS
 from minikafka.sim.checks import (
     no_acked_lost,
     no_duplicates,
@@ -51,6 +52,8 @@ def members(kind: type) -> dict[str, Any]:
         for name, value in vars(base).items():
             if name.startswith("_") or name in found:
                 continue
+            if value in found.values() or first_sentence(value).startswith("An alias"):
+                continue  # a released name of another member
             if callable(value) or isinstance(value, property | classmethod):
                 found[name] = value.__func__ if isinstance(value, classmethod) else value
     return found
@@ -145,8 +148,8 @@ CLUSTER_HEAD = """\
 
 Made from docstrings by `tools/gen_docs.py`; do not edit.
 
-`Cluster` is for synchronous code and has an event loop in a thread of its own. `AsyncCluster` is for `asyncio` code and runs in your event loop. Both have the same
-methods and arguments. With `AsyncCluster`, await the methods marked "async". Import both from `minikafka`.
+`Cluster` is for synchronous code and has an event loop in a thread of its own. `AsyncCluster` is for `asyncio` code and runs in your event loop. Both have the
+arguments and methods below. With `AsyncCluster`, await the methods marked "async". Import both from `minikafka`.
 """
 
 RESULTS = (
@@ -165,7 +168,7 @@ def cluster_reference() -> str:
     offered = members(SyncClient)
     parts = [
         CLUSTER_HEAD,
-        described("Cluster", AsyncCluster),
+        _constructor(),
         "## Methods\n",
         member_table(AsyncCluster, shared, linked=True),
         *(_member(name, found[name]) for name in shared),
@@ -176,7 +179,7 @@ def cluster_reference() -> str:
         member_table(SyncBroker, members(SyncBroker), linked=False),
         "## Links\n",
         "`cluster.network` has these methods. An endpoint is a broker id or a client id.\n",
-        *_members("network", SyncNetwork),
+        *_members("network", ClusterNetwork),
         "## Time\n",
         "`cluster.clock` has one method. That of a `Cluster` blocks until the brokers are done.\n",
         *_members("clock", ClusterClock),
@@ -202,6 +205,13 @@ def cluster_reference() -> str:
     return "\n".join(parts)
 
 
+def _constructor() -> str:
+    """Return the arguments of `Cluster`, which the docstring of `AsyncCluster` describes."""
+    text = (inspect.getdoc(AsyncCluster) or "").partition("\n\n")[2]
+    text = re.sub(r"    hosting: .*\n", "", text)
+    return f"```text\n{signature('Cluster', Cluster)}\n```\n\n{_markdown(text)}"
+
+
 def _member(name: str, value: Any) -> str:
     return f"### `{name}`\n\n{described(name, value)}"
 
@@ -219,7 +229,7 @@ MACHINE = ("up", "spawn", "start", "crash", "restart", "pause", "resume", "clock
 BROKER = (
     "up",
     "running",
-    "shut_down",
+    "stop",
     "crash",
     "restart",
     "replace_disk",
@@ -227,15 +237,21 @@ BROKER = (
     "resume",
     "clock_skew",
 )
+FAULTS = [
+    kind
+    for kind in map(vars(faults).get, faults.__all__)
+    if inspect.isclass(kind)
+    and hasattr(kind, "name")
+    and not issubclass(kind, faults.BrokerEvent)
+]
 DISK = ("fail_next", "mend", "rot")
-NETWORK = ("partition", "heal", "set_link", "clear_links", "reset", "refuse", "is_cut")
+NETWORK = ("partition", "heal", "set_link", "reconnect", "reset", "refuse", "is_cut")
 """Members for users; the others serve the simulator itself."""
 
 
 def simulation_reference() -> str:
     """Return the whole text of docs/reference-simulation.md."""
     kinds = {kind.__name__: kind for kind in sim.ALL_KINDS}
-    aimed = {name: kind for name, kind in KINDS.items() if name not in kinds}
     checks = [no_acked_lost, no_duplicates, offsets_monotonic, replicas_agree]
     errors = [value for name in sim.__all__ if _is_error(value := getattr(sim, name))]
     parts = [
@@ -265,13 +281,13 @@ def simulation_reference() -> str:
         _markdown(inspect.getdoc(SimDisk) or ""),
         *_members("disk", SimDisk, DISK),
         "## Network\n",
-        "`s.network` has these methods. Name a host by its name or pass the `Host`.\n",
+        "`s.network` has these methods. Pass a broker id, the name of a host, or the `Host`.\n",
         *_members("network", SimNetwork, NETWORK),
         "## Faults\n",
         "Pass these to `s.chaos`. `sim.ALL_KINDS` holds all of them.\n",
         _table(kinds),
-        "The following kinds each aim at one decision of the brokers. Import them from their module.\n",
-        _table(aimed, module=True),
+        "`s.at` takes these values of `minikafka.faults`, and `s.on_fault` gets them.\n",
+        _table({_call(kind): kind for kind in FAULTS}),
         "## Checks\n",
         "Pass these to `s.check`.\n",
         _table({check.__name__: check for check in checks}),
@@ -288,13 +304,14 @@ def _members(owner: str, kind: type, names: Iterable[str] | None = None) -> Iter
         yield f"### `{owner}.{name}`\n\n{described(name, found[name])}"
 
 
+def _call(kind: Any) -> str:
+    return f"{kind.__name__}({', '.join(kind.__struct_fields__)})"
+
+
 def _is_error(value: object) -> bool:
     return inspect.isclass(value) and issubclass(value, BaseException)
 
 
-def _table(named: dict[str, Any], *, module: bool = False) -> str:
-    rows = [
-        f"| `{f'{value.__module__}.' if module else ''}{name}` | {first_sentence(value)} |"
-        for name, value in named.items()
-    ]
+def _table(named: dict[str, Any]) -> str:
+    rows = [f"| `{name}` | {first_sentence(value)} |" for name, value in named.items()]
     return "\n".join(["| | |", "|---|---|", *rows, ""])

@@ -205,7 +205,7 @@ def _bootstrap_servers(options: StandaloneOptions) -> list[Address]:
 
 async def _with_voters(options: StandaloneOptions, servers: list[Address]) -> StandaloneOptions:
     """Return the options with the voters that one of the servers names."""
-    from minikafka.cluster.voters.voter_discovery import find_voters
+    from minikafka.cluster.voter_discovery import find_voters
 
     config = BrokerConfig.parse(options.node_id, options.config)
     timeout_s = config.initial_broker_registration_timeout_ms / 1000

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+from inspect import Parameter
 from typing import Annotated, Any
 
 import typer
@@ -13,6 +14,7 @@ from minikafka import __version__
 from minikafka.cli.bench_options import bench_app
 from minikafka.cli.check_flags import Engine, Scheduler, check
 from minikafka.cli.failures import UsageFailed
+from minikafka.cli.fault_commands import fault_command
 from minikafka.cli.topics_options import (
     BootstrapServers,
     CommandConfig,
@@ -30,6 +32,7 @@ from minikafka.cli.typer_commands import (
     with_options_of,
 )
 from minikafka.cli.up_options import UpOptions
+from minikafka.faults import cluster_faults
 
 __all__ = ["app", "run"]
 
@@ -77,7 +80,6 @@ Mutate = Annotated[
         help="Plant this bug, which the checks must find. docs/mutations.md lists them.",
     ),
 ]
-BrokerId = Annotated[int, typer.Argument(metavar="BROKER", min=0, help="Id of the broker.")]
 HttpHost = Annotated[
     str,
     typer.Option(
@@ -536,50 +538,14 @@ def top(
     return watch(http, timeout, interval_s=interval, once=once, internal=internal)
 
 
-@app.command()
-def crash(
-    broker: BrokerId,
-    power: Annotated[
-        bool, typer.Option("--power", help="Cut its power: data it has not flushed is lost.")
-    ] = False,
-    http: HttpUrl = DEFAULT_URL,
-    timeout: TimeoutSeconds = HTTP_SECONDS,
-) -> int:
-    """Kill a broker as SIGKILL does; its stored data stays."""
-    from minikafka.cli import running_cluster
-
-    action = "power-off" if power else "crash"
-    return running_cluster.change_broker("crash", action, http, timeout, broker)
-
-
-def _add_broker_command(verb: str, action: str, about: str) -> None:
-    """Add a command that has the HTTP API do `action` to a broker."""
-
-    @app.command(verb, help=about)
-    def command(
-        broker: BrokerId, http: HttpUrl = DEFAULT_URL, timeout: TimeoutSeconds = HTTP_SECONDS
-    ) -> int:
-        from minikafka.cli import running_cluster
-
-        return running_cluster.change_broker(verb, action, http, timeout, broker)
-
-
-for _verb, _action, _about in (
-    ("stop", "stop", "Shut a broker down cleanly."),
-    ("restart", "start", "Start a broker that is down."),
-    ("pause", "pause", "Freeze a broker as SIGSTOP does."),
-    ("resume", "resume", "Continue a paused broker."),
-    ("isolate", "isolate", "Disconnect a broker from all others; clients stay connected."),
-):
-    _add_broker_command(_verb, _action, _about)
-
-
-@app.command()
-def heal(http: HttpUrl = DEFAULT_URL, timeout: TimeoutSeconds = HTTP_SECONDS) -> int:
-    """Restore all links between brokers."""
-    from minikafka.cli import running_cluster
-
-    return running_cluster.heal(http, timeout)
+_HTTP_OPTIONS = (
+    Parameter("http", Parameter.KEYWORD_ONLY, default=DEFAULT_URL, annotation=HttpUrl),
+    Parameter(
+        "timeout", Parameter.KEYWORD_ONLY, default=HTTP_SECONDS, annotation=TimeoutSeconds
+    ),
+)
+for _fault in cluster_faults():
+    app.command(_fault.name.replace("_", "-"))(fault_command(_fault, _HTTP_OPTIONS))
 
 
 @faults_app.callback()

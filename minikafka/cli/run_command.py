@@ -118,7 +118,7 @@ def _variables(started: StartedCluster, address: str, folder: Path) -> dict[str,
     }
     if started.http_url is not None:
         found["MINIKAFKA_HTTP"] = started.http_url
-    if security := access_lines(COMMAND, started.cluster._access(listener=listener)):
+    if security := access_lines(COMMAND, started.cluster._security.access(listener=listener)):
         path = folder / "client.properties"
         path.write_text(f"bootstrap.servers={address}\n{security}", "ascii")
         found["MINIKAFKA_COMMAND_CONFIG"] = str(path)

@@ -22,9 +22,8 @@ __all__ = [
     "ApiClient",
     "Snapshot",
     "add_fault",
-    "change_broker",
+    "cause_fault",
     "clear_faults",
-    "heal",
     "high_watermark",
     "list_faults",
     "status",
@@ -175,28 +174,17 @@ def status(url: str, timeout_s: float) -> int:
     return 0
 
 
-def change_broker(verb: str, action: str, url: str, timeout_s: float, broker: int) -> int:
-    """Change a broker's state and show the broker.
-
-    Args:
-        verb: the command's name.
-        action: the last part of the route.
-    """
+def cause_fault(
+    verb: str, url: str, timeout_s: float, path: str, body: Mapping[str, Any] | None
+) -> int:
+    """Cause a fault of a broker or link; show the broker, if the fault has one."""
     api = ApiClient(f"minikafka {verb}", url, timeout_s)
     try:
-        _show_brokers([api.post(f"/v1/brokers/{broker}/{action}")])
+        broker = api.post(path, body)
     finally:
         api.close()
-    return 0
-
-
-def heal(url: str, timeout_s: float) -> int:
-    """Restore all links between brokers."""
-    api = ApiClient("minikafka heal", url, timeout_s)
-    try:
-        api.post("/v1/network/heal")
-    finally:
-        api.close()
+    if broker:
+        _show_brokers([broker])
     return 0
 
 

@@ -113,7 +113,7 @@ def serving(options: UpOptions, work: _Work) -> Coroutine[None, None, int]:
         if options.input:
             from minikafka.cli.up_input import read_input
 
-            partitions = cluster._configs[cluster.brokers[0]].num_partitions
+            partitions = cluster._brokers.configs[cluster.brokers[0]].num_partitions
             given = read_input(options.input, specs, partitions)
     except ImportRefused as error:
         raise CommandFailed(options.command, str(error)) from error
@@ -165,7 +165,7 @@ def _cluster(
     for each in caught:
         sys.stderr.write(f"{options.command}: {printable(str(each.message))}\n")
     if image and image.cluster_id:
-        cluster._cluster_id = image.cluster_id
+        cluster._brokers.cluster_id = image.cluster_id
     return cluster
 
 
@@ -216,7 +216,7 @@ async def _announce(started: StartedCluster) -> None:
     lines = f"bootstrap.servers={cluster.bootstrap_servers}\nhttp={started.http_url or 'off'}\n"
     if started.registry_url is not None:
         lines += f"schema.registry.url={started.registry_url}\n"
-    if len(cluster.listeners) > 1 or cluster._security is not None:
+    if len(cluster.listeners) > 1 or cluster._security.is_secured:
         lines += _client_lines(cluster)
     # One write: a reader of the first line can also read the others at once.
     sys.stdout.write(lines)
@@ -250,7 +250,7 @@ def _client_lines(cluster: AsyncCluster) -> str:
     return "".join(
         f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
         for name in cluster.listeners[1:]
-    ) + access_lines("minikafka up", cluster._access())
+    ) + access_lines("minikafka up", cluster._security.access())
 
 
 def _http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer | None:

@@ -1,59 +1,54 @@
 """AsyncCluster: several brokers in the running event loop, started and stopped together.
 
-The cluster creates the nodes and their shared parts: the network, the clock, the seeds and the
-storages. It does not handle requests. Kafka counterpart:
+The cluster owns `Brokers` and one part for each job, and offers the methods of these parts. It does
+not handle requests. Kafka counterpart:
 org.apache.kafka.common.test.KafkaClusterTestKit.
 """
 
 from __future__ import annotations
 
-import asyncio
-import socket
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
+from functools import cached_property
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
-from msgspec.structs import replace
-
-from minikafka.broker.net.network import Network, Transport
-from minikafka.broker.requests.client_traffic import ClientTraffic
-from minikafka.cluster import cluster_topics, moving
+from minikafka.broker.net.network import Transport
+from minikafka.cluster.admin.client_metrics import MetricsAdmin
+from minikafka.cluster.admin.controller import ask_controller
+from minikafka.cluster.admin.quotas import QuotaAdmin
+from minikafka.cluster.admin.topics import Topics
+from minikafka.cluster.admin.voters import VoterAdmin
+from minikafka.cluster.broker_faults import BrokerFaults
+from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.calls import CLIENT_ID
-from minikafka.cluster.client_metrics import MeasuredClients
 from minikafka.cluster.cluster_config import first_id, shared_config, warn_about
-from minikafka.cluster.faults import Breakable, CheckedLinks
-from minikafka.cluster.hosting import Hosting, LocalHosting
-from minikafka.cluster.importing.importing_cluster import ImportingCluster, ImportSource
-from minikafka.cluster.limited_clients import LimitedClients
+from minikafka.cluster.forwarding import of_part
+from minikafka.cluster.hosting import Hosting
+from minikafka.cluster.importing.importer import IMPORT_CONFIG, Importer, ImportSource
+from minikafka.cluster.links import ClusterNetwork
 from minikafka.cluster.listeners.cluster_listeners import listeners_of
-from minikafka.cluster.listeners.reserved_ports import ReservedPorts
 from minikafka.cluster.node import Node
-from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.registry_beside import RegistryBeside
-from minikafka.cluster.request_faults import InterceptedRequests, RequestFaults
-from minikafka.cluster.restoring import RestorableCluster
-from minikafka.cluster.security.secured_cluster import SecuredCluster
+from minikafka.cluster.request_faults import RequestFaults
+from minikafka.cluster.restoring import Snapshots
+from minikafka.cluster.security.security_plan import SecurityPlan
 from minikafka.cluster.timing.cluster_clock import ClusterClock
-from minikafka.cluster.timing.loop_watch import LoopWatch
-from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
+from minikafka.cluster.timing.seed_and_clock import fresh_seed
 from minikafka.cluster.timing.sooner import sooner
-from minikafka.cluster.visible import VisibleCluster
-from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
-from minikafka.cluster.voters.voting import VotingCluster, first_voters
-from minikafka.cluster.waits.waiting import Changes
-from minikafka.cluster.waits.waits import WaitingCluster
-from minikafka.core.base.addresses import ClientListener
+from minikafka.cluster.visible import ClusterReader
+from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments, one_of
-from minikafka.core.base.clock import Clock, LoopClock, TimeSource
-from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig
+from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.ids import short_id
-from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.base.seeds import Seeds
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.core.wire.releases import get_release, release_name
+from minikafka.core.wire.versions import ApiKey
+from minikafka.faults import Fault
 
 if TYPE_CHECKING:
+    from minikafka.broker.requests.request_log import RequestLog
     from minikafka.cluster.client import Client
     from minikafka.cluster.client.values import Headers
     from minikafka.cluster.partition_state import Record
@@ -63,25 +58,11 @@ __all__ = ["AsyncCluster"]
 START_TIMEOUT_S = 30.0
 """Time for the brokers to register before `start` fails."""
 
-TOPIC_TIMEOUT_S = 30.0
-
 _TRANSPORTS: tuple[Transport, ...] = ("memory", "tcp")
 
 
 @checks_arguments
-class AsyncCluster(
-    Breakable,
-    InterceptedRequests,
-    VisibleCluster,
-    WaitingCluster,
-    RestorableCluster,
-    ImportingCluster,
-    VotingCluster,
-    MeasuredClients,
-    LimitedClients,
-    SecuredCluster,
-    RegistryBeside,
-):
+class AsyncCluster:
     """A Kafka cluster in the running event loop, for `asyncio` code.
 
     Use it as a context manager, or call `start` and `close`. Clients connect over TCP.
@@ -126,9 +107,6 @@ class AsyncCluster(
         ValueError: an argument is out of range, or `import_from` has no partitions.
     """
 
-    _clock: Clock | None = None
-    _cluster_clock: ClusterClock | None = None
-
     def __init__(
         self,
         brokers: int = 3,
@@ -149,41 +127,52 @@ class AsyncCluster(
         schema_registry: bool | int = False,
         defaults: str | None = None,
     ) -> None:
-        super().__init__()
         _check_numbers(brokers, racks, voters)
-        self._plan_registry(schema_registry, host)
-        self._hosting = hosting
-        first = first_id(config)
-        self._ids = tuple(range(first, first + brokers))
+        self._registry = RegistryBeside(schema_registry, host)
         self._voter_count = voters or (3 if brokers >= 3 else 1)
-        self._voters = VoterSet(())
         self._transport = one_of("transport", transport, _TRANSPORTS)
-        self._seeds = Seeds(fresh_seed() if seed is None else seed)
-        self._release = NEWEST_RELEASE if version is None else release_name(version)
+        self._importer = None if import_from is None else Importer(import_from)
+        release = NEWEST_RELEASE if version is None else release_name(version)
+        first = first_id(config)
         config = shared_config(config or {})
-        # Keep Kafka's failover timeouts in a simulation, in which waiting costs nothing.
-        own = sooner(config, defaults, failover=hosting is None)
-        own = {**own, **self._find_imported(import_from)}
-        self._given = {**own, **get_release(self._release).config, **config}
-        self._configs = {
-            broker: self._config_of(broker, None if racks is None else racks[broker - first])
-            for broker in self._ids
+        self._has_default_factor = "default.replication.factor" in config
+        given = {
+            # Keep Kafka's failover timeouts in a simulation, in which waiting costs nothing.
+            **sooner(config, defaults, failover=hosting is None),
+            **({} if import_from is None else IMPORT_CONFIG),
+            **get_release(release).config,
+            **config,
         }
-        found = listeners_of(
-            self._configs[first], brokers, host, port, advertised_host, security
+        seeds = Seeds(fresh_seed() if seed is None else seed)
+        placed = dict(enumerate(racks or [None] * brokers, first))
+        self._brokers = own = Brokers(placed, given, release, seeds, hosting)
+        found = listeners_of(own.configs[first], brokers, host, port, advertised_host, security)
+        self._security = SecurityPlan(own, found, config, users, self._transport)
+        warn_about(self._security.warnings)
+        self._add_parts(own)
+
+    def _add_parts(self, brokers: Brokers) -> None:
+        self._nodes, self._view, self._traffic = brokers.nodes, brokers.view, brokers.traffic
+        self._reader = ClusterReader(brokers)
+        self._waits = waits = Waits(brokers, self._reader.overview)
+        self._faults = RequestFaults(
+            self._traffic, brokers.seeds, self._view, lambda: brokers.ids
         )
-        self._listeners = self._secured(found, config, users)
-        warn_about(self._security_warnings)
-        self._replication_factor_given = "default.replication.factor" in config
-        self._nodes: dict[int, Node] = {}
-        self._view = ClusterView(self._nodes, self._are_connected)
-        self._changes = Changes()
-        self._cluster_id = short_id(random_id(self._seeds.generator("cluster_id")))
-        self._starts: dict[int, int] = {}
-        self._bound_listeners: dict[int, tuple[ClientListener, ...]] = {}
-        self._reserved_ports = ReservedPorts()
-        self._traffic = ClientTraffic()
-        self._faults = RequestFaults(self._traffic, self._seeds, self._view, lambda: self._ids)
+        self._voters = VoterAdmin(brokers)
+        parts = (
+            self._reader,
+            waits,
+            self._faults,
+            self._voters,
+            self._security,
+            self._registry,
+            BrokerFaults(brokers),
+            Topics(brokers, waits, self._has_default_factor),
+            QuotaAdmin(brokers, waits),
+            MetricsAdmin(brokers, waits),
+            Snapshots(brokers, waits, self._faults),
+        )
+        self._parts = {type(part).__name__: part for part in parts}
 
     # --- life ---------------------------------------------------------------------------
 
@@ -196,56 +185,35 @@ class AsyncCluster(
             RuntimeError: the cluster was started before; create a new one.
             TimeoutError: a broker did not register within 30 seconds.
         """
-        if self._clock is not None:
-            raise RuntimeError("a cluster can be started only once: create a new one")
-        if self._hosting is None:
-            loop = asyncio.get_running_loop()
-            self._watch = LoopWatch(loop)
-            time = self._watch.time
-            self._hosting = LocalHosting(
-                Network(loop, self._transport, time=time, opener=self._link_opener()),
-                LoopClock(time.time, wall_ms),
-                self._seeds,
-            )
-        self._voters = first_voters(self._hosting, self._ids[: self._voter_count])
-        self._clock = self._hosting.clock
-        self._cluster_clock = ClusterClock(self._nodes, self._hosting)
+        brokers = self._brokers
+        brokers.open(self._transport, self._security.link_opener(), self._voter_count)
         nodes: list[Node] = []
         try:
-            if self._imported:
-                self._import()
+            if self._importer is not None:
+                self._importer.fill_disks(brokers, has_default_factor=self._has_default_factor)
             # The first voter starts last: it asks the others for their votes at once.
-            for broker in reversed(self._ids):
-                nodes.insert(0, await self._start_node(broker))
-            deadline = self._time.time() + START_TIMEOUT_S
-            if self._imported:
+            for broker in reversed(brokers.ids):
+                nodes.insert(0, await brokers.start_node(broker))
+            deadline = brokers.hosting.time.time() + START_TIMEOUT_S
+            if self._importer is not None:
                 nodes[0].broker.quorum.campaign()
             for node in nodes:
                 await node.within(node.ready(deadline))
-            await self._until_imported()
-            await self._create_users()
-        except BaseException:
-            await self.close()
-            raise
-        self._addresses = {
-            name: ",".join(node.addresses[name] for node in nodes)
-            for name in nodes[0].addresses
-        }
-        try:
-            await self._open_registry()
+            if self._importer is not None:
+                await self._importer.until_ready(self._view, self._waits)
+            await self._security.create_users()
+            brokers.addresses = {
+                name: ",".join(node.addresses[name] for node in nodes)
+                for name in nodes[0].addresses
+            }
+            await self._registry.open(self)
         except BaseException:
             await self.close()
             raise
 
     async def boot(self, broker: int) -> None:
-        """Start the process of a broker that is down; `restart` also ends a power loss.
-
-        Raises:
-            OSError: its port is in use.
-            RuntimeError: the broker is running or does not exist.
-        """
-        self._require_down(broker, self._starts)
-        await self._start_node(broker)
+        """An alias of `restart`."""
+        await self.restart(broker)
 
     def crashed(self, broker: int) -> None:
         """Remove a broker whose process the simulator has ended.
@@ -270,11 +238,11 @@ class AsyncCluster(
             TimeoutError: the broker did not register within 30 seconds, for example because most
                 voters are down.
         """
-        broker = max(self._starts) + 1
-        self._configs[broker] = self._config_of(broker, rack)
-        node = await self._start_node(broker)
-        self._ids = (*self._ids, broker)
-        deadline = self._time.time() + START_TIMEOUT_S
+        broker = max(self._brokers.starts) + 1
+        self._brokers.configs[broker] = self._brokers.config_of(broker, rack)
+        node = await self._brokers.start_node(broker)
+        self._brokers.ids = (*self._brokers.ids, broker)
+        deadline = self._brokers.hosting.time.time() + START_TIMEOUT_S
         await node.within(node.ready(deadline))
         return broker
 
@@ -290,29 +258,26 @@ class AsyncCluster(
             KafkaError: BROKER_NOT_AVAILABLE if no other broker is running.
             ValueError: the broker does not exist or is the only voter.
         """
-        if broker not in self._ids:
+        if broker not in self._brokers.ids:
             raise ValueError(f"there is no broker {broker}")
         if self.voters == (broker,):
             raise ValueError(f"broker {broker} is the only voter: add another voter first")
         if broker in self.voters:
             await self.remove_voter(broker)
-        self._ids = tuple(other for other in self._ids if other != broker)
+        self._brokers.ids = tuple(other for other in self._brokers.ids if other != broker)
         node = self._nodes.pop(broker, None)
         if node is not None:
             await _stop(node)
-        with explaining_lost_majority(self._view):
-            await moving.unregister(self._view, broker)
+        await ask_controller(self._view, ApiKey.UNREGISTER_BROKER, 0, {"broker_id": broker})
 
     async def close(self) -> None:
         """Stop all brokers and release their ports. Further calls have no effect."""
-        await self._end_faults()
-        await self._close_registry()
+        await self._brokers.end_faults()
+        await self._registry.close()
         # Every node is stopped even if another one raises. The nodes skip the controlled
         # shutdown, because the last broker could not hand over its leaderships.
         async with AsyncExitStack() as stack:
-            if self._watch is not None:
-                stack.callback(self._watch.close)
-            stack.callback(self._reserved_ports.release)
+            stack.callback(self._brokers.close)
             for broker in sorted(self._nodes):
                 node = self._nodes.pop(broker)
                 stack.push_async_callback(_stop, node)
@@ -329,51 +294,6 @@ class AsyncCluster(
     ) -> None:
         await self.close()
 
-    async def _start_node(
-        self, broker: int, sockets: Sequence[socket.socket | None] = ()
-    ) -> Node:
-        node = self._make_node(broker, sockets)
-        try:
-            await node.within(node.start())
-        except BaseException:
-            # The node's listener may be open already.
-            await _stop(node)
-            raise
-        self._nodes[broker] = node
-        self._bound_listeners[broker] = node.listeners
-        node.broker.on_change(self._changes.note)
-        return node
-
-    def _config_of(self, broker: int, rack: str | None) -> BrokerConfig:
-        given = self._given if rack is None else {**self._given, "broker.rack": rack}
-        return BrokerConfig.parse(broker, given, self._release)
-
-    def _make_node(self, broker: int, sockets: Sequence[socket.socket | None]) -> Node:
-        assert self._hosting is not None
-        seeds = self._next_seeds(broker)
-        self._starts[broker] = self._starts.get(broker, 0) + 1
-        place = self._hosting.place(broker, self._listeners)
-        listeners = self._bound_listeners.get(broker, place.listeners)
-        if isinstance(self._hosting, LocalHosting):
-            listeners = self._reserved_ports.reserve(listeners)
-        return self._new_node(
-            broker,
-            self._configs[broker],
-            cluster_id=self._cluster_id,
-            voters=self._voters,
-            seeds=seeds,
-            place=replace(place, listeners=listeners),
-            sockets=sockets,
-            traffic=self._traffic,
-        )
-
-    def _next_seeds(self, broker: int) -> Seeds:
-        """Return the seeds of the broker's next process, which has an incarnation id of its own."""
-        start = self._starts.get(broker, 0) + 1
-        return self._seeds.child(
-            f"broker-{broker}" if start == 1 else f"broker-{broker}:{start}"
-        )
-
     # --- what clients need ---------------------------------------------------------------
 
     @property
@@ -386,14 +306,14 @@ class AsyncCluster(
         Raises:
             RuntimeError: the cluster is not started.
         """
-        if not self._addresses:
-            raise RuntimeError("the cluster is not started: call start() or use `with`")
-        return next(iter(self._addresses.values()))
+        if not self._brokers.addresses:
+            raise RuntimeError(NOT_STARTED)
+        return next(iter(self._brokers.addresses.values()))
 
     @property
     def listeners(self) -> tuple[str, ...]:
         """Names of the listeners for clients, from the config `listeners`; PLAINTEXT without it."""
-        return tuple(each.name for each in self._listeners.first if each.is_advertised)
+        return tuple(each.name for each in self._brokers.listeners.first if each.is_advertised)
 
     def addresses(self, listener: str) -> str:
         """Return the addresses of one of several `listeners`, in the form of `bootstrap_servers`.
@@ -405,40 +325,83 @@ class AsyncCluster(
             RuntimeError: the cluster is not started.
             ValueError: there is no such listener, or it is not in `advertised.listeners`.
         """
-        if not self._addresses:
-            raise RuntimeError("the cluster is not started: call start() or use `with`")
-        if listener.upper() not in self._addresses:
+        if not self._brokers.addresses:
+            raise RuntimeError(NOT_STARTED)
+        if listener.upper() not in self._brokers.addresses:
             names = ", ".join(self.listeners)
             raise ValueError(f"there is no listener {listener!r}; the listeners are: {names}")
-        return self._addresses[listener.upper()]
+        return self._brokers.addresses[listener.upper()]
 
     @property
     def brokers(self) -> tuple[int, ...]:
         """Ids of all brokers, running or not, in ascending order."""
-        return self._ids
+        return self._brokers.ids
 
     @property
-    def network(self) -> CheckedLinks:
+    def network(self) -> ClusterNetwork:
         """The links of brokers to each other and to clients, to cut, delay and repair them."""
-        if self._hosting is None:
-            raise RuntimeError("the cluster is not started: call start() or use `with`")
-        return CheckedLinks(self._hosting.network, lambda: self._ids)
+        return ClusterNetwork(self._brokers)
 
-    def _are_connected(self, a: int, b: int) -> bool:
-        return self._hosting is None or self._hosting.network.are_connected(a, b)
+    @property
+    def on_fault(self) -> list[Callable[[Fault], None]]:
+        """Functions that get each fault of a broker or link, as a value of `minikafka.faults`."""
+        return self._brokers.on_fault
 
     @property
     def clock(self) -> ClusterClock:
         """The clock of the brokers, to let time pass at once: `clock.advance(minutes=5)`."""
-        if self._cluster_clock is None:
-            raise RuntimeError("the cluster is not started: call start() or use `with`")
-        return self._cluster_clock
+        return self._clock
+
+    @cached_property
+    def _clock(self) -> ClusterClock:
+        return ClusterClock(self._nodes, self._brokers.hosting)
 
     @property
-    def _time(self) -> TimeSource:
-        if self._hosting is None:
-            raise RuntimeError("the cluster is not started: call start() or use `with`")
-        return self._hosting.time
+    def ca_file(self) -> str:
+        """Path of the certificate that clients must trust: the one of the certificate authority.
+
+        Raises:
+            RuntimeError: the cluster has no TLS, or a keystore of its own.
+        """
+        return self._security.ca_file
+
+    @property
+    def schema_registry_url(self) -> str:
+        """The address of the schema registry, for the clients' setting `schema.registry.url`.
+
+        Raises:
+            RuntimeError: the cluster has none, or is not started.
+        """
+        return self._registry.server.url
+
+    @property
+    def faults(self) -> RequestFaults:
+        """The fault rules for requests of clients."""
+        return self._faults
+
+    @property
+    def requests(self) -> RequestLog:
+        """The newest requests of clients with their responses, decoded, newest last.
+
+        For example, `cluster.requests[-1]` is the last one, and `cluster.requests.filter(api="Fetch")`
+        returns all Fetch requests.
+        """
+        return self._faults.request_log()
+
+    @property
+    def voters(self) -> tuple[int, ...]:
+        """Ids of the brokers that vote in the metadata quorum."""
+        return self.voter_set.ids
+
+    @property
+    def first_voters(self) -> tuple[int, ...]:
+        """Ids of the voters at the start of the cluster."""
+        return self._brokers.first_voters.ids
+
+    @property
+    def voter_set(self) -> VoterSet:
+        """The voters with their disks, from the broker with the newest metadata."""
+        return self._voters.voter_set
 
     def client(self, *, client_id: str = CLIENT_ID) -> Client:
         """Return a client that sends one request for each call and never retries.
@@ -449,11 +412,9 @@ class AsyncCluster(
         Raises:
             RuntimeError: the cluster is not started.
         """
-        if self._clock is None:
-            raise RuntimeError("the cluster is not started: call start() or use `with`")
         from minikafka.cluster.client import Client
 
-        return Client(self._view, self._clock, client_id)
+        return Client(self._view, self._brokers.hosting.clock, client_id)
 
     async def produce(
         self,
@@ -488,97 +449,50 @@ class AsyncCluster(
 
         return await produce_values(self.client(), topic, values, key, headers, partition)
 
-    async def create_topic(
-        self,
-        name: str,
-        *,
-        partitions: int = 1,
-        replication_factor: int | None = None,
-        config: Mapping[str, ConfigInput] | None = None,
-    ) -> None:
-        """Create a topic and wait until every partition has a leader.
+    # --- the methods of the parts --------------------------------------------------------
 
-        Args:
-            name: name of the topic.
-            partitions: number of partitions.
-            replication_factor: replicas of each partition. The default is the cluster's
-                `default.replication.factor` if it was given, else 3, or the number of brokers if
-                that is less. (Kafka's own default is 1.) -1 takes the broker's default.
-            config: topic configs by Kafka's names, for example {"cleanup.policy": "compact"}.
-
-        Raises:
-            KafkaError: TOPIC_ALREADY_EXISTS, INVALID_TOPIC_EXCEPTION, INVALID_PARTITIONS,
-                INVALID_REPLICATION_FACTOR, INVALID_CONFIG; NOT_CONTROLLER or REQUEST_TIMED_OUT if
-                most voters are down.
-            TimeoutError: the topic was created, but a partition has no leader after 30 seconds.
-        """
-        if replication_factor is None:
-            default = min(3, len(self._ids))
-            replication_factor = -1 if self._replication_factor_given else default
-        with explaining_lost_majority(self._view):
-            topic_id = await cluster_topics.create_topic(
-                self._view, name, partitions, replication_factor, config
-            )
-        await self.wait_until(
-            cluster_topics.topic_is_ready(self._view, name, topic_id), timeout=TOPIC_TIMEOUT_S
-        )
-
-    async def delete_topic(self, name: str) -> None:
-        """Delete a topic and wait until the brokers that the controller reaches have applied that.
-
-        Raises:
-            KafkaError: UNKNOWN_TOPIC_OR_PARTITION, TOPIC_DELETION_DISABLED; NOT_CONTROLLER or
-                REQUEST_TIMED_OUT if most voters are down.
-            TimeoutError: such a broker did not apply the deletion within 30 seconds.
-        """
-        with explaining_lost_majority(self._view):
-            await cluster_topics.delete_topic(self._view, name)
-        await self.wait_until(
-            cluster_topics.topic_is_gone(self._view, name), timeout=TOPIC_TIMEOUT_S
-        )
-
-    async def reassign(
-        self,
-        topic: str,
-        partition: int,
-        replicas: Sequence[int] | None,
-        *,
-        timeout: float = moving.MOVE_TIMEOUT_S,
-    ) -> None:
-        """Move a partition to other brokers and wait until the move is complete.
-
-        Args:
-            topic: name of the topic.
-            partition: number of the partition, counted from 0.
-            replicas: ids of the brokers, the preferred leader first, for example [2, 3]. None
-                cancels a move that is under way.
-            timeout: seconds to wait.
-
-        Raises:
-            KafkaError: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT,
-                NO_REASSIGNMENT_IN_PROGRESS.
-            TimeoutError: the move is not complete. It continues.
-        """
-        with explaining_lost_majority(self._view):
-            await moving.begin_move(self._view, topic, partition, replicas)
-        await self.wait_until(moving.is_at_rest(self._view, topic, partition), timeout)
-
-    async def compact(self, topic: str) -> None:
-        """Compact the logs of a topic on all running brokers now.
-
-        This ignores `min.cleanable.dirty.ratio` and includes the newest segment. Tombstones stay
-        for `delete.retention.ms`. Records that are not committed yet stay unchanged.
-
-        Raises:
-            KafkaError: UNKNOWN_TOPIC_OR_PARTITION; INVALID_CONFIG if the topic's
-                `cleanup.policy` does not include `compact`.
-            TimeoutError: an in-sync replica did not receive the current high watermark within 30
-                seconds.
-        """
-        committed = self._view.committed_everywhere(topic)
-        await self.wait_until(committed, timeout=TOPIC_TIMEOUT_S)
-        for node, partition in self._view.compacted_replicas(topic):
-            await node.within(node.broker.cleaner.compact(partition))
+    broker = of_part(BrokerFaults.broker)
+    stop = of_part(BrokerFaults.stop)
+    crash = of_part(BrokerFaults.crash)
+    restart = of_part(BrokerFaults.restart)
+    pause = of_part(BrokerFaults.pause)
+    resume = of_part(BrokerFaults.resume)
+    isolate = of_part(BrokerFaults.isolate)
+    replace_disk = of_part(BrokerFaults.replace_disk)
+    fail_next = of_part(RequestFaults.fail_next)
+    lose_response = of_part(RequestFaults.lose_response)
+    create_topic = of_part(Topics.create_topic)
+    delete_topic = of_part(Topics.delete_topic)
+    reassign = of_part(Topics.reassign)
+    compact = of_part(Topics.compact)
+    leader = of_part(ClusterReader.leader)
+    controller = of_part(ClusterReader.controller)
+    isr = of_part(ClusterReader.isr)
+    describe = of_part(ClusterReader.describe)
+    records = of_part(ClusterReader.records)
+    log_bytes = of_part(ClusterReader.log_bytes)
+    overview = of_part(ClusterReader.overview)
+    status = of_part(ClusterReader.status)
+    group = of_part(Waits.group)
+    groups = of_part(Waits.groups)
+    summary = of_part(Waits.summary)
+    wait_until = of_part(Waits.wait_until)
+    wait_for_group = of_part(Waits.wait_for_group)
+    wait_consumed = of_part(Waits.wait_consumed)
+    wait_for_records = of_part(Waits.wait_for_records)
+    wait_in_sync = of_part(Waits.wait_in_sync)
+    next_change = of_part(Waits.next_change)
+    snapshot = of_part(Snapshots.snapshot)
+    restore = of_part(Snapshots.restore)
+    add_voter = of_part(VoterAdmin.add_voter)
+    remove_voter = of_part(VoterAdmin.remove_voter)
+    set_quotas = of_part(QuotaAdmin.set_quotas)
+    subscribe_client_metrics = of_part(MetricsAdmin.subscribe_client_metrics)
+    client_metrics = of_part(MetricsAdmin.client_metrics)
+    client_settings = of_part(SecurityPlan.client_settings)
+    stop_schema_registry = of_part(RegistryBeside.stop_schema_registry)
+    start_schema_registry = of_part(RegistryBeside.start_schema_registry)
+    set_schema_registry_users = of_part(RegistryBeside.set_schema_registry_users)
 
 
 async def _stop(node: Node) -> None:

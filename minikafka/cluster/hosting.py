@@ -9,25 +9,23 @@ from __future__ import annotations
 import contextvars
 import os
 import uuid
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Sequence
 from functools import cache
 from typing import Protocol
 
 from msgspec import Struct
 
 from minikafka.broker.broker import BrokerObserver
-from minikafka.broker.net.links import Endpoint
-from minikafka.broker.net.movable_timers import MovableTimers
 from minikafka.broker.net.network import Network
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.core.base.addresses import ClientListener
-from minikafka.core.base.clock import Clock, LoopClock, TimerSource, TimeSource
+from minikafka.core.base.clock import Clock, TimerSource, TimeSource
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.base.seeds import Seeds, random_id
-from minikafka.core.log.saved_log import SavedLog, SavedStorage
-from minikafka.core.log.storage import MemoryStorage, Storage
+from minikafka.core.log.storage import Storage
+from minikafka.faults import CrashMode, Endpoint, Fault, LinkFault
 
-__all__ = ["Directories", "Disks", "Hosting", "Links", "LocalHosting", "Place", "memory_bytes"]
+__all__ = ["Directories", "Hosting", "Place", "memory_bytes"]
 
 
 class Place(Struct, frozen=True):
@@ -67,62 +65,68 @@ class Place(Struct, frozen=True):
     capacity_bytes: int | None = None
 
 
-class Links(Protocol):
-    """The links between brokers (by id) and clients (by name)."""
+class Hosting(Protocol):
+    """Finds a place for each start of each broker, and breaks machines and links.
+
+    Attributes:
+        on_fault: functions that get each fault.
+    """
+
+    on_fault: list[Callable[[Fault], None]]
 
     @property
     def clients(self) -> Collection[str]:
         """The names of all known clients."""
-        ...
-
-    def partition(
-        self, a: Iterable[Endpoint], b: Iterable[Endpoint], *, oneway: bool = False
-    ) -> None:
-        """Cut the links between `a` and `b`; with `oneway`, only what `a` sends to `b`."""
-        ...
-
-    def set_link(self, a: Endpoint, b: Endpoint, *, latency: float) -> None:
-        """Delay everything that `a` and `b` send each other by `latency` seconds."""
-        ...
-
-    def heal(self) -> None:
-        """Repair all links: no cuts and no delays."""
-        ...
-
-    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
-        """Return True if neither end is paused, and neither direction is cut."""
-        ...
-
-
-class Hosting(Protocol):
-    """Finds a place for each start of each broker."""
-
-    @property
-    def network(self) -> Links:
-        """The links between the brokers."""
-        ...
 
     @property
     def clock(self) -> Clock:
         """The clock for code outside the brokers, such as `Client`."""
-        ...
 
     @property
     def time(self) -> TimeSource:
         """The time source for waits; it stops while a real event loop is blocked."""
-        ...
 
     def advance(self, ms: int) -> None:
         """Move the clock forward, and the timers that run on it."""
-        ...
 
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""
-        ...
 
     def place(self, broker: int, listeners: ClusterListeners) -> Place:
         """Return where the broker runs next, with the storage of its last run."""
-        ...
+
+    def publish(self, fault: Fault) -> None:
+        """Pass a fault that happens now to `on_fault`."""
+
+    async def crash(self, broker: int, mode: CrashMode) -> None:
+        """End the process of a running broker, or cut its power."""
+
+    async def stop(self, broker: int) -> None:
+        """Shut a running broker down cleanly."""
+
+    async def restart(self, broker: int) -> None:
+        """Start a broker that is down; return when it listens."""
+
+    def pause(self, broker: int, seconds: float | None) -> None:
+        """Freeze the machine of a broker whose node is paused."""
+
+    def resume(self, broker: int) -> None:
+        """End `pause`."""
+
+    def replace_disk(self, broker: int) -> None:
+        """Replace the disk of a stopped broker with an empty one."""
+
+    def change_links(self, fault: LinkFault) -> None:
+        """Carry out a fault of the network."""
+
+    def cuts(self) -> Sequence[tuple[Endpoint, ...]]:
+        """Return sender and receiver of each link that is cut."""
+
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is paused, and neither direction is cut."""
+
+    async def end_faults(self) -> None:
+        """End the faults that would hinder the close of the cluster."""
 
 
 class Directories:
@@ -146,96 +150,6 @@ class Directories:
         other = Directories(self._seeds)
         other._replaced.update(self._replaced)
         return other
-
-
-class Disks(Struct, frozen=True):
-    """Copies of the brokers' storages, with the state of open logs and the ids of the disks.
-
-    `lead_ms` is how far the clock was advanced. The timestamps on the disks follow that clock.
-    """
-
-    storages: Mapping[int, SavedStorage]
-    directories: Directories
-    lead_ms: int
-
-
-class LocalHosting:
-    """All brokers in this process, on the running loop.
-
-    Args:
-        network: shared by all brokers.
-        clock: shared by all brokers.
-        seeds: for the ids of the disks.
-    """
-
-    def __init__(self, network: Network, clock: LoopClock, seeds: Seeds) -> None:
-        self.network = network
-        self.clock = clock
-        self.time = network.time
-        self._timers = MovableTimers(network.time)
-        self._storages: dict[int, MemoryStorage] = {}
-        self._directories = Directories(seeds)
-
-    def directory_id(self, broker: int) -> uuid.UUID:
-        """Return the id of the broker's disk."""
-        return self._directories.id(broker)
-
-    def advance(self, ms: int) -> None:
-        """Move the clock forward, and the timers that run on it."""
-        self.clock.lead_ms += ms
-        self._timers.advance(ms / 1000)
-
-    def replace_disk(self, broker: int) -> None:
-        """Replace the disk of a stopped broker with an empty one."""
-        self._storages.pop(broker, None)
-        self._directories.replace(broker)
-
-    def lose_power(self, broker: int) -> None:
-        """Drop the data that a stopped broker has not flushed."""
-        storage = self._storages.get(broker)
-        if storage is not None:
-            storage.lose_unflushed()
-
-    def disks(self, logs: Mapping[int, Mapping[str, SavedLog]]) -> Disks:
-        """Return a copy of all disks as they are now.
-
-        Args:
-            logs: the state of the open logs, by broker and name.
-        """
-        storages = {
-            broker: SavedStorage(storage, logs.get(broker, {}))
-            for broker, storage in self._storages.items()
-        }
-        return Disks(storages, self._directories.copy(), self.clock.lead_ms)
-
-    def storage(self, broker: int) -> MemoryStorage:
-        """Return the storage of a broker; an empty one if the broker is new."""
-        return self._storages.setdefault(broker, MemoryStorage())
-
-    def put_back(self, disks: Disks) -> None:
-        """Replace the disks of all brokers by copies of `disks`, while every broker is down.
-
-        The clock goes back, too: the time that was skipped since then would expire records,
-        offsets and transactions.
-        """
-        self._storages = {
-            broker: SavedStorage(storage, storage.logs)
-            for broker, storage in disks.storages.items()
-        }
-        self._directories = disks.directories.copy()
-        self.clock.lead_ms = disks.lead_ms
-
-    def place(self, broker: int, listeners: ClusterListeners) -> Place:
-        """Return a place in this process, with the storage of the broker's last run."""
-        return Place(
-            listeners=listeners.of(broker),
-            network=self.network,
-            storage=self.storage(broker),
-            clock=self.clock,
-            timers=self._timers,
-            directory_id=self.directory_id(broker),
-            capacity_bytes=memory_bytes() // 2,
-        )
 
 
 _CONTAINER_LIMITS = (

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Mapping, Sequence
 from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -324,6 +324,15 @@ class Node:
         await self._broker.start()
         self._broker.work.spawn(self._let_clients_in()).on_done(self._let_in)
 
+    def set_authorizer(self, configs: Mapping[str, str]) -> None:
+        """Let the running broker use the authorizer of these configs."""
+        broker = self.broker
+        broker.config = broker.config.with_overrides(configs)
+        del broker.authorizer
+        for dispatcher in (self.dispatcher, self._client_dispatcher):
+            if dispatcher is not None:
+                dispatcher.authorizer = broker.authorizer
+
     def _apply_quotas(self) -> None:
         from minikafka.broker.apis.quota_dispatch import (
             QuotaDispatcher,  # few clusters have quotas
@@ -402,7 +411,7 @@ class Node:
         """
         if self._resumed is None:
             self._resumed = asyncio.Event()
-            self._place.network.freeze(self.node_id)
+            self._place.network.links.freeze(self.node_id)
             for server in self._servers():
                 server.hold()
 
@@ -413,7 +422,12 @@ class Node:
             self._resumed = None
             for server in self._servers():
                 server.release()
-            self._place.network.thaw(self.node_id)
+            self._place.network.links.thaw(self.node_id)
+
+    async def shut_down(self) -> None:
+        """End the pause, if any, and do the controlled shutdown in this broker's context."""
+        self.resume()
+        await self.within(self.stop())
 
     async def kill(self) -> None:
         """End as a killed process: reset all connections, lose the memory, write nothing more."""

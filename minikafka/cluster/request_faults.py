@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from minikafka.broker.requests.client_traffic import ClientTraffic
 from minikafka.cluster.observe import ClusterView
+from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.seeds import Seeds
 
@@ -20,11 +21,12 @@ if TYPE_CHECKING:
     from minikafka.broker.requests.fault_rules import ActiveFault
     from minikafka.broker.requests.request_log import RequestLog
 
-__all__ = ["InterceptedRequests", "RequestFaults"]
+__all__ = ["RequestFaults"]
 
 T = TypeVar("T")
 
 
+@checks_arguments
 class RequestFaults:
     """The fault rules of a cluster: `cluster.faults`. Iterate over it to see the active ones.
 
@@ -105,27 +107,6 @@ class RequestFaults:
     def __len__(self) -> int:
         return 0 if self._traffic.rules is None else len(self._traffic.rules.active)
 
-
-class InterceptedRequests:
-    """The methods of a cluster that break and show requests of clients."""
-
-    # Set by the cluster.
-    _faults: RequestFaults
-
-    @property
-    def faults(self) -> RequestFaults:
-        """The fault rules for requests of clients."""
-        return self._faults
-
-    @property
-    def requests(self) -> RequestLog:
-        """The newest requests of clients with their responses, decoded, newest last.
-
-        For example, `cluster.requests[-1]` is the last one, and `cluster.requests.filter(api="Fetch")`
-        returns all Fetch requests.
-        """
-        return self._faults.request_log()
-
     def fail_next(
         self,
         api: str | int | None,
@@ -163,7 +144,7 @@ class InterceptedRequests:
             group=group,
             times=times,
         )
-        return self.faults.add(rule)
+        return self.add(rule)
 
     def lose_response(
         self,
@@ -200,4 +181,4 @@ class InterceptedRequests:
             group=group,
             times=times,
         )
-        return self.faults.add(rule)
+        return self.add(rule)

@@ -13,9 +13,7 @@ Rules of this file
 from __future__ import annotations
 
 import asyncio
-import socket
-from collections.abc import Callable, Container, Sequence
-from functools import cached_property
+from collections.abc import Container, Mapping
 from itertools import chain
 from typing import TYPE_CHECKING
 
@@ -24,23 +22,23 @@ from msgspec import Struct
 from minikafka.broker.broker import incarnation_id
 from minikafka.broker.purgatory import settled
 from minikafka.broker.quorum.quorum_driver import open_quorum_machine
-from minikafka.broker.requests.client_traffic import ClientTraffic
-from minikafka.cluster.hosting import Disks, Hosting, LocalHosting
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.local_hosting import Disks, LocalHosting
 from minikafka.cluster.node import Node
-from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.request_faults import RequestFaults
-from minikafka.core.base.clock import Clock
+from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.config import BrokerConfig
-from minikafka.core.base.seeds import Seeds
+from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.log.saved_log import SavedLog
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.voters import VoterSet
+from minikafka.faults import Heal
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
 
-__all__ = ["ClusterSnapshot", "RestorableCluster"]
+__all__ = ["ClusterSnapshot", "Snapshots"]
 
 RESTORE_TIMEOUT_S = 30.0
 """Time for the brokers to register before `restore` fails."""
@@ -60,43 +58,20 @@ class ClusterSnapshot(Struct, frozen=True, eq=False):
     _disks: Disks
     _image: MetadataImage
     _voters: VoterSet
+    _given: Mapping[str, ConfigInput]
+    _configs: Mapping[int, BrokerConfig]
 
     __repr__ = object.__repr__
 
 
-class RestorableCluster:
-    """The methods of `AsyncCluster` that save and restore its state."""
+class Snapshots:
+    """The part of `AsyncCluster` that saves and restores its state."""
 
-    # Set by AsyncCluster.
-    _nodes: dict[int, Node]
-    _ids: tuple[int, ...]
-    _hosting: Hosting | None
-    _view: ClusterView
-    _clock: Clock | None
-    _configs: dict[int, BrokerConfig]
-    _voters: VoterSet
-    _starts: dict[int, int]
-    _faults: RequestFaults
-    _traffic: ClientTraffic
-
-    @cached_property
-    def _restoring(self) -> asyncio.Lock:
-        return asyncio.Lock()
-
-    async def _start_node(
-        self, broker: int, sockets: Sequence[socket.socket | None] = ()
-    ) -> Node:
-        raise NotImplementedError
-
-    async def _end_faults(self) -> None:
-        raise NotImplementedError
-
-    async def wait_until(self, predicate: Callable[[], object], timeout: float = 10.0) -> None:
-        """Wait until `predicate()` returns true."""
-        raise NotImplementedError
-
-    def _next_seeds(self, broker: int) -> Seeds:
-        raise NotImplementedError
+    def __init__(self, brokers: Brokers, waits: Waits, faults: RequestFaults) -> None:
+        self._brokers = brokers
+        self._waits = waits
+        self._faults = faults
+        self._restoring = asyncio.Lock()
 
     async def snapshot(self) -> ClusterSnapshot:
         """Return the state of the cluster, for `restore`.
@@ -110,7 +85,7 @@ class RestorableCluster:
                 down.
         """
         hosting = self._local_hosting()
-        nodes = self._nodes
+        nodes = self._brokers.nodes
         newest = max(nodes.values(), key=lambda node: node.broker.image.offset, default=None)
         if newest is None:
             raise RuntimeError("no broker is running: start one before you take a snapshot")
@@ -124,7 +99,7 @@ class RestorableCluster:
             )
             raise RuntimeError(message)
         return ClusterSnapshot(
-            _brokers=self._ids,
+            _brokers=self._brokers.ids,
             _running=tuple(sorted(nodes)),
             _registered=tuple(
                 broker for broker in sorted(nodes) if _is_registered(nodes[broker], image)
@@ -133,6 +108,8 @@ class RestorableCluster:
             _disks=hosting.disks({broker: _saved_logs(node) for broker, node in nodes.items()}),
             _image=image,
             _voters=voters,
+            _given=self._brokers.given,
+            _configs=dict(self._brokers.configs),
         )
 
     async def restore(self, snapshot: ClusterSnapshot) -> None:
@@ -159,24 +136,24 @@ class RestorableCluster:
 
     async def _restore(self, hosting: LocalHosting, snapshot: ClusterSnapshot) -> None:
         self._faults.clear()
-        await self._end_faults()
-        hosting.network.heal()
+        await self._brokers.end_faults()
+        hosting.change_links(Heal())
         members = {
             member
             for runner in self._group_runners()
             for member in runner.coordinator.members()
         }
-        machines = [node.broker.quorum.machine for node in self._nodes.values()]
+        machines = [node.broker.quorum.machine for node in self._brokers.nodes.values()]
         machines += [self._stored_machine(hosting, broker) for broker in self._down()]
         # Clients that connect meanwhile wait until the new process accepts them.
-        sockets = {broker: node.sockets() for broker, node in self._nodes.items()}
+        sockets = {broker: node.sockets() for broker, node in self._brokers.nodes.items()}
         try:
-            for broker in sorted(self._nodes):
-                await self._nodes.pop(broker).kill()
-            self._traffic.journal.clear()
+            for broker in sorted(self._brokers.nodes):
+                await self._brokers.nodes.pop(broker).kill()
+            self._brokers.traffic.journal.clear()
             self._put_back(hosting, snapshot, machines)
             for broker in snapshot._running:
-                await self._start_node(broker, sockets.pop(broker, ()))
+                await self._brokers.start_node(broker, sockets.pop(broker, ()))
         finally:
             for unused in chain.from_iterable(sockets.values()):
                 if unused is not None:
@@ -185,24 +162,22 @@ class RestorableCluster:
         await self._remove_members_except(members)
 
     def _local_hosting(self) -> LocalHosting:
-        hosting = self._hosting
-        if hosting is None:
-            raise RuntimeError("the cluster is not started: call start() or use `with`")
+        hosting = self._brokers.hosting
         if not isinstance(hosting, LocalHosting):
             raise RuntimeError("a simulated cluster has no snapshots: run the scenario again")
         return hosting
 
     def _down(self) -> list[int]:
-        return [broker for broker in self._ids if broker not in self._nodes]
+        return [broker for broker in self._brokers.ids if broker not in self._brokers.nodes]
 
     def _stored_machine(self, hosting: LocalHosting, broker: int) -> QuorumMachine:
         """Return the quorum state of a broker that is down."""
         return open_quorum_machine(
-            self._configs[broker],
+            self._brokers.configs[broker],
             hosting.directory_id(broker),
-            self._voters,
+            self._brokers.first_voters,
             hosting.storage(broker),
-            self._next_seeds(broker),
+            self._brokers.next_seeds(broker),
         )
 
     def _put_back(
@@ -216,7 +191,6 @@ class RestorableCluster:
             store_metadata,
         )
 
-        assert self._clock is not None
         hosting.put_back(snapshot._disks)
         ends = [machine.log.log_end_offset for machine in machines]
         offset = max(snapshot._image.offset, *ends) + len(snapshot._brokers) + 1
@@ -225,35 +199,42 @@ class RestorableCluster:
             fenced_except(snapshot._image, snapshot._registered),
             offset,
             {
-                broker: incarnation_id(self._next_seeds(broker))
+                broker: incarnation_id(self._brokers.next_seeds(broker))
                 for broker in snapshot._registered
             },
         )
-        checkpoint = metadata_checkpoint(image, epoch, snapshot._voters, self._clock.wall_ms())
+        checkpoint = metadata_checkpoint(
+            image, epoch, snapshot._voters, hosting.clock.wall_ms()
+        )
         for broker in snapshot._brokers:
             store_metadata(hosting.storage(broker), offset, epoch, checkpoint)
-        self._ids = snapshot._brokers
-        for broker in sorted(self._starts.keys() - snapshot._disks.storages.keys()):
-            del self._starts[broker]  # `add_broker` gives out its id again
+        self._brokers.ids = snapshot._brokers
+        self._brokers.given, self._brokers.configs = snapshot._given, dict(snapshot._configs)
+        for broker in sorted(self._brokers.starts.keys() - snapshot._disks.storages.keys()):
+            del self._brokers.starts[broker]  # `add_broker` gives out its id again
 
     async def _wait_until_ready(self, snapshot: ClusterSnapshot) -> None:
         """Elect a controller and wait until the brokers are registered."""
         voters = [broker for broker in snapshot._running if broker in snapshot._voters.ids]
-        self._nodes[voters[0]].broker.quorum.campaign()
+        self._brokers.nodes[voters[0]].broker.quorum.campaign()
         deadline = self._local_hosting().time.time() + RESTORE_TIMEOUT_S
         for broker in snapshot._running:
-            node = self._nodes[broker]
+            node = self._brokers.nodes[broker]
             await node.within(node.ready(deadline))
 
     async def _remove_members_except(self, present: Container[tuple[str, ...]]) -> None:
         """Remove members that have left since the snapshot; other members would wait for them."""
         runners = self._group_runners()
-        await self.wait_until(lambda: not any(runner.loading for runner in runners))
+        await self._waits.wait_until(lambda: not any(runner.loading for runner in runners))
         for runner in runners:
             await settled(runner.end_sessions(present))
 
     def _group_runners(self) -> list[GroupCoordinatorRunner]:
-        return [runner for node in self._nodes.values() for runner in node.broker.groups.all()]
+        return [
+            runner
+            for node in self._brokers.nodes.values()
+            for runner in node.broker.groups.all()
+        ]
 
 
 def _is_registered(node: Node, image: MetadataImage) -> bool:

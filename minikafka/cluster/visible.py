@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.observe import ClusterView
-from minikafka.core.base.clock import Clock
+from minikafka.cluster.brokers import Brokers
+from minikafka.core.base.arguments import checks_arguments
 
 if TYPE_CHECKING:
     from minikafka.cluster.fetched_records import Isolation
@@ -13,17 +13,16 @@ if TYPE_CHECKING:
     from minikafka.cluster.partition_state import MaybeNone, PartitionState, Record
     from minikafka.core.base.steps import Steps
 
-__all__ = ["VisibleCluster"]
+__all__ = ["ClusterReader"]
 
 
-class VisibleCluster:
-    """The methods of `AsyncCluster` that read its state."""
+@checks_arguments
+class ClusterReader:
+    """The part of `AsyncCluster` that reads its state."""
 
-    # Set by AsyncCluster.
-    _view: ClusterView
-    _cluster_id: str
-    _ids: tuple[int, ...]
-    _clock: Clock | None
+    def __init__(self, brokers: Brokers) -> None:
+        self._brokers = brokers
+        self._view = brokers.view
 
     def leader(self, topic: str, partition: int) -> int | MaybeNone:
         """Return the id of the partition's leader, or None if it has no leader.
@@ -91,23 +90,31 @@ class VisibleCluster:
         """Return the current state of all brokers, topics, partitions and replicas."""
         from minikafka.cluster.overview import overview
 
-        return overview(self._view, self._cluster_id, self._ids, self._now_ms)
+        return overview(self._view, self._brokers.cluster_id, self._brokers.ids, self._now_ms)
 
-    def _overview_steps(self) -> Steps[Overview]:
+    def overview_steps(self) -> Steps[Overview]:
+        """Return `overview` as short steps."""
         from minikafka.cluster.overview import overview_steps
 
-        return overview_steps(self._view, self._cluster_id, self._ids, self._now_ms)
+        return overview_steps(
+            self._view, self._brokers.cluster_id, self._brokers.ids, self._now_ms
+        )
 
-    def _overview_without_topics(self) -> Overview:
+    def overview_without_topics(self) -> Overview:
+        """Return `overview` with the brokers only."""
         from minikafka.cluster.overview import overview
 
         return overview(
-            self._view, self._cluster_id, self._ids, self._now_ms, with_topics=False
+            self._view,
+            self._brokers.cluster_id,
+            self._brokers.ids,
+            self._now_ms,
+            with_topics=False,
         )
 
     @property
     def _now_ms(self) -> int:
-        return 0 if self._clock is None else self._clock.wall_ms()
+        return self._brokers.hosting.clock.wall_ms() if self._brokers.is_started else 0
 
     def status(self) -> str:
         """Return the cluster's state as text, a line for each broker and partition."""

@@ -76,7 +76,7 @@ async def groups_of(
     async def query(broker: int) -> list[dict[str, Any]]:
         return [_group(each) for each in cluster.groups(broker, members=members)]
 
-    found, unanswered = await _ask_each(cluster._overview_without_topics(), query)
+    found, unanswered = await _ask_each(cluster._reader.overview_without_topics(), query)
     return sorted(found, key=lambda group: str(group["group_id"])), unanswered
 
 
@@ -127,7 +127,7 @@ async def transactions_of(cluster: AsyncCluster) -> tuple[list[dict[str, Any]], 
     async def query(broker: int) -> list[dict[str, Any]]:
         return await _transactions_at(cluster, broker)
 
-    found, unanswered = await _ask_each(cluster._overview_without_topics(), query)
+    found, unanswered = await _ask_each(cluster._reader.overview_without_topics(), query)
     return sorted(found, key=lambda each: str(each["transactional_id"])), unanswered
 
 

@@ -16,9 +16,12 @@ from collections import deque
 from collections.abc import Iterable
 from typing import TypeVar
 
+from msgspec import to_builtins
+
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.overview import Overview
 from minikafka.core.base.steps import Steps
+from minikafka.faults import Endpoint, Fault, LinkFault
 from minikafka.http.changes import Event, change_steps, moved
 
 __all__ = ["Feed", "Listener"]
@@ -34,6 +37,9 @@ IDLE_RATIO = 50
 """The minimum pause and the ratio without listeners, when only the history needs changes."""
 
 PAST_EVENTS_MAX = 5_000
+
+_OWN_EVENTS = ("partition", "heal")
+"""The released kinds of events for faults, from which a listener derives the present cuts."""
 
 QUEUE_EVENTS_MAX = 20_000
 """The creation of a topic with 1,000 partitions gives 5,000 events at once."""
@@ -101,9 +107,9 @@ class Feed:
         self._listeners: list[Listener] = []
         self._listeners_max = listeners_max
         self._task: asyncio.Task[None] | None = None
-        self._latest = cluster._overview_without_topics()
+        self._latest = cluster._reader.overview_without_topics()
         self._looking = asyncio.Lock()
-        self._cuts: dict[tuple[int, int], None] = {}  # pairs of sender and receiver
+        cluster.on_fault.append(self._fault)
         self._past: deque[Event] = deque(maxlen=PAST_EVENTS_MAX)
         self._watching: asyncio.Task[None] | None = None
 
@@ -129,7 +135,7 @@ class Feed:
             past: first send the earlier events.
         """
         state = self._latest
-        hello = _at(state, _hello(state, self._cuts))
+        hello = _at(state, _hello(state, self._cluster._brokers.hosting.cuts()))
         first = [*self._past, hello] if past else [hello]
         listener = Listener(first[0], offsets=offsets)
         for event in first[1:]:
@@ -147,23 +153,17 @@ class Feed:
         if listener in self._listeners:
             self._listeners.remove(listener)
 
-    def cut(self, a: Iterable[int], b: Iterable[int], *, oneway: bool) -> None:
-        """Send an event for cut links: an overview of the cluster does not show them."""
-        left, right = list(a), list(b)
-        for one in left:
-            for other in right:
-                self._cuts[one, other] = None
-                if not oneway:
-                    self._cuts[other, one] = None
-        self._tell_now(Event("partition", {"a": left, "b": right, "oneway": oneway}))
-
-    def healed(self) -> None:
-        """Send an event for the restored links."""
-        self._cuts.clear()
-        self._tell_now(Event("heal", {}))
+    def _fault(self, fault: Fault) -> None:
+        """Send an event for a fault of the network: an overview of the cluster shows none."""
+        if isinstance(fault, LinkFault):
+            kind = fault.name if fault.name in _OWN_EVENTS else "fault"
+            data = {**to_builtins(fault), "name": fault.name, "text": str(fault)}
+            self._tell(_at(self._cluster._reader.overview_without_topics(), Event(kind, data)))
 
     async def close(self) -> None:
         """Disconnect all listeners and stop polling; may be called again."""
+        if self._fault in self._cluster.on_fault:
+            self._cluster.on_fault.remove(self._fault)
         for listener in self._listeners:
             listener.put(None)
         self._listeners.clear()
@@ -172,9 +172,6 @@ class Feed:
                 task.cancel()
                 with contextlib.suppress(asyncio.CancelledError):
                     await task
-
-    def _tell_now(self, event: Event) -> None:
-        self._tell(_at(self._cluster._overview_without_topics(), event))
 
     def _tell(self, event: Event) -> None:
         if event.kind not in ("watermark", "offsets"):
@@ -189,7 +186,7 @@ class Feed:
     async def _look(self) -> Overview:
         """Send the changes since the last poll; return the previous state."""
         async with self._looking:
-            before, now = self._latest, await _in_turns(self._cluster._overview_steps())
+            before, now = self._latest, await _in_turns(self._cluster._reader.overview_steps())
             for event in await _in_turns(change_steps(before, now)):
                 self._tell(_at(now, event))
             self._latest = now
@@ -243,7 +240,7 @@ def _at(state: Overview, event: Event) -> Event:
     return Event(event.kind, {"time_ms": state.timestamp_ms, **event.data})
 
 
-def _hello(state: Overview, cuts: Iterable[tuple[int, int]]) -> Event:
+def _hello(state: Overview, cuts: Iterable[tuple[Endpoint, ...]]) -> Event:
     return Event(
         "hello",
         {

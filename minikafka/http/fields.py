@@ -22,6 +22,7 @@ from minikafka.broker.net.http.errors import bad_request
 __all__ = ["Blob", "checked", "checked_text"]
 
 _DIGITS = re.compile(r"-?[0-9]{1,19}")
+_DECIMAL = re.compile(r"-?[0-9]{1,19}(\.[0-9]{1,19})?(e[-+]?[0-9]{1,2})?")
 _EXPECTED = re.compile(r"Expected (.*?)(?:, got \w+)?")
 _PATH = " - at `"
 """The text with which msgspec begins the path of an error inside a value."""
@@ -62,6 +63,8 @@ def checked_text(text: str, kind: Any, where: str) -> Any:
     match _alternatives(kind)[0]:
         case inspect.IntType() if _DIGITS.fullmatch(text):
             value = int(text)
+        case inspect.FloatType() if _DECIMAL.fullmatch(word):
+            value = float(word)
         case inspect.BoolType() if word in ("true", "false"):
             value = word == "true"
         case inspect.LiteralType(values) if word in values:

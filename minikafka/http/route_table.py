@@ -14,6 +14,7 @@ from minikafka.http import (
     structs,
     views,
 )
+from minikafka.http.broker_fault_routes import FAULT_ROUTES
 from minikafka.http.feed import Listener
 from minikafka.http.openapi import describe_api
 from minikafka.http.routes import Call, Route
@@ -37,19 +38,6 @@ async def get_events(call: Call) -> Listener:
     return call.server.feed.listen(offsets=call.given["offsets"], past=call.given["past"])
 
 
-def _action(name: str, about: str, handler: Any) -> Route:
-    return Route(
-        "POST",
-        f"/v1/brokers/{{broker}}/{name}",
-        f"{name.replace('-', '_')}_broker",
-        about,
-        handler,
-        answer=structs.BrokerBody,
-        errors=(404, 409),
-        seconds=None,
-    )
-
-
 _READING = (
     Route("GET", "/v1/cluster", "cluster", "Show the controller, the brokers and counts.",
           views.get_cluster, structs.ClusterBody),
@@ -71,7 +59,7 @@ _READING = (
           fault_routes.list_requests, structs.RequestsBody, query=structs.RequestsQuery),
     Route("GET", "/v1/events", "events", "Receive changes as server-sent events. The first is "
           "hello, with the current state; then leader, isr, replicas, watermark or offsets, "
-          "broker, controller, topic_created, topic_deleted, partition and heal.",
+          "broker, controller, topic_created, topic_deleted, partition, heal and fault.",
           get_events, kind="events", query=structs.EventsQuery),
     Route("GET", "/v1/openapi.json", "openapi", "Get this OpenAPI document.", get_openapi),
     Route("GET", "/metrics", "metrics", "Get metrics for Prometheus.", views.get_metrics,
@@ -84,20 +72,7 @@ _CHANGING = (
           errors=(409, 504), seconds=None),
     Route("DELETE", "/v1/topics/{topic}", "delete_topic", "Delete a topic and its records.",
           actions.delete_topic, structs.DoneBody, errors=(404, 504), seconds=None),
-    _action("stop", "Shut a broker down cleanly.", actions.stop_broker),
-    _action("crash", "Kill a broker as SIGKILL does; its stored data stays.",
-            actions.crash_broker),
-    _action("power-off", "Cut a broker's power: data that it has not flushed is lost.",
-            actions.power_off_broker),
-    _action("start", "Start a broker that is down, with its stored data.", actions.start_broker),
-    _action("pause", "Freeze a broker as SIGSTOP does.", actions.pause_broker),
-    _action("resume", "Continue a paused broker.", actions.resume_broker),
-    _action("isolate", "Disconnect a broker from all others; clients stay connected.",
-            actions.isolate_broker),
-    Route("POST", "/v1/network/partition", "partition_network", "Cut links between brokers.",
-          actions.cut_links, structs.DoneBody, body=structs.CutBody, errors=(404,)),
-    Route("POST", "/v1/network/heal", "heal_network", "Restore all links between brokers.",
-          actions.heal_links, structs.DoneBody),
+    *FAULT_ROUTES,
     Route("POST", "/v1/clock/advance", "advance_clock",
           "Let time pass for the brokers at once, and wait until they have done what became due.",
           actions.advance_clock, structs.DoneBody, body=structs.AdvanceBody, seconds=None),

@@ -48,5 +48,4 @@ async def restore_snapshot(call: Call) -> dict[str, Any]:
             reason = error.strerror or type(error).__name__
             message = f"a broker cannot listen on its port: {reason}"
             raise HttpError(CONFLICT, ErrorCode.BROKER_NOT_AVAILABLE, message) from error
-    server.feed.healed()
     return {}

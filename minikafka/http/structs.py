@@ -20,7 +20,6 @@ __all__ = [
     "BrokerBody",
     "BrokersBody",
     "ClusterBody",
-    "CutBody",
     "DoneBody",
     "ErrorBody",
     "ErrorDetail",
@@ -287,17 +286,6 @@ class NewTopicBody(Fields):
         dict[Name, Name | bool | Int64],
         Meta(max_length=100, description="Topic configs under Kafka's names."),
     ] = field(default_factory=dict)
-
-
-_Side: TypeAlias = Annotated[list[Id], Meta(min_length=1, max_length=BROKERS_MAX)]
-
-
-class CutBody(Fields):
-    """Links to cut."""
-
-    a: Annotated[_Side, about("Ids of the brokers on one side.")]
-    b: Annotated[_Side, about("Ids of the brokers on the other side.")]
-    oneway: Annotated[bool, about("Cut only the direction from a to b.")] = False
 
 
 class DoneBody(Fields):

@@ -110,7 +110,7 @@ async def get_metrics(call: Call) -> tuple[str, list[bytes]]:
     """Return the content type and the text for Prometheus, in parts."""
     found, _ = await groups_of(call.cluster, members=False)
     cluster = call.cluster
-    metrics = Metrics(cluster._overview_without_topics(), found, call.server.answered)
+    metrics = Metrics(cluster._reader.overview_without_topics(), found, call.server.answered)
     for broker, node in sorted(cluster._view.nodes.items()):
         quotas = node.broker.quotas
         for rate in () if quotas is None else quotas.rates(node.broker.clock.monotonic_ms()):

@@ -25,7 +25,7 @@ async def give_up_lost_records(simulation: Simulation) -> None:
         logs = [log for log in logs if log.holes and not log.awaits_copy]
         if not any(_lost_holes(model, broker.id, log) for log in logs):
             continue
-        await broker.shut_down()
+        await broker.stop()
         for log in logs:
             expected = model.partition(log)
             for hole in _lost_holes(model, broker.id, log):

@@ -10,7 +10,7 @@ from typing import Any
 from minikafka.selftest.profiles import APPLIED, LEDGER
 from minikafka.selftest.trial import drawn_trial
 from minikafka.selftest.trial_clients import run_clients
-from minikafka.sim.reduction.recorded_faults import Fault
+from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind
 from minikafka.sim.reduction.shrunk_run import shrunk_text
 from minikafka.sim.reduction.written_test import Edit, WrittenTest
 from minikafka.sim.runner.job import Job, Report
@@ -127,11 +127,9 @@ def _without_last_broker(test: WrittenTest) -> WrittenTest | None:
     return replace(fewer, faults=tuple(each for each in test.faults if not _names(each, count)))
 
 
-def _names(fault: Fault, broker: int) -> bool:
-    return any(
-        f"broker({broker})" in step.place or f"'b{broker}'" in repr(step.args)
-        for step in fault.steps
-    )
+def _names(kind: RecordedKind, broker: int) -> bool:
+    faults = (step.fault for step in kind.steps)
+    return any(not isinstance(each, KindCall) and broker in each.endpoints for each in faults)
 
 
 def _with_one_topic(test: WrittenTest) -> WrittenTest:

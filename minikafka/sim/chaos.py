@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from minikafka.core.base.errors import KafkaError
 
 if TYPE_CHECKING:
-    from minikafka.sim.engine.hosts import CrashMode
+    from minikafka.faults import CrashMode
     from minikafka.sim.simulation import BrokerHost, Simulation
 
 __all__ = [
@@ -70,7 +70,7 @@ async def partition(simulation: Simulation, draws: Random) -> None:
     pair = (name, other) if draws.random() < 0.5 else (other, name)
     simulation.network.partition(*pair, oneway=draws.random() < 0.4)
     await asyncio.sleep(draws.uniform(0.5, 10))
-    simulation.network.heal(name, other)
+    simulation.network.reconnect(name, other)
 
 
 async def isolate(simulation: Simulation, draws: Random) -> None:
@@ -86,7 +86,7 @@ async def isolate(simulation: Simulation, draws: Random) -> None:
     else:
         simulation.network.partition(others, broker.host, oneway=oneway)
     await asyncio.sleep(draws.uniform(0.5, 10))
-    simulation.network.heal(broker.host, others)
+    simulation.network.reconnect(broker.host, others)
 
 
 async def reset(simulation: Simulation, draws: Random) -> None:
@@ -119,7 +119,7 @@ async def controlled_restart(simulation: Simulation, draws: Random) -> None:
     if broker is None or not broker.running:
         return
     simulation.faults += 1
-    await broker.shut_down()
+    await broker.stop()
     await asyncio.sleep(draws.uniform(0.2, 5))
     if not broker.up:
         broker.restart()

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import uuid
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable
 from itertools import count
+from typing import Protocol
 
 from minikafka.broker.broker import BrokerObserver
-from minikafka.broker.net.links import Endpoint
 from minikafka.broker.net.movable_timers import MovableTimers
 from minikafka.broker.net.network import Network
 from minikafka.cluster.hosting import Directories, Place
@@ -17,19 +17,16 @@ from minikafka.core.base.clock import TimeSource
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.fail_stop import FailStopStorage
 from minikafka.core.log.storage import MemoryStorage
+from minikafka.faults import CrashMode, Endpoint, Fault, LinkFault
 from minikafka.sim.engine.disk import SimDisk
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.engine.loop import SimLoop
+from minikafka.sim.engine.sim_network import host_name
 
-__all__ = ["SimClock", "SimHosting", "SimLinks", "host_name"]
+__all__ = ["SimClock", "SimHosting"]
 
 NS_PER_MS = 1_000_000
 _FIRST_PORT = 9092
-
-
-def host_name(endpoint: Endpoint) -> str:
-    """Return the name of a broker's host. The name of a client's host is returned unchanged."""
-    return f"b{endpoint}" if isinstance(endpoint, int) else endpoint
 
 
 def _ports(configured: list[int]) -> list[int]:
@@ -70,38 +67,14 @@ class SimClock:
         return self._loop.wall_ns() // NS_PER_MS + self.lead_ms
 
 
-class SimLinks:
-    """The links between brokers by broker id, with the methods of `AsyncCluster.network`."""
+class _Machine(Protocol):
+    """The part of `BrokerHost` that needs the simulation."""
 
-    def __init__(self, loop: SimLoop) -> None:
-        self._network = loop.network
+    async def stop(self) -> None: ...
 
-    @property
-    def clients(self) -> Collection[str]:
-        """The names of all hosts."""
-        return self._network.hosts
+    async def reboot(self) -> None: ...
 
-    def partition(
-        self, a: Iterable[Endpoint], b: Iterable[Endpoint], *, oneway: bool = False
-    ) -> None:
-        """Cut the link from `a` to `b`, and the reverse one unless `oneway` is set."""
-        self._network.partition(map(host_name, a), map(host_name, b), oneway=oneway)
-
-    def set_link(self, a: Endpoint, b: Endpoint, *, latency: float) -> None:
-        """Delay data between `a` and `b` by `latency` seconds in each direction."""
-        self._network.set_link(host_name(a), host_name(b), latency=latency)
-
-    def heal(self) -> None:
-        """Reset all links to the default."""
-        self._network.heal()
-        self._network.clear_links()
-
-    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
-        """Return True if neither end is paused, and neither direction is cut."""
-        network = self._network
-        one, other = network.host(host_name(a)), network.host(host_name(b))
-        is_cut = network.is_cut(one, other) or network.is_cut(other, one)
-        return not (is_cut or one.paused or other.paused)
+    def replace_disk(self) -> None: ...
 
 
 class SimHosting:
@@ -114,6 +87,7 @@ class SimHosting:
 
     Attributes:
         ports: the ports on which brokers listen; empty before the first broker starts.
+        machines: by broker id; the simulation adds them.
         halts: the disk error that halted a broker's latest process, by broker id.
     """
 
@@ -124,7 +98,9 @@ class SimHosting:
         log_memory_max_bytes: int | None = None,
     ) -> None:
         self._log_memory_max_bytes = log_memory_max_bytes
-        self.network = SimLinks(loop)
+        self.on_fault = loop.network.on_fault
+        self.clients = loop.network.hosts
+        self.machines: dict[int, _Machine] = {}
         self.clock = SimClock(loop)
         self.time: TimeSource = loop
         self._timers = MovableTimers(loop)
@@ -141,7 +117,53 @@ class SimHosting:
         """Return the id of the broker's disk."""
         return self._directories.id(broker)
 
+    def publish(self, fault: Fault) -> None:
+        """Add a fault to the trace, and pass it to `on_fault`."""
+        self._loop.network.publish(fault)
+
+    async def crash(self, broker: int, mode: CrashMode) -> None:
+        """End the process of a broker, or cut its power."""
+        self.host(broker).crash(mode)
+
+    async def stop(self, broker: int) -> None:
+        """Shut a broker down cleanly, and end its process."""
+        await self.machines[broker].stop()
+
+    async def restart(self, broker: int) -> None:
+        """Start the machine of a broker; return when the broker listens."""
+        await self.machines[broker].reboot()
+
+    def pause(self, broker: int, seconds: float | None) -> None:
+        """Freeze the process of a broker."""
+        self.host(broker).pause(seconds)
+
+    def resume(self, broker: int) -> None:
+        """Let the process of a broker continue."""
+        self.host(broker).resume()
+
     def replace_disk(self, broker: int) -> None:
+        """Replace the disk of a stopped broker, and record the loss for the invariants."""
+        self.machines[broker].replace_disk()
+
+    def change_links(self, fault: LinkFault) -> None:
+        """Carry out a fault of the network."""
+        fault.apply(self._loop)
+
+    def cuts(self) -> list[tuple[Endpoint, ...]]:
+        """Return sender and receiver of each link that is cut."""
+        return [self._loop.network.endpoints(pair) for pair in self._loop.network.cuts]
+
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is paused, and neither direction is cut."""
+        network = self._loop.network
+        one, other = network.host(host_name(a)), network.host(host_name(b))
+        is_cut = network.is_cut(one, other) or network.is_cut(other, one)
+        return not (is_cut or one.paused or other.paused)
+
+    async def end_faults(self) -> None:
+        """Do nothing: `Simulation.end` repairs the machines."""
+
+    def empty_disk(self, broker: int) -> None:
         """Replace the disk of a stopped broker by an empty one."""
         self.disk(broker).replace()
         self._directories.replace(broker)
@@ -153,7 +175,9 @@ class SimHosting:
 
     def host(self, broker: int) -> Host:
         """Return the host of a broker."""
-        return self._loop.network.host(host_name(broker))
+        host = self._loop.network.host(host_name(broker))
+        host.endpoint = broker
+        return host
 
     def disk(self, broker: int) -> SimDisk:
         """Return the disk of a broker, which survives crashes."""
@@ -176,10 +200,9 @@ class SimHosting:
 
         def halt(error: OSError) -> None:
             # A broker whose only log directory fails ends its process.
-            loop.network.record("note", f"{host.name} halts: {error}")
             self.halts[broker] = str(error)
             if host.incarnation is incarnation:
-                loop.at_ns(loop.now_ns, host.crash)
+                loop.at_ns(loop.now_ns, host.exit, str(error))
 
         if not self.ports:
             self.ports += _ports([each.port for each in listeners.first])

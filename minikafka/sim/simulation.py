@@ -23,9 +23,10 @@ from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.versions import ApiKey
+from minikafka.faults import CrashMode, FailedStart, Fault, Stop
 from minikafka.sim.checks import UserCheck
 from minikafka.sim.engine.disk import SimDisk
-from minikafka.sim.engine.hosts import NS, CrashMode, Host
+from minikafka.sim.engine.hosts import NS, Host
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.sim_network import SimNetwork
@@ -73,18 +74,17 @@ class BrokerHost:
         number = self.host.incarnation.number
         self._unstarted = None
         try:
-            await self._simulation.cluster.boot(self.id)
+            await self._simulation.cluster._brokers.start_node(self.id)
         except Exception as error:
             if self.up:
-                loop, self._unstarted = self._simulation.loop, _named(error)
-                text = f"{self.host.name} {self._unstarted}"
-                loop.trace.remark(loop.now_ns, "unstarted", text)
+                self._unstarted = _named(error)
+                self.host.network.publish(FailedStart(self.id, self._unstarted))
             raise
         self._booted = number
 
     @property
     def running(self) -> bool:
-        """True if the broker has started since its last restart, so `shut_down` can stop it."""
+        """True if the broker has started since its last restart, so `stop` can stop it."""
         return self.up and self._booted == self.host.incarnation.number
 
     @property
@@ -117,22 +117,28 @@ class BrokerHost:
         """
         self.host.crash(mode)
 
-    async def shut_down(self) -> None:
+    async def stop(self) -> None:
         """Shut the broker down cleanly, then end its process.
 
         Returns early if the process ends by itself. Cancellation: ends the process at once.
         """
         incarnation = self.host.incarnation
         simulation = self._simulation
-        stopping = simulation.loop.create_task(simulation.cluster.stop(self.id))
+        self.host.network.publish(Stop(self.id))
+        stopping = simulation.loop.create_task(self._leave())
         try:
-            await simulation.until(
+            await simulation.wait_until(
                 lambda: stopping.done() or not incarnation.alive, _SHUT_DOWN_S
             )
         finally:
             stopping.cancel()
             if self.host.incarnation is incarnation:
-                self.host.crash()
+                self.host.exit()
+
+    shut_down = stop
+
+    async def _leave(self) -> None:
+        await self._simulation.cluster._brokers.running(self.id).shut_down()
 
     def replace_disk(self) -> None:
         """Replace the disk of a broker that is down with an empty one.
@@ -145,7 +151,7 @@ class BrokerHost:
         if self.up:
             raise SimError(f"{self.host.name} is up: crash it first")
         self._simulation.invariants.model.disk_replaced(self.id)
-        self._simulation.hosting.replace_disk(self.id)
+        self._simulation.hosting.empty_disk(self.id)
 
     def restart(self) -> None:
         """Start the broker again, with the data on its disk.
@@ -155,12 +161,33 @@ class BrokerHost:
         """
         self.host.restart()
 
+    async def reboot(self) -> None:
+        """Do `restart`, and wait until the broker listens or its process has ended.
+
+        Raises:
+            SimError: the broker is up, or it cannot start.
+        """
+        self.restart()
+        incarnation = self.host.incarnation
+        await self._simulation.wait_until(
+            lambda: self.running or not incarnation.alive or self._unstarted is not None
+        )
+        if self._unstarted is not None:
+            raise SimError(f"broker {self.id} cannot start: {self._unstarted}")
+
+    def isolate(self) -> None:
+        """Cut the broker off from all other brokers; clients still reach it."""
+        self._simulation.cluster.isolate(self.id)
+
     def pause(self, seconds: float | None = None) -> None:
         """Freeze the process for some virtual seconds, or until `resume`."""
         self.host.pause(seconds)
 
     def resume(self) -> None:
         """Let the paused process continue."""
+        node = self._simulation.cluster._nodes.get(self.id)
+        if node is not None:
+            node.resume()  # `cluster.pause` pauses it, too
         self.host.resume()
 
     def clock_skew(self, seconds: float) -> None:
@@ -256,9 +283,19 @@ class Simulation:
         return self.loop.network
 
     @property
-    def bootstrap(self) -> str:
+    def on_fault(self) -> list[Callable[[Fault], None]]:
+        """Functions that get each fault, as a value of `minikafka.faults`."""
+        return self.network.on_fault
+
+    @property
+    def bootstrap_servers(self) -> str:
         """Addresses of the brokers, comma separated, for a client's `bootstrap_servers`."""
         return self.cluster.bootstrap_servers
+
+    @property
+    def bootstrap(self) -> str:
+        """An alias of `bootstrap_servers`."""
+        return self.bootstrap_servers
 
     @property
     def brokers(self) -> list[BrokerHost]:
@@ -288,6 +325,7 @@ class Simulation:
         return self.loop.network.host(name)
 
     def _watch(self, broker: BrokerHost) -> None:
+        self.hosting.machines[broker.id] = broker
         broker.host.on_crash.append(lambda: self.cluster.crashed(broker.id))
         broker.host.program = broker.boot
         broker.disk.on_loss = lambda: self.invariants.model.disk_changed(
@@ -305,7 +343,7 @@ class Simulation:
         """Wait for some virtual seconds."""
         await asyncio.sleep(seconds)
 
-    async def until(self, predicate: Callable[[], bool], timeout: float = 60.0) -> None:
+    async def wait_until(self, predicate: Callable[[], bool], timeout: float = 60.0) -> None:
         """Wait until `predicate()` returns true.
 
         A `KafkaError` of the predicate that a client would retry counts as false.
@@ -321,13 +359,15 @@ class Simulation:
         while not attempts.succeeded():
             await self.sleep(_UNTIL_RECHECK_S)
 
+    until = wait_until
+
     def _waiting(self) -> str:
         return "\n".join(f"  {line}" for line in self.standstill())
 
     def standstill(self) -> list[str]:
         """Return what keeps the cluster from working now, a line each."""
         troubles = {broker.id: broker.trouble for broker in self.brokers}
-        return standstill(troubles, self.invariants.model, self.network.cuts)
+        return standstill(troubles, self.invariants.model, self.hosting.cuts())
 
     # --- records and checks ------------------------------------------------------------------
 
@@ -426,7 +466,7 @@ class Simulation:
             Violation: the cluster did not recover in time (rules L1, L2, L3, L4 and L8).
         """
         try:
-            await self.until(lambda: unmet(self, core) is None, timeout)
+            await self.wait_until(lambda: unmet(self, core) is None, timeout)
         except TimeoutError:
             name, text = unmet(self, core) or ("L4", "met at last")
             # The text carries its subject.
@@ -443,7 +483,7 @@ class Simulation:
         for task in self._chaos:
             task.cancel()
         self.calm()
-        await self.until(lambda: all(broker.running for broker in self.brokers))
+        await self.wait_until(lambda: all(broker.running for broker in self.brokers))
         await self.cluster.close()
         await asyncio.sleep(0.001)  # cancelled tasks need a turn of the loop to end
         for broker in self.brokers:
@@ -458,9 +498,9 @@ class Simulation:
     # --- faults ------------------------------------------------------------------------------
 
     def at(
-        self, seconds: float, function: Callable[..., Any], *args: Any, **options: Any
+        self, seconds: float, function: Fault | Callable[..., Any], *args: Any, **options: Any
     ) -> None:
-        """Call a function at a virtual time, for example `s.at(4.5, s.broker(2).crash, "power")`.
+        """Cause a fault or call a function at a virtual time: `s.at(4.5, faults.Crash(2, "power"))`.
 
         A call that is impossible at that time has no effect, for example the restart of a
         broker that is up. The timeline shows a note then. A coroutine function runs until it
@@ -468,18 +508,21 @@ class Simulation:
 
         Args:
             seconds: virtual seconds since the start of the run.
-            function: is called with the other arguments. Write it without `()`.
+            function: a value of `minikafka.faults`, or a function, which is called with
+                the other arguments. Write it without `()`.
 
         Raises:
             TypeError: `function` is not callable.
         """
+        name = getattr(function, "__qualname__", repr(function))
+        if isinstance(function, Fault):
+            function, args = function.apply, (self, *args)
         if not callable(function):
             raise TypeError(
                 f"function must be a function, not {function!r}: write s.at(4, s.calm), without ()"
             )
 
         async def call() -> None:
-            name = getattr(function, "__qualname__", repr(function))
             try:
                 result = function(*args, **options)
                 if iscoroutine(result):
@@ -552,7 +595,6 @@ class Simulation:
             task.cancel()
         self._called.clear()
         self.network.heal()
-        self.network.clear_links()
         for host in list(self.network.hosts.values()):
             self.network.refuse(host.name, refuse=False)
             if host.up and host.incarnation.stalled_until_ns > self.loop.now_ns:
@@ -563,6 +605,8 @@ class Simulation:
                 host.busy(0.0)
             if not host.up and host.program is not None:
                 host.restart()
+        for node in self.cluster._nodes.values():
+            node.resume()
         for broker in self.brokers:
             broker.disk.mend()
 

@@ -21,11 +21,11 @@ def test_kafkas_defaults_leave_every_config_alone() -> None:
     """Only the given config differs, in a cluster and in a simulation."""
     given = {"num.partitions": 2}
     assert changed(AsyncCluster(1, given, defaults="Kafka")._configs[1]) == {"num.partitions"}
-    assert changed(Cluster(1, defaults="kafka")._cluster._configs[1]) == set()
+    assert changed(Cluster(1, defaults="kafka")._cluster._brokers.configs[1]) == set()
     assert "group.share.heartbeat.interval.ms" in changed(AsyncCluster(1)._configs[1])
 
     async def scenario(simulation: sim.Simulation) -> set[str]:
-        return changed(simulation.cluster._configs[1])
+        return changed(simulation.cluster._brokers.configs[1])
 
     assert sim.run(scenario, seed=0, defaults="kafka").value == set()
 
@@ -52,7 +52,10 @@ def test_each_of_kafkas_default_values_is_accepted() -> None:
 def test_lower_bound_brings_kafkas_default_back(kind: str, rest: str, kafkas: int) -> None:
     """A cluster starts with each bound that Kafka accepts."""
     with Cluster(1, {f"group.{kind}.min.{rest}.interval.ms": 700}) as kafka:
-        assert kafka._cluster._configs[1].whole(f"group.{kind}.{rest}.interval.ms") == kafkas
+        assert (
+            kafka._cluster._brokers.configs[1].whole(f"group.{kind}.{rest}.interval.ms")
+            == kafkas
+        )
 
 
 @pytest.mark.parametrize("name", ["node.id", "broker.id"])
@@ -60,7 +63,7 @@ def test_broker_0_leads_fails_and_returns(name: str) -> None:
     """The first broker gets the first rack, is the controller, and has a successor."""
     with Cluster(3, {name: 0}, racks=["a", "b", "c"]) as kafka:
         assert (kafka.brokers, kafka.controller()) == ((0, 1, 2), 0)
-        assert kafka._cluster._configs[0].broker_rack == "a"
+        assert kafka._cluster._brokers.configs[0].broker_rack == "a"
         kafka.create_topic("orders")
         kafka.reassign("orders", 0, [0])
         kafka.reassign("orders", 0, [0, 1, 2])

@@ -10,7 +10,7 @@ import pytest
 import minikafka
 from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.net.network import Transport
-from minikafka.cluster.faults import CrashMode
+from minikafka.cluster.broker_faults import CrashMode
 from minikafka.core.base.ids import TopicPartition
 
 CONFIG: dict[str, Any] = {

@@ -9,7 +9,7 @@ import pytest
 
 from minikafka import AsyncCluster, Cluster, KafkaError
 from minikafka.broker.net.network import Transport
-from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
+from minikafka.cluster.admin.controller import explaining_lost_majority
 from minikafka.core.base.errors import ErrorCode
 
 both = pytest.mark.parametrize("transport", ["memory", "tcp"])

@@ -92,7 +92,6 @@ class Situation:
     def heal(self) -> None:
         """Repair all links."""
         self.simulation.network.heal()
-        self.simulation.network.clear_links()
 
     def isr(self) -> frozenset[int]:
         """Return the in-sync replicas."""

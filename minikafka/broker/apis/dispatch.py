@@ -69,7 +69,7 @@ class Dispatcher:
         self._injector: FaultInjector | None = None
         self._links = links
         self._release = get_release(broker.config.release)
-        self._authorizer = broker.authorizer
+        self.authorizer = broker.authorizer
 
     def on_frame(
         self,
@@ -118,7 +118,7 @@ class Dispatcher:
             listener,
             connection.peer_port,
             connection.session,
-            None if from_broker else self._authorizer,
+            None if from_broker else self.authorizer,
         )
         client_frame = None if from_broker else frame
         if client_frame is not None and self._traffic.rules is not None:

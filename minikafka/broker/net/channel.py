@@ -12,10 +12,11 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any, Protocol
 
-from minikafka.broker.net.links import Endpoint, LinkTable
+from minikafka.broker.net.links import LinkTable
 from minikafka.core.base.clock import Timer, TimeSource
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import KafkaError
+from minikafka.faults import Endpoint
 
 __all__ = ["Channel", "ChannelClosed", "MemoryChannel", "ObjectHandler", "PendingRequest"]
 

@@ -9,14 +9,11 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Iterable
-from typing import TypeAlias
 
 from minikafka.broker.net.turns import Turns
+from minikafka.faults import Endpoint
 
-__all__ = ["Endpoint", "LinkTable"]
-
-Endpoint: TypeAlias = int | str
-"""A broker id, or the name of a client."""
+__all__ = ["LinkTable"]
 
 CLIENTS_MAX = 10_000
 """The number of client ids that a cluster keeps."""
@@ -84,16 +81,16 @@ class LinkTable:
                 if not oneway:
                     self._link(target, source).cut = True
 
-    def set_link(self, a: Endpoint, b: Endpoint, *, latency: float) -> None:
-        """Delay data between `a` and `b` by `latency` seconds in each direction.
-
-        Raises:
-            ValueError: the latency is negative.
-        """
-        if latency < 0:
-            raise ValueError(f"latency must not be negative: {latency}")
-        for pair in ((a, b), (b, a)):
+    def set_link(
+        self, a: Endpoint, b: Endpoint, *, latency: float, oneway: bool = False
+    ) -> None:
+        """Delay data from `a` to `b` by `latency` seconds, and also the way back unless `oneway`."""
+        for pair in ((a, b),) if oneway else ((a, b), (b, a)):
             self._link(*pair).latency_ms = latency * 1000
+
+    def cuts(self) -> list[tuple[Endpoint, Endpoint]]:
+        """Return sender and receiver of each link that is cut."""
+        return [pair for pair, link in self._links.items() if link.cut]
 
     def heal(self) -> None:
         """Remove all cuts and delays, and deliver the data that was kept."""

@@ -7,11 +7,10 @@ Brokers in several processes use "tcp" (docs/design/0007).
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Iterable
 from typing import TYPE_CHECKING, Literal, TypeAlias
 
 from minikafka.broker.net.channel import Channel, MemoryChannel, ObjectHandler
-from minikafka.broker.net.links import Endpoint, LinkTable
+from minikafka.broker.net.links import LinkTable
 from minikafka.broker.net.turns import Turns
 from minikafka.core.base.clock import TimeSource
 
@@ -105,34 +104,3 @@ class Network:
             lambda: self._address(target),
             self._opener,
         )
-
-    @property
-    def clients(self) -> Collection[str]:
-        """Ids of the clients that have sent a request."""
-        return self.links.clients
-
-    def freeze(self, broker_id: int) -> None:
-        """Keep all data from and to a broker, as if its process were suspended."""
-        self.links.freeze(broker_id)
-
-    def thaw(self, broker_id: int) -> None:
-        """End `freeze`."""
-        self.links.thaw(broker_id)
-
-    def partition(
-        self, a: Iterable[Endpoint], b: Iterable[Endpoint], *, oneway: bool = False
-    ) -> None:
-        """Cut the links from `a` to `b`, and also the way back unless `oneway`."""
-        self.links.partition(a, b, oneway=oneway)
-
-    def set_link(self, a: Endpoint, b: Endpoint, *, latency: float) -> None:
-        """Delay data between `a` and `b` by `latency` seconds in each direction."""
-        self.links.set_link(a, b, latency=latency)
-
-    def heal(self) -> None:
-        """Remove all cuts and delays."""
-        self.links.heal()
-
-    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
-        """Return True if neither end is frozen, and neither direction is cut."""
-        return self.links.are_connected(a, b)

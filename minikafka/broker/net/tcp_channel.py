@@ -9,10 +9,11 @@ from typing import TypeAlias
 
 from minikafka.broker.net.channel import Channel, PendingRequest
 from minikafka.broker.net.frame_memory import new_memory
-from minikafka.broker.net.links import Endpoint, LinkTable
+from minikafka.broker.net.links import LinkTable
 from minikafka.core.base.clock import TimeSource
 from minikafka.core.wire.codec import decode_response, encode_request
 from minikafka.core.wire.framing import FrameError
+from minikafka.faults import Endpoint
 
 __all__ = ["Opener", "TcpChannel"]
 

@@ -11,8 +11,6 @@ from minikafka.sim.stories.cluster_recorder import ClusterStep
 
 __all__ = ["why_vanished", "with_broker_steps"]
 
-_ENDS = {"killed": "broker {} was killed", "power": "broker {} lost power"}
-
 
 def with_broker_steps(
     steps: Sequence[RunStep],
@@ -108,10 +106,10 @@ def _loss(
             leader = step.broker
         if step.at_s < since_s:
             continue
-        if step.kind in _ENDS and step.broker == leader:
+        if step.kind in ("killed", "power") and step.broker == leader:
             alone = f" while only it was in sync with {place}" if in_sync == 1 else ""
-            yield step.at_s, _ENDS[step.kind].format(step.broker) + alone
-        elif step.partition == partition and step.kind == "elected" and step.broker > 0:
+            yield step.at_s, f"{step.fault}{alone}"
+        elif step.partition == partition and step.kind == "elected" and step.broker >= 0:
             again = " again," if step.broker == leader else ""
             yield (
                 step.at_s,

@@ -11,7 +11,8 @@ import asyncio
 import math
 from collections.abc import Mapping
 
-from minikafka.cluster.hosting import Hosting, LocalHosting
+from minikafka.cluster.hosting import Hosting
+from minikafka.cluster.local_hosting import LocalHosting
 from minikafka.cluster.node import Node
 from minikafka.cluster.timing.pauses import pause
 from minikafka.cluster.timing.settling import are_settled, check_now, next_deadline_ms

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
@@ -14,44 +14,37 @@ from minikafka.cluster.waits.conditions import (
     holds,
     topic_has_records,
 )
-from minikafka.cluster.waits.waiting import Changes, Countdown, Look
-from minikafka.core.base.clock import TimeSource
+from minikafka.cluster.waits.waiting import Countdown, Look
+from minikafka.core.base.arguments import checks_arguments
 
 if TYPE_CHECKING:
     from minikafka.cluster.overview import Overview
     from minikafka.cluster.partition_state import Record
-    from minikafka.cluster.timing.loop_watch import LoopWatch
     from minikafka.cluster.waits.group_view import Group
     from minikafka.cluster.waits.observed_cluster import ObservedCluster
 
-__all__ = ["WaitingCluster"]
+__all__ = ["Waits"]
 
 
-class WaitingCluster:
-    """The methods of `AsyncCluster` that show groups, and those that wait.
+@checks_arguments
+class Waits:
+    """The part of `AsyncCluster` that shows groups, and waits.
 
     Each wait raises `TimeoutError` with the unmet condition and the state of topics and groups.
     A wait continues after an error that a Kafka client would retry.
     """
 
-    # Set by AsyncCluster.
-    _view: ClusterView
-    _changes: Changes
-    _watch: LoopWatch | None = None
-
-    @property
-    def _time(self) -> TimeSource:
-        raise NotImplementedError
+    def __init__(self, brokers: Brokers, overview: Callable[[], Overview]) -> None:
+        self._brokers = brokers
+        self._view = brokers.view
+        self._changes = brokers.changes
+        self._overview = overview
 
     @cached_property
     def _observed(self) -> ObservedCluster:
         from minikafka.cluster.waits.observed_cluster import ObservedCluster
 
         return ObservedCluster(self._view)
-
-    def overview(self) -> Overview:
-        """Return the state of all brokers and topics."""
-        raise NotImplementedError
 
     def group(self, name: str) -> Group:
         """Return a group: its state, members, assignment, committed offsets and lag.
@@ -83,8 +76,8 @@ class WaitingCluster:
         Internal topics are included if they have a problem, and so is a call that has blocked
         the brokers' event loop. Failed waits show this text.
         """
-        state = self._observed.summary(self.overview())
-        blocked = None if self._watch is None else self._watch.blocked()
+        state, watch = self._observed.summary(self._overview()), self._brokers.watch
+        blocked = None if watch is None else watch.blocked()
         return state if blocked is None else f"{blocked}\n{state}"
 
     async def wait_until(self, predicate: Callable[[], object], timeout: float = 10.0) -> None:
@@ -160,11 +153,13 @@ class WaitingCluster:
 
     async def next_change(self, timeout: float) -> None:
         """Wait for the next change of the cluster, for some milliseconds at most."""
-        await self._changes.wait(timeout, self._time)
+        await self._changes.wait(timeout, self._brokers.hosting.time)
 
-    def _countdown(self, seconds: float) -> Countdown:
+    def countdown(self, seconds: float) -> Countdown:
         """Start the countdown of a wait in another thread."""
-        return Countdown(self._time, seconds)
+        return Countdown(self._brokers.hosting.time, seconds)
 
     async def _wait_for(self, look: Look, timeout_s: float) -> None:
-        await self._changes.wait_until(look, timeout_s, self.summary, self._time)
+        await self._changes.wait_until(
+            look, timeout_s, self.summary, self._brokers.hosting.time
+        )

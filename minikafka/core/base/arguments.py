@@ -11,7 +11,7 @@ from functools import wraps
 from types import FunctionType
 from typing import Any, TypeVar
 
-__all__ = ["checks_arguments", "one_of"]
+__all__ = ["checks_arguments", "is_async", "one_of"]
 
 C = TypeVar("C", bound=Callable[..., Any])
 S = TypeVar("S", bound=str)
@@ -36,6 +36,11 @@ def one_of(name: str, given: object, options: Sequence[S]) -> S:
     raise ValueError(f"{name} must be {', '.join(first)} or {last}, not {given!r}")
 
 
+def is_async(function: Callable[..., Any]) -> bool:
+    """Return True for an `async def` function."""
+    return bool(function.__code__.co_flags & _CO_COROUTINE)
+
+
 def _plain(text: str) -> str:
     return text.strip().lower().replace("_", "-")
 
@@ -53,7 +58,8 @@ def checks_arguments(target: C) -> C:
         members.update(vars(base))
     for name, method in members.items():
         if isinstance(method, FunctionType) and (name == "__init__" or name[0] != "_"):
-            checks = _checks_of(method)
+            # A wrapper leaves the checks to the method that it calls.
+            checks = {} if hasattr(method, "__wrapped__") else _checks_of(method)
             if checks:
                 setattr(cls, name, _checked(method, checks))
     return target
@@ -138,7 +144,7 @@ def _checked(method: FunctionType, checks: Mapping[str, _Check]) -> Callable[...
                 if not fits(value):
                     raise TypeError(f"{name} must be {wanted}, not {value!r}")
 
-    if method.__code__.co_flags & _CO_COROUTINE:
+    if is_async(method):
 
         @wraps(method)
         async def waits(*given: Any, **named: Any) -> Any:

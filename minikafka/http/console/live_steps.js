@@ -6,10 +6,6 @@ const ALL_MOVES_MAX = 100_000;
 const ROLES = ["elected", "isr"];
 const DOWN = ["killed", "halted"];
 
-function brokers(ids) {
-  return `broker${ids.length === 1 ? "" : "s"} ${listed(ids)}`;
-}
-
 /** Return "1, 2 and 3". */
 function listed(ids) {
   return ids.length < 2 ? ids.join("") : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
@@ -152,9 +148,12 @@ const ACTS = {
     }
   },
   topic_deleted: (live, data, at) => live.forgetTopic(data.topic, at),
-  partition(live, data, at) {
-    const text = `the links ${data.oneway ? "from" : "between"} ${brokers(data.a)} ${data.oneway ? "to" : "and"} ${brokers(data.b)} were cut`;
-    live.change(at, "fault", text);
-  },
-  heal: (live, data, at) => live.change(at, "fault", "all links were restored"),
+  partition: described,
+  heal: described,
+  fault: described,
 };
+
+/** Show a fault in the words of the server. */
+function described(live, data, at) {
+  live.change(at, "fault", data.text);
+}

@@ -173,7 +173,7 @@ async def _while_stopped(
     try:
         for broker in stopped:
             if broker.running:
-                await broker.shut_down()
+                await broker.stop()
         if not broker.up and simulation.invariants.model.is_stopped_cleanly(broker.id):
             change(simulation, broker, draws)
         for broker in draws.sample(stopped, len(stopped)):

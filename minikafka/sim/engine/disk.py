@@ -12,6 +12,17 @@ import os
 from random import Random
 from typing import TYPE_CHECKING, Protocol, TypeAlias
 
+from minikafka.faults import (
+    CutFile,
+    FailNext,
+    LoseFile,
+    Mend,
+    PutFile,
+    ReplaceDisk,
+    Rot,
+    SlowFsync,
+)
+
 if TYPE_CHECKING:
     from collections.abc import Callable
 
@@ -105,15 +116,18 @@ class SimDisk:
             raise ValueError(f"operation must be one of {known}, not {operation!r}")
         if not isinstance(code, int):
             raise TypeError(f"code must be a number such as errno.EIO, not {code!r}")
-        self._host.network.record("fault", f"disk {self._host.name} {operation} {code}")
+        self._host.network.publish(FailNext(self._host.endpoint, operation, code))
         self._failures[operation] = code
 
     def slow_fsync(self, least: float, greatest: float) -> None:
         """Let each fsync take a random time between `least` and `greatest` seconds."""
+        self._host.network.publish(SlowFsync(self._host.endpoint, least, greatest))
         self.fsync_s = (least, greatest)
 
     def mend(self) -> None:
         """Cancel pending failures, and remove the fsync delay and the capacity limit."""
+        if self._failures or any(self.fsync_s) or self.capacity_bytes is not None:
+            self._host.network.publish(Mend(self._host.endpoint))
         self._failures.clear()
         self.fsync_s = (0.0, 0.0)
         self.capacity_bytes = None
@@ -127,7 +141,7 @@ class SimDisk:
     def replace(self) -> None:
         """Replace the disk with an empty one."""
         self.mend()
-        self._host.network.record("fault", f"disk {self._host.name} replaced")
+        self._host.network.publish(ReplaceDisk(self._host.endpoint))
         for name in self._store.list(""):
             self._store.delete(name)
         self._lost()
@@ -147,7 +161,7 @@ class SimDisk:
         if not 0 <= position < len(data):
             raise ValueError(f"the file {name!r} has {len(data)} bytes, and none at {position}")
         data[position] ^= 1 << bit
-        self._host.network.record("fault", f"disk {self._host.name} rots: {name} {position}")
+        self._host.network.publish(Rot(self._host.endpoint, name, position, bit))
         # Other replicas may share the buffer, so write a copy to the file.
         self._store.truncate(name, 0)
         self._store.append(name, bytes(data))
@@ -156,13 +170,13 @@ class SimDisk:
 
     def cut(self, name: str, size: int) -> None:
         """Keep only the first bytes of a file, without any error."""
-        self._host.network.record("fault", f"disk {self._host.name} cuts: {name} {size}")
+        self._host.network.publish(CutFile(self._host.endpoint, name, size))
         self._store.truncate(name, size)
         self._lost()
 
     def lose(self, name: str) -> None:
         """Delete a file, without any error."""
-        self._host.network.record("fault", f"disk {self._host.name} loses: {name}")
+        self._host.network.publish(LoseFile(self._host.endpoint, name))
         self._store.delete(name)
         self._lost()
 
@@ -172,7 +186,7 @@ class SimDisk:
 
     def put(self, name: str, data: bytes) -> None:
         """Write a file durably, as a user would; replace any file with this name."""
-        self._host.network.record("fault", f"disk {self._host.name} gets: {name}")
+        self._host.network.publish(PutFile(self._host.endpoint, name, data))
         self._store.delete(name)
         self._store.append(name, data)
         self._store.fsync(name)

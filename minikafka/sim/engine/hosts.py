@@ -12,8 +12,20 @@ import contextvars
 from asyncio import events
 from collections import deque
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Protocol
 
+from minikafka.faults import (
+    Busy,
+    ClockSkew,
+    Crash,
+    CrashMode,
+    Endpoint,
+    Exit,
+    Pause,
+    Restart,
+    Resume,
+    Signal,
+)
 from minikafka.sim.engine.sim_errors import SimError
 
 if TYPE_CHECKING:
@@ -22,7 +34,7 @@ if TYPE_CHECKING:
     from minikafka.sim.engine.sim_network import SimNetwork
     from minikafka.sim.engine.transports import SimTransport
 
-__all__ = ["HOST", "NS", "CrashMode", "Host", "Incarnation", "PowerLoss", "SimHandle"]
+__all__ = ["HOST", "NS", "Host", "Incarnation", "PowerLoss", "SimHandle"]
 
 
 class SimHandle(events.TimerHandle):
@@ -73,10 +85,6 @@ class SimHandle(events.TimerHandle):
 NS = 1_000_000_000
 
 FOREVER_NS = 1 << 62
-
-CrashMode: TypeAlias = Literal["kill", "power"]
-"""`kill`: the process ends, its kernel closes the connections, and written data stays. `power`:
-peers receive nothing more, and the disk loses data that was not flushed."""
 
 HOST: contextvars.ContextVar[Incarnation] = contextvars.ContextVar("simulated_host")
 
@@ -166,6 +174,7 @@ class Host:
     Attributes:
         network: the simulated network that connects the machine.
         name: resolves to `ip` in the simulated DNS.
+        endpoint: stands for the machine in faults: the id of its broker, or else its name.
         disk: loses unflushed data when the machine loses power; None without a disk.
         on_crash: functions that are called after each crash.
         program: the coroutine function that runs after each restart.
@@ -177,6 +186,7 @@ class Host:
     def __init__(self, network: SimNetwork, name: str, ip: str) -> None:
         self.network = network
         self.name = name
+        self.endpoint: Endpoint = name
         self.ip = ip
         self.disk: PowerLoss | None = None
         self.on_crash: list[Callable[[], None]] = []
@@ -230,10 +240,18 @@ class Host:
         """
         if mode not in ("kill", "power"):
             raise ValueError(f"mode must be 'kill' or 'power', not {mode!r}")
+        if self.up:
+            self.network.publish(Crash(self.endpoint, mode))
+            self._end(mode)
+
+    def exit(self, reason: str = "") -> None:
+        """End the process by its own decision; `reason` is the error that halts it."""
+        if self.up:
+            self.network.publish(Exit(self.endpoint, reason))
+            self._end("kill")
+
+    def _end(self, mode: CrashMode) -> None:
         incarnation = self.incarnation
-        if not incarnation.alive:
-            return
-        self.network.record("fault", f"crash {self.name} {mode}")
         self.crashed_ns = self.network.loop.now_ns
         incarnation.alive = False
         incarnation.runq.clear()
@@ -260,10 +278,15 @@ class Host:
             raise SimError(f"{self.name} is up")
         self.incarnation = Incarnation(self, self.incarnation.number + 1)
         self.powered = True
-        self.network.record("fault", f"restart {self.name} {self.incarnation.number}")
+        self.network.publish(Restart(self.endpoint))
         if self.program is None:
             return None
-        return self.spawn(self.program(), name=f"{self.name}:boot{self.incarnation.number}")
+        name = f"{self.name}:boot{self.incarnation.number}"
+        loop = self.network.loop
+        task: asyncio.Task[Any] = loop.create_task(
+            self.program(), name=name, context=self.context()
+        )
+        return task
 
     def pause(self, seconds: float | None = None) -> None:
         """Freeze the process, as SIGSTOP or a long garbage collection does.
@@ -276,7 +299,7 @@ class Host:
         until = FOREVER_NS
         if seconds is not None:
             until = self.network.loop.now_ns + _nanoseconds(seconds)
-        self.network.record("fault", f"pause {self.name} {seconds}")
+        self.network.publish(Pause(self.endpoint, seconds))
         self.network.loop.stall(self.incarnation, until)
 
     @property
@@ -286,7 +309,7 @@ class Host:
 
     def resume(self) -> None:
         """Let a paused process continue."""
-        self.network.record("fault", f"resume {self.name}")
+        self.network.publish(Resume(self.endpoint))
         self.network.loop.stall(self.incarnation, self.network.loop.now_ns)
 
     def busy(self, seconds: float, part: float = 0.05) -> None:
@@ -299,7 +322,7 @@ class Host:
             part: the fraction of the callbacks that take time.
         """
         self.incarnation.busy_ns = _nanoseconds(seconds)
-        self.network.record("fault", f"busy {self.name} {seconds} {part}")
+        self.network.publish(Busy(self.endpoint, seconds, part))
         self.incarnation.busy_part = part
 
     def signal(self, number: int) -> bool:
@@ -311,12 +334,12 @@ class Host:
         if number not in self.incarnation.signal_handlers:
             return False
         context, callback, args = self.incarnation.signal_handlers[number]
-        self.network.record("fault", f"signal {self.name} {number}")
+        self.network.publish(Signal(self.endpoint, number))
         self.network.loop.call_soon(callback, *args, context=context)
         return True
 
     def clock_skew(self, seconds: float) -> None:
         """Set the wall clock ahead by some seconds, or back if negative."""
         skew_ns = _nanoseconds(seconds)
-        self.network.record("fault", f"skew {self.name} {seconds}")
+        self.network.publish(ClockSkew(self.endpoint, seconds))
         self.skew_ns = skew_ns

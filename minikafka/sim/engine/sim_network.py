@@ -9,6 +9,16 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, TypeAlias
 
+from minikafka.faults import (
+    Endpoint,
+    Fault,
+    Heal,
+    NetworkPartition,
+    Reconnect,
+    Refuse,
+    Reset,
+    SetLink,
+)
 from minikafka.sim.engine.chance import Draws
 from minikafka.sim.engine.hosts import HOST, NS, Host, Incarnation
 from minikafka.sim.engine.servers import SimServer
@@ -17,9 +27,9 @@ from minikafka.sim.engine.transports import RTO_S, Pipe, SimTransport
 if TYPE_CHECKING:
     from minikafka.sim.engine.loop import SimLoop
 
-__all__ = ["Link", "SimNetwork"]
+__all__ = ["Link", "SimNetwork", "host_name"]
 
-Names: TypeAlias = "str | Host | Iterable[str | Host]"
+Names: TypeAlias = "Endpoint | Host | Iterable[Endpoint | Host]"
 
 SYN_RETRIES = 6  # tcp_syn_retries: connect fails after 127 s
 _OWN = ("", "localhost", "127.0.0.1", "0.0.0.0", "::1", "::")
@@ -52,6 +62,7 @@ class SimNetwork:
         default: the link between two hosts for which `set_link` was not called.
         forwarded: the address that a connection reaches in place of another one.
         noted: addresses that unconnected sockets will connect to.
+        on_fault: functions that get each fault. They must not change the run.
         random: draws the delays, losses and splits of segments.
         taps: called with (connection, side, bytes) for each write; side 0 opened the connection.
         connection_taps: called with (connection, port) for each new connection.
@@ -63,6 +74,7 @@ class SimNetwork:
         self.default = Link()
         self.forwarded: dict[tuple[str, int], tuple[str, int]] = {}
         self.noted: dict[socket.socket, Any] = {}
+        self.on_fault: list[Callable[[Fault], None]] = []
         self.taps: list[Callable[[int, int, bytes], None]] = []
         self.connection_taps: list[Callable[[int, int], None]] = []
         self.random = Draws(loop.seed, "network").random
@@ -78,6 +90,33 @@ class SimNetwork:
     def record(self, kind: str, text: str, data: bytes = b"") -> None:
         """Add an event to the trace of the run."""
         self.loop.trace.record(self.loop.now_ns, kind, text, data)
+
+    def publish(self, fault: Fault) -> None:
+        """Add a fault that happens now to the trace, and pass it to `on_fault`."""
+        self.record("fault", str(fault))
+        for function in self.on_fault:
+            function(fault)
+
+    def endpoints(self, names: Iterable[str]) -> tuple[Endpoint, ...]:
+        """Return the ids of the brokers on these hosts, and the names of the other hosts."""
+        return tuple(
+            self.hosts[name].endpoint if name in self.hosts else name for name in names
+        )
+
+    def _names(self, given: Names) -> list[str]:
+        """Return the names of hosts, sorted. A scenario may create the hosts of clients later.
+
+        Raises:
+            ValueError: there is no broker with a given id.
+        """
+        several = (
+            given if isinstance(given, Iterable) and not isinstance(given, str) else [given]
+        )
+        names = {host_name(each): each for each in several}
+        for name, each in names.items():
+            if isinstance(each, int) and name not in self.hosts:
+                raise ValueError(f"there is no broker {each}")
+        return sorted(names)
 
     # --- hosts -------------------------------------------------------------------------------
 
@@ -134,12 +173,12 @@ class SimNetwork:
         """Cut the links between the hosts in `a` and those in `b`, until `heal`.
 
         Args:
-            a: a host, its name, or several of them.
+            a: a broker id, a host, the name of a host, or several of them.
             b: the same.
             oneway: cut only the direction from `a` to `b`.
         """
-        ones, others = _names(a), _names(b)
-        self.record("fault", f"partition {ones} {others} {oneway}")
+        ones, others = self._names(a), self._names(b)
+        self.publish(NetworkPartition(self.endpoints(ones), self.endpoints(others), oneway))
         for one in ones:
             for other in others:
                 if one != other:
@@ -148,21 +187,22 @@ class SimNetwork:
                         self.cuts[other, one] = None
 
     def heal(self, a: Names | None = None, b: Names | None = None) -> None:
-        """Repair links that `partition` cut.
+        """Repair all links: no cuts and no delays. With hosts, this is an alias of `reconnect`."""
+        if a is not None:
+            self.reconnect(a, [host for pair in self.cuts for host in pair] if b is None else b)
+            return
+        self.publish(Heal())
+        self.cuts.clear()
+        self._links.clear()
 
-        Args:
-            a: only links of these hosts; the default is all links.
-            b: only links between `a` and these hosts.
-        """
-        ones = None if a is None else _names(a)
-        others = None if b is None else _names(b)
-        self.record("fault", f"heal {ones} {others}")
-        for pair in list(self.cuts):
-            if ones is None or any(
-                one in ones and (others is None or other in others)
-                for one, other in (pair, pair[::-1])
-            ):
-                del self.cuts[pair]
+    def reconnect(self, a: Names, b: Names) -> None:
+        """End the cuts between the hosts in `a` and those in `b`. Delays stay."""
+        ones, others = self._names(a), self._names(b)
+        self.publish(Reconnect(self.endpoints(ones), self.endpoints(others)))
+        for one in ones:
+            for other in others:
+                self.cuts.pop((one, other), None)
+                self.cuts.pop((other, one), None)
 
     def set_link(
         self,
@@ -177,7 +217,7 @@ class SimNetwork:
         """Change the links between `a` and `b`. None leaves a property unchanged.
 
         Args:
-            a: a host, its name, or several of them.
+            a: a broker id, a host, the name of a host, or several of them.
             b: the same.
             latency: seconds, or (least, greatest) to draw from.
             loss: probability that a segment is lost and has to be sent again; less than 1.
@@ -187,7 +227,7 @@ class SimNetwork:
         Raises:
             ValueError: a value is out of range.
         """
-        ones, others = _names(a), _names(b)
+        ones, others = self._names(a), self._names(b)
         changes: dict[str, Any] = {}
         if latency is not None:
             changes["latency"] = latency if isinstance(latency, tuple) else (latency, latency)
@@ -196,7 +236,8 @@ class SimNetwork:
         if bandwidth is not None:
             changes["bandwidth"] = bandwidth
         _check_link(changes)
-        self.record("fault", f"link {ones} {others} {sorted(changes.items())}")
+        ends = self.endpoints(ones), self.endpoints(others)
+        self.publish(SetLink(*ends, latency, loss, bandwidth, oneway))
         for one in ones:
             for other in others:
                 pairs = ((one, other),) if oneway else ((one, other), (other, one))
@@ -205,32 +246,34 @@ class SimNetwork:
 
     def clear_links(self) -> None:
         """Undo all changes that `set_link` made."""
-        self.record("fault", "clear links")
+        default = self.default
+        for one, other in tuple(self._links):
+            ends = self.endpoints([one]), self.endpoints([other])
+            self.publish(SetLink(*ends, default.latency, default.loss, oneway=True))
         self._links.clear()
 
     def reset(self, a: Names, b: Names | None = None) -> int:
         """Reset the connections between `a` and `b`, or all of `a`; return their number."""
-        ones = _names(a)
-        others = None if b is None else _names(b)
+        ones = self._names(a)
+        others = list(self.hosts) if b is None else self._names(b)
         count = 0
         for number, pair in list(self._ends.items()):
             if pair[0].gone and pair[1].gone:
                 del self._ends[number]
                 continue
             one, other = (end.incarnation.host.name for end in pair)
-            if (one in ones and (others is None or other in others)) or (
-                other in ones and (others is None or one in others)
-            ):
+            if (one in ones and other in others) or (other in ones and one in others):
                 count += 1
                 for end in pair:
                     end.cut_off()
-        self.record("fault", f"reset {ones} {others} {count}")
+        self.publish(Reset(self.endpoints(ones), self.endpoints(others)))
         return count
 
-    def refuse(self, host: str | Host, *, refuse: bool = True) -> None:
+    def refuse(self, host: Endpoint | Host, *, refuse: bool = True) -> None:
         """Refuse new connections to a host; with `refuse=False`, accept them again."""
-        (host,) = _names(host)
-        self.record("fault", f"refuse {host} {refuse}")
+        (host,) = self._names(host)
+        if refuse or host in self._refusing:
+            self.publish(Refuse(self.endpoints([host])[0], refuse))
         if refuse:
             self._refusing[host] = None
         else:
@@ -240,7 +283,7 @@ class SimNetwork:
 
     def is_cut(self, source: str | Host, target: str | Host) -> bool:
         """Return True if the link from `source` to `target` is cut."""
-        return (*_names(source), *_names(target)) in self.cuts
+        return (*self._names(source), *self._names(target)) in self.cuts
 
     def arrival_ns(self, pair: tuple[str, str], size: int, start_ns: int) -> int:
         """Draw the arrival time of `size` bytes that leave the first host at `start_ns`."""
@@ -373,18 +416,19 @@ class _Attempt:
             self.future.set_result(near)
 
 
-def _names(given: Names) -> list[str]:
-    """Return the names of hosts, sorted. A scenario may create these hosts later.
+def host_name(endpoint: Endpoint | Host) -> str:
+    """Return the name of a host; broker 1 runs on `b1`.
 
     Raises:
-        TypeError: an item is neither a host nor a name, for example the id of a broker.
+        TypeError: the argument is neither a host, a name nor the id of a broker.
     """
-    several = given if isinstance(given, Iterable) and not isinstance(given, str) else [given]
-    names = [item.name if isinstance(item, Host) else item for item in several]
-    for name in names:
-        if not isinstance(name, str):
-            raise TypeError(f"a host must be given by its name, such as 'b1', not {name!r}")
-    return sorted(names)
+    if isinstance(endpoint, Host):
+        return endpoint.name
+    if isinstance(endpoint, bool) or not isinstance(endpoint, int | str):
+        raise TypeError(
+            f"a host must be a broker id or a name such as 'shop', not {endpoint!r}"
+        )
+    return f"b{endpoint}" if isinstance(endpoint, int) else endpoint
 
 
 def _check_link(changes: dict[str, Any]) -> None:

@@ -7,7 +7,6 @@ time. So two runs with equal hashes had the same events.
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable
 from struct import Struct
 from typing import NamedTuple
 
@@ -43,19 +42,15 @@ class Trace:
 
     Args:
         keep: keep the events themselves, not only their hash.
-
-    Attributes:
-        taps: called with time, kind and text of each event. They must not change the run.
     """
 
-    __slots__ = ("_hash", "_update", "count", "events", "taps")
+    __slots__ = ("_hash", "_update", "count", "events")
 
     def __init__(self, *, keep: bool = False) -> None:
         self._hash = hashlib.blake2b(digest_size=8)
         self._update = self._hash.update
         self.count = 0
         self.events: list[TraceEvent] | None = [] if keep else None
-        self.taps: list[Callable[[int, str, str], None]] = []
 
     def record(self, at_ns: int, kind: str, text: str, data: bytes = b"") -> None:
         """Add one event."""
@@ -67,13 +62,6 @@ class Trace:
             self._update(data)
         if self.events is not None:
             self.events.append(TraceEvent(at_ns, kind, text, data))
-        if self.taps:
-            self.remark(at_ns, kind, text)
-
-    def remark(self, at_ns: int, kind: str, text: str) -> None:
-        """Pass a text to the taps without adding it to the events or to the hash."""
-        for tap in self.taps:
-            tap(at_ns, kind, text)
 
     def hexdigest(self) -> str:
         """Return the hash of all events so far, as 16 hex digits."""

@@ -1,189 +1,116 @@
-"""Records what the faults of `Simulation.chaos` do, as calls that a test can repeat.
+"""Records what the kinds of `Simulation.chaos` do, as faults that a test can repeat.
 
-A fault is a coroutine that chooses its target from the state of the cluster. Without the other
-faults it would choose differently, so a reduced run repeats its calls and not its choices.
+A kind is a coroutine that chooses its target from the state of the cluster. Without the other
+faults it would choose differently, so a reduced run repeats its faults and not its choices.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Coroutine, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from contextvars import ContextVar
-from functools import partial, wraps
-from inspect import iscoroutinefunction, signature
+from functools import wraps
 from random import Random
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
+from unittest.mock import patch
 
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.sim.engine.disk import SimDisk
+from minikafka.faults import BrokerEvent, Fault
 from minikafka.sim.engine.hosts import NS, Host
 from minikafka.sim.engine.loop import TIMER_SLACK_NS
-from minikafka.sim.engine.sim_network import SimNetwork
-from minikafka.sim.simulation import BrokerHost, Simulation
+from minikafka.sim.simulation import Simulation
 
-__all__ = ["Fault", "FaultCall", "recording"]
+__all__ = ["KindCall", "RecordedKind", "TimedFault", "recording"]
 
 
-class FaultCall(NamedTuple):
-    """One call of a fault.
+class KindCall(NamedTuple):
+    """A call of a kind's function, for a kind that does more than faults can express.
 
     Args:
-        seconds: virtual time of the call.
-        place: the object whose method is called, as source code; a module for a whole fault.
-        name: the name of the method, or of the fault's function.
-        args: values that can be written as source code.
+        seed: of the kind's random generator.
     """
+
+    module: str
+    function: str
+    seed: int
+
+    def __str__(self) -> str:
+        return self.function.replace("_", " ")
+
+
+class TimedFault(NamedTuple):
+    """A fault with its virtual time."""
 
     seconds: float
-    place: str
-    name: str
-    args: tuple[object, ...] = ()
-    options: tuple[tuple[str, object], ...] = ()
+    fault: Fault | KindCall
+
+    def __str__(self) -> str:
+        return f"{self.seconds:9.3f} s  {self.fault}"
 
 
-class Fault(NamedTuple):
-    """One fault of `chaos`.
-
-    Args:
-        steps: the fault's calls. If they cannot be repeated, one call of the fault's function.
-    """
+class RecordedKind(NamedTuple):
+    """One run of a kind of `chaos`, with the faults and repairs that it caused."""
 
     kind: str
-    steps: tuple[FaultCall, ...]
+    steps: tuple[TimedFault, ...]
 
 
 class _Recorder:
-    """Collects the calls of one fault."""
+    """Collects the faults of one run of a kind."""
 
     def __init__(self, simulation: Simulation, kind: Callable[..., Any], number: int) -> None:
         self._loop = simulation.loop
         self._kind = kind
-        self._whole = FaultCall(self._now(), kind.__module__, kind.__qualname__, (number,))
-        self._steps: list[FaultCall] = []
-        self._is_whole = False
+        self._whole = self._timed(KindCall(kind.__module__, kind.__qualname__, number))
+        self._steps: list[TimedFault] = []
+        self.is_whole = False
 
-    def _now(self) -> float:
-        """Return the time for `Simulation.at`: now, minus the slack that its timer adds."""
-        return round((self._loop.now_ns - TIMER_SLACK_NS) / NS, 9)
+    def _timed(self, fault: Fault | KindCall) -> TimedFault:
+        """Add the time for `Simulation.at`: now, minus the slack that its timer adds."""
+        return TimedFault(round((self._loop.now_ns - TIMER_SLACK_NS) / NS, 9), fault)
 
-    def add(
-        self, place: str, name: str, args: tuple[Any, ...], options: dict[str, Any]
-    ) -> None:
-        """Add a call that the fault makes now."""
-        values = tuple((key, _value(value)) for key, value in options.items())
-        step = FaultCall(self._now(), place, name, tuple(map(_value, args)), values)
-        self._steps.append(step)
+    def add(self, fault: Fault) -> None:
+        """Add a fault that the kind causes now."""
+        self._steps.append(self._timed(fault))
 
-    def add_unrepeatable(self, *_: object) -> None:
-        """Mark the fault as repeatable only by calling its function."""
-        self._is_whole = True
-
-    def fault(self) -> Fault:
-        """Return the fault with its calls so far."""
-        steps = (self._whole,) if self._is_whole else tuple(self._steps)
-        return Fault(self._kind.__name__, steps)
+    def result(self) -> RecordedKind:
+        """Return the kind with its faults so far."""
+        steps = (self._whole,) if self.is_whole else tuple(self._steps)
+        return RecordedKind(self._kind.__name__, steps)
 
 
-def _value(given: Any) -> object:
-    """Return an argument as a value that can be written: hosts by their names."""
-    if isinstance(given, Host):
-        return given.name
-    if isinstance(given, (list, tuple)):
-        return type(given)(map(_value, given))
-    return given
+_RECORDER: ContextVar[_Recorder | None] = ContextVar("recorder_of_kind", default=None)
 
-
-_FAULT: ContextVar[_Recorder | None] = ContextVar("recorded_fault", default=None)
-
-
-def _host_source(name: str) -> str:
-    is_broker = name[:1] == "b" and name[1:].isdecimal()
-    return f"s.broker({name[1:]})" if is_broker else f's.host("{name}")'
-
-
-_Place: TypeAlias = Callable[[Any], str]
-
-_REPEATABLE: tuple[tuple[type, _Place, tuple[str, ...]], ...] = (
-    (SimNetwork, lambda _: "s.network", ("partition", "heal", "set_link", "reset", "refuse")),
-    (
-        Host,
-        lambda host: _host_source(host.name),
-        ("crash", "restart", "pause", "resume", "clock_skew"),
-    ),
-    (
-        BrokerHost,
-        lambda broker: f"s.broker({broker.id})",
-        ("shut_down", "replace_disk"),
-    ),
-    (
-        SimDisk,
-        lambda disk: f"{_host_source(disk._host.name)}.disk",
-        ("slow_fsync", "fail_next", "mend", "rot"),
-    ),
-    (AsyncCluster, lambda _: "s.cluster", ("reassign", "create_topic", "delete_topic")),
-)
 _UNREPEATABLE = (
-    (AsyncCluster, ("client", "add_voter", "remove_voter")),
-    (Host, ("spawn",)),
+    (AsyncCluster, "client"),
+    (AsyncCluster, "add_voter"),
+    (AsyncCluster, "remove_voter"),
+    (Host, "spawn"),
 )
+"""A kind that calls one of these methods acts as a client, and is repeated as a whole."""
 
 
-def _recorded(original: Callable[..., Any], place: _Place) -> Callable[..., Any]:
-    """Wrap a method so that it records each call that a fault makes."""
-
-    parameters = signature(original).parameters
-
-    def begun(self: Any, args: tuple[Any, ...], options: dict[str, Any]) -> None:
-        recorder = _FAULT.get()
-        if recorder is not None:
-            given = {
-                name: value
-                for name, value in options.items()
-                if value != parameters[name].default
-            }
-            recorder.add(place(self), original.__name__, args, given)
-
-    if iscoroutinefunction(original):
-
-        @wraps(original)
-        async def call(self: Any, *args: Any, **options: Any) -> Any:
-            begun(self, args, options)
-            # Do not record nested calls: repeating this call repeats them.
-            token = _FAULT.set(None)
-            try:
-                return await original(self, *args, **options)
-            finally:
-                _FAULT.reset(token)
-
-        return call
-
-    @wraps(original)
-    def call_now(self: Any, *args: Any, **options: Any) -> Any:
-        begun(self, args, options)
-        token = _FAULT.set(None)
-        try:
-            return original(self, *args, **options)
-        finally:
-            _FAULT.reset(token)
-
-    return call_now
+def _record(fault: Fault) -> None:
+    recorder = _RECORDER.get()
+    if recorder is not None and not isinstance(fault, BrokerEvent):
+        recorder.add(fault)
 
 
-def _refused(original: Callable[..., Any]) -> Callable[..., Any]:
-    """Wrap a method so that it marks the calling fault as unrepeatable."""
+def _marking(original: Callable[..., Any]) -> Callable[..., Any]:
+    """Wrap a method so that it marks the calling kind as unrepeatable."""
 
     @wraps(original)
     def call(*args: Any, **options: Any) -> Any:
-        recorder = _FAULT.get()
+        recorder = _RECORDER.get()
         if recorder is not None:
-            recorder.add_unrepeatable()
+            recorder.is_whole = True
         return original(*args, **options)
 
     return call
 
 
 @contextmanager
-def recording(*, whole: Callable[[Callable[..., Any]], bool]) -> Iterator[list[Fault]]:
+def recording(*, whole: Callable[[Callable[..., Any]], bool]) -> Iterator[list[RecordedKind]]:
     """Record the faults of the runs in this block. The list is filled when the block ends.
 
     Recording does not change the runs.
@@ -194,38 +121,27 @@ def recording(*, whole: Callable[[Callable[..., Any]], bool]) -> Iterator[list[F
     """
     recorders: list[_Recorder] = []
 
-    def fault(
+    def begin(
         simulation: Simulation, kind: Callable[..., Any], draws: Random
     ) -> Coroutine[Any, Any, Any]:
+        if _record not in simulation.on_fault:
+            simulation.on_fault.append(_record)
+
         async def recorded() -> None:
             recorder = _Recorder(simulation, kind, len(recorders))
             recorders.append(recorder)
-            if whole(kind):
-                recorder.add_unrepeatable()
-            _FAULT.set(recorder)
+            recorder.is_whole = whole(kind)
+            _RECORDER.set(recorder)
             await kind(simulation, draws)
 
         return recorded()
 
-    patches: list[tuple[type, str, Callable[..., Any]]] = [(Simulation, "_fault", fault)]
-    for owner, place, names in _REPEATABLE:
-        patches += [(owner, name, _recorded(getattr(owner, name), place)) for name in names]
-    for owner, names in _UNREPEATABLE:
-        patches += [(owner, name, _refused(getattr(owner, name))) for name in names]
-    undo = [partial(_restore, owner, name, vars(owner).get(name)) for owner, name, _ in patches]
-    faults: list[Fault] = []
-    try:
-        for owner, name, replacement in patches:
-            setattr(owner, name, replacement)
-        yield faults
-    finally:
-        for each in undo:
-            each()
-        faults += [found for each in recorders if (found := each.fault()).steps]
-
-
-def _restore(owner: type, name: str, original: Callable[..., Any] | None) -> None:
-    if original is None:  # the method is inherited
-        delattr(owner, name)
-    else:
-        setattr(owner, name, original)
+    kinds: list[RecordedKind] = []
+    with ExitStack() as patches:
+        patches.enter_context(patch.object(Simulation, "_fault", begin))
+        for owner, name in _UNREPEATABLE:
+            patches.enter_context(patch.object(owner, name, _marking(getattr(owner, name))))
+        try:
+            yield kinds
+        finally:
+            kinds += [found for each in recorders if (found := each.result()).steps]

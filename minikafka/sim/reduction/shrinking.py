@@ -10,10 +10,12 @@ from math import ceil, inf
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
+from msgspec import structs
+
+from minikafka.faults import Fault
 from minikafka.sim.reduction.candidate_runs import Budget, CandidateRuns, Exhausted
 from minikafka.sim.reduction.delta_debugging import minimized
-from minikafka.sim.reduction.fault_words import fault_line
-from minikafka.sim.reduction.recorded_faults import Fault, FaultCall
+from minikafka.sim.reduction.recorded_faults import RecordedKind, TimedFault
 from minikafka.sim.reduction.worker_runs import read_faults
 from minikafka.sim.reduction.written_test import Edit, WrittenTest
 from minikafka.sim.runner.job import Job, Report
@@ -66,7 +68,7 @@ class Shrunk(NamedTuple):
         left = len(self.test.faults)
         head = f"Shrunk from {self.faults} faults to {left} in {self.runs} runs"
         ended = "" if self.is_complete else ", stopped early"
-        return "\n".join([f"{head}{ended}:", *map(fault_line, self.test.steps)])
+        return "\n".join([f"{head}{ended}:", *map(str, self.test.steps)])
 
 
 def shrink(
@@ -114,7 +116,9 @@ def shrink(
             return Shrunk(test, search.report, len(faults), runs.count, is_complete)
 
 
-def _recorded(job: Job, failed: Report, output: Path, *, own_whole: bool) -> tuple[Fault, ...]:
+def _recorded(
+    job: Job, failed: Report, output: Path, *, own_whole: bool
+) -> tuple[RecordedKind, ...]:
     """Run the seed again, and return its faults."""
     recorder = Job(
         "minikafka.sim.reduction.worker_runs:run_recorded",
@@ -135,7 +139,7 @@ class _Search:
         self.report = failed
         self._runs = runs
 
-    def begins(self, faults: tuple[Fault, ...]) -> bool:
+    def begins(self, faults: tuple[RecordedKind, ...]) -> bool:
         """Return True if the run fails alike with the calls of its faults."""
         whole = replace(self.best, faults=faults)
         return self._first([*self._sooner(whole), whole]) is not None
@@ -156,14 +160,16 @@ class _Search:
             return False
         return True
 
-    def _minimize(self, groups: Sequence[tuple[Fault, ...]], *, other_seeds: int = 0) -> None:
+    def _minimize(
+        self, groups: Sequence[tuple[RecordedKind, ...]], *, other_seeds: int = 0
+    ) -> None:
         """Leave out groups of faults, and change the seed if that helps.
 
         A failure may depend on chance, for example on latencies. Removing a fault shifts all
         later random numbers, so a test that passes with one seed may fail with another.
         """
 
-        def first_failing(parts: Sequence[Sequence[tuple[Fault, ...]]]) -> int | None:
+        def first_failing(parts: Sequence[Sequence[tuple[RecordedKind, ...]]]) -> int | None:
             for seed in range(self.best.seed, self.best.seed + other_seeds + 1):
                 tests = [replace(self.best, seed=seed, faults=_joined(part)) for part in parts]
                 found = self._first(tests)
@@ -229,22 +235,22 @@ def _ended(test: WrittenTest, seconds: int) -> WrittenTest:
     return replace(test, clients={**test.clients, "seconds": seconds}, faults=faults)
 
 
-def _kinds(faults: Sequence[Fault]) -> list[tuple[Fault, ...]]:
+def _kinds(faults: Sequence[RecordedKind]) -> list[tuple[RecordedKind, ...]]:
     """Group the faults by kind. The rarest kind comes last, so it is tried first."""
     kinds = dict.fromkeys(fault.kind for fault in faults)
     groups = [tuple(each for each in faults if each.kind == kind) for kind in kinds]
     return sorted(groups, key=len, reverse=True)
 
 
-def _joined(groups: Sequence[tuple[Fault, ...]]) -> tuple[Fault, ...]:
+def _joined(groups: Sequence[tuple[RecordedKind, ...]]) -> tuple[RecordedKind, ...]:
     """Return all faults of some groups, ordered by time."""
     faults = [fault for group in groups for fault in group]
     return tuple(sorted(faults, key=lambda fault: fault.steps[0].seconds))
 
 
-def _single_steps(faults: Sequence[Fault]) -> list[Fault]:
+def _single_steps(faults: Sequence[RecordedKind]) -> list[RecordedKind]:
     """Return each call as a fault of its own, ordered by time."""
-    single = [Fault(fault.kind, (step,)) for fault in faults for step in fault.steps]
+    single = [RecordedKind(fault.kind, (step,)) for fault in faults for step in fault.steps]
     return sorted(single, key=lambda fault: fault.steps[0].seconds)
 
 
@@ -258,20 +264,11 @@ def _rounded(test: WrittenTest, digits: int) -> WrittenTest:
             return type(value)(map(rounded, value))
         return value
 
-    faults = tuple(
-        Fault(
-            fault.kind,
-            tuple(
-                FaultCall(
-                    rounded(step.seconds),
-                    step.place,
-                    step.name,
-                    rounded(step.args),
-                    rounded(step.options),
-                )
-                for step in fault.steps
-            ),
-        )
-        for fault in test.faults
-    )
-    return replace(test, faults=faults)
+    def step(timed: TimedFault) -> TimedFault:
+        fault = timed.fault
+        if isinstance(fault, Fault):
+            fault = type(fault)(*rounded(structs.astuple(fault)))
+        return TimedFault(rounded(timed.seconds), fault)
+
+    kinds = (RecordedKind(each.kind, tuple(map(step, each.steps))) for each in test.faults)
+    return replace(test, faults=tuple(kinds))

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import importlib.util
 import logging
-from ast import literal_eval
+import pickle
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from minikafka.sim.reduction.recorded_faults import Fault, FaultCall, recording
+from minikafka.sim.reduction.recorded_faults import RecordedKind, recording
 from minikafka.sim.runner.job import Job, Report
 
 __all__ = ["load_job", "read_faults", "run_candidate", "run_recorded"]
@@ -44,17 +44,14 @@ def run_recorded(
 
     with recording(whole=whole) as faults:
         report = Job(**job).run(seed, trace_file)
-    plain = [(fault.kind, [tuple(step) for step in fault.steps]) for fault in faults]
-    Path(output).write_text(ascii(plain))
+    Path(output).write_bytes(pickle.dumps(tuple(faults)))
     return report
 
 
-def read_faults(file: Path) -> tuple[Fault, ...]:
+def read_faults(file: Path) -> tuple[RecordedKind, ...]:
     """Return the faults from a file of `run_recorded`."""
-    return tuple(
-        Fault(kind, tuple(FaultCall(*step) for step in steps))
-        for kind, steps in literal_eval(file.read_text())
-    )
+    kinds: tuple[RecordedKind, ...] = pickle.loads(file.read_bytes())
+    return kinds
 
 
 def run_candidate(

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from textwrap import wrap
 from typing import Any, TypeAlias
 
+from msgspec import structs
+
 from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.reduction.python_source import (
     WIDTH,
@@ -15,7 +17,7 @@ from minikafka.sim.reduction.python_source import (
     laid_out,
     named_types,
 )
-from minikafka.sim.reduction.recorded_faults import Fault, FaultCall
+from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind, TimedFault
 
 __all__ = ["Edit", "WrittenTest"]
 
@@ -40,13 +42,13 @@ class WrittenTest:
 
     seed: int
     cluster: Mapping[str, Any]
-    faults: tuple[Fault, ...]
+    faults: tuple[RecordedKind, ...]
     clients: Mapping[str, Any] = field(default_factory=dict)
     scenario: tuple[str, str] | None = None
     why: str = ""
 
     @property
-    def steps(self) -> list[FaultCall]:
+    def steps(self) -> list[TimedFault]:
         """The calls of all faults, in the order of their times."""
         steps = [step for fault in self.faults for step in fault.steps]
         return sorted(steps, key=lambda step: step.seconds)
@@ -107,9 +109,11 @@ class WrittenTest:
         for kind in named_types(self.clients.values()):
             add(kind.__module__, kind.__name__)
         for step in self.steps:
-            if not step.place.startswith("s."):
-                add(step.place, step.name)
+            if isinstance(step.fault, KindCall):
+                add(step.fault.module, step.fault.function)
                 add("random", "Random")
+            else:
+                add("minikafka", "faults")
         if self.scenario is not None:
             add(self.scenario[0], f"{self.scenario[1]} as original")
         if "random" in names:
@@ -129,12 +133,20 @@ class WrittenTest:
         )
 
 
-def _call(step: FaultCall) -> SourceCall:
+def _call(step: TimedFault) -> SourceCall:
     """Return `s.at(…)` for a step."""
-    if step.place.startswith("s."):
-        function = SourceName(f"{step.place}.{step.name}")
-        return SourceCall("s.at", (step.seconds, function, *step.args), dict(step.options))
-    return SourceCall(
-        "s.at",
-        (step.seconds, SourceName(step.name), SourceName("s"), SourceCall("Random", step.args)),
-    )
+    fault = step.fault
+    if isinstance(fault, KindCall):
+        draws = SourceCall("Random", (fault.seed,))
+        return SourceCall(
+            "s.at", (step.seconds, SourceName(fault.function), SourceName("s"), draws)
+        )
+    values = [(field, getattr(fault, field.name)) for field in structs.fields(fault)]
+    args = [value for field, value in values if field.required]
+    options = {
+        field.name: value
+        for field, value in values
+        if not field.required and value != field.default
+    }
+    value = SourceCall(f"faults.{type(fault).__name__}", args, options)
+    return SourceCall("s.at", (step.seconds, value))

@@ -26,6 +26,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
 from minikafka.core.records.batch import split_batches
 from minikafka.core.wire.versions import ApiKey
+from minikafka.faults import BrokerFault, Crash, Exit, FailedStart, Fault, Restart, TopicChange
 from minikafka.sim.rules.answer_rules import acknowledged
 from minikafka.sim.rules.invariants import (
     Answer,
@@ -42,7 +43,7 @@ if TYPE_CHECKING:
     from minikafka.core.metadata.image_parts import PartitionImage
     from minikafka.sim.engine.loop import SimLoop
 
-__all__ = ["PROCESS_KINDS", "ClusterRecorder", "ClusterStep", "StepKind"]
+__all__ = ["PROCESS_KINDS", "ClusterRecorder", "ClusterStep", "StepKind", "fault_step"]
 
 StepKind: TypeAlias = Literal[
     "stored",  # a leader appended records of a client; `name` is their transactional id, and `text`
@@ -66,9 +67,9 @@ StepKind: TypeAlias = Literal[
     "killed",  # the process of a broker ended, and its disk kept everything
     "power",  # the machine of a broker lost power, and the disk lost unflushed data
     "restarted",  # the process of a broker started again
-    "unstarted",  # a broker could not start; `text` has the reason
-    "halted",  # a broker ended its process, because its disk failed; `text` has the reason
-    "fault",  # another fault; `text` is that of the trace
+    "unstarted",  # a broker could not start
+    "halted",  # a broker ended its process, because its disk failed
+    "fault",  # another fault
 ]
 """The kind of event that a step records."""
 
@@ -95,6 +96,7 @@ class ClusterStep(NamedTuple):
         isr: the in-sync replicas after "elected", "isr" and "led".
         unclean: the new leader was neither in the ISR nor in the ELR.
         name: the group or transactional id of the step.
+        fault: of the kind "fault" and of `PROCESS_KINDS`.
     """
 
     at_s: float
@@ -109,6 +111,7 @@ class ClusterStep(NamedTuple):
     unclean: bool = False
     name: str = ""
     text: str = ""
+    fault: Fault | None = None
 
     def concerns(self, offset: Offset) -> bool:
         """Return True if the step concerns the record at `offset`, or all of its partition."""
@@ -132,7 +135,7 @@ class ClusterRecorder:
         self._loop = loop
         self._partitions: dict[TopicPartition, PartitionImage] = {}
         self._groups: dict[str, str] = {}
-        loop.trace.taps.append(self._traced)
+        loop.network.on_fault.append(self._fault)
         invariants.add("recorder", "appended", self._appended)
         invariants.add("recorder", "truncated", self._truncated)
         invariants.add("recorder", "watermark", self._committed)
@@ -345,39 +348,28 @@ class ClusterRecorder:
 
     # --- faults ------------------------------------------------------------------------------
 
-    def _traced(self, at_ns: int, kind: str, text: str) -> None:
-        """Record a fault, a halt, or a failed start, from the texts of the trace."""
-        if kind == "fault":
-            self._fault(text)
-        elif kind == "unstarted":
-            host, _, why = text.partition(" ")
-            self._add("unstarted", _broker(host), text=why)
-        elif kind == "note" and " halts: " in text:
-            host, _, why = text.partition(" halts: ")
-            self._add("halted", _broker(host), text=why)
-
-    def _fault(self, text: str) -> None:
-        word, _, rest = text.partition(" ")
-        host, _, more = rest.partition(" ")
-        broker = _broker(host)
-        if broker == _NO_BROKER or word not in ("crash", "restart"):
-            self._add("fault", broker, text=text)
-        elif word == "restart":
-            self._add("restarted", broker)
-        elif not self._has_halted(broker):
-            self._add("power" if more == "power" else "killed", broker)
-
-    def _has_halted(self, broker: BrokerId) -> bool:
-        """Return True if the broker has halted, so that the crash is its own exit."""
-        steps = (step for step in reversed(self.steps) if step.broker == broker)
-        last = next((step for step in steps if step.kind in PROCESS_KINDS), None)
-        return last is not None and last.kind == "halted"
+    def _fault(self, fault: Fault) -> None:
+        if not isinstance(fault, TopicChange):
+            self.steps.append(fault_step(self._loop.time(), fault))
 
 
-def _broker(host: str) -> BrokerId:
-    """Return the id of the broker on a host, or -1 if it is another host."""
-    number = host.removeprefix("b")
-    return int(number) if host != number and number.isdecimal() else _NO_BROKER
+def fault_step(at_s: float, fault: Fault) -> ClusterStep:
+    """Return the step for a fault."""
+    kind: StepKind = "fault"
+    if not isinstance(fault, BrokerFault) or isinstance(fault.broker, str):
+        return ClusterStep(at_s, kind, fault=fault)
+    match fault:
+        case Crash(mode="power"):
+            kind = "power"
+        case Crash() | Exit(reason=""):
+            kind = "killed"
+        case Exit():
+            kind = "halted"
+        case Restart():
+            kind = "restarted"
+        case FailedStart():
+            kind = "unstarted"
+    return ClusterStep(at_s, kind, fault.broker, fault=fault)
 
 
 def _members(ids: Iterable[str], before: str = "the members ") -> str:

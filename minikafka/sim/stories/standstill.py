@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition
 from minikafka.core.quorum.commit import majority_count
-from minikafka.sim.stories.host_names import hosts_named, listed
+from minikafka.faults import Endpoint, listed, named
 
 if TYPE_CHECKING:
     from minikafka.core.metadata.image import MetadataImage
@@ -27,7 +27,7 @@ WORKS = "all brokers are running, and all replicas are in sync"
 def standstill(
     troubles: Mapping[BrokerId, str | None],
     model: ClusterModel,
-    cuts: Iterable[tuple[str, str]],
+    cuts: Iterable[Sequence[Endpoint]],
 ) -> list[str]:
     """Return a line for each problem of the cluster, or only `WORKS` if it has none.
 
@@ -49,16 +49,16 @@ def standstill(
     return lines or [WORKS]
 
 
-def _cut_off(cuts: Iterable[tuple[str, str]]) -> Iterator[str]:
+def _cut_off(cuts: Iterable[Sequence[Endpoint]]) -> Iterator[str]:
     """Yield the cut links grouped by host, starting with the host that has the most."""
-    pairs = [tuple(sorted(pair)) for pair in cuts]
+    pairs = [tuple(sorted(pair, key=str)) for pair in cuts]
     left = dict.fromkeys(pairs)
     while left:
         hosts = [host for pair in left for host in pair]
         most = max(dict.fromkeys(hosts), key=hosts.count)
         own = [pair for pair in left if most in pair]
         others = [host for pair in own for host in pair if host != most]
-        yield f"{hosts_named([most])} is cut off from {hosts_named(others)}"
+        yield f"{named([most])} is cut off from {named(others)}"
         for pair in own:
             del left[pair]
 

@@ -12,9 +12,10 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, Offset, TopicPartition
+from minikafka.faults import Crash, NetworkPartition, Pause, Restart
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterStep
-from minikafka.sim.stories.step_words import brokers_in, step_words
+from minikafka.sim.stories.step_words import step_words
 
 __all__ = ["STORY_LINES_MAX", "lost_record", "story"]
 
@@ -25,7 +26,6 @@ Rank: TypeAlias = Callable[[ClusterStep], "int | None"]
 _INDENT = " " * 11
 _ENDS = ("killed", "power", "halted")
 _TEXT_MAX = 240
-_CUTS = ("partition", "pause")
 _ENDED = ("Complete", "Empty")
 
 
@@ -269,7 +269,7 @@ class _OfRecord:
         return 1 if step.kind in ("copied", "committed", "given") else 0
 
     def _touches(self, step: ClusterStep) -> bool:
-        return any(broker in self._holders for broker in brokers_in(step.text))
+        return any(broker in self._holders for broker in _brokers_in(step))
 
 
 def _is_new_controller(step: ClusterStep) -> bool:
@@ -290,15 +290,20 @@ def _is_lost_metadata(step: ClusterStep) -> bool:
 
 
 def _is_cut(step: ClusterStep) -> bool:
-    return step.kind == "fault" and step.text.startswith(_CUTS)
+    return isinstance(step.fault, NetworkPartition | Pause)
 
 
 def _is_cut_of_brokers(step: ClusterStep) -> bool:
-    return _is_cut(step) and bool(brokers_in(step.text))
+    return _is_cut(step) and bool(_brokers_in(step))
 
 
 def _is_of_process(step: ClusterStep) -> bool:
-    return step.text.startswith(("crash", "pause", "restart"))
+    return isinstance(step.fault, Crash | Pause | Restart)
+
+
+def _brokers_in(step: ClusterStep) -> list[int]:
+    endpoints = () if step.fault is None else step.fault.endpoints
+    return [each for each in endpoints if isinstance(each, int)]
 
 
 # --- lines -------------------------------------------------------------------------------------

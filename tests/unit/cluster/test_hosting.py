@@ -11,8 +11,9 @@ from msgspec.structs import replace
 
 from minikafka import AsyncCluster
 from minikafka.broker.net.network import Network
-from minikafka.cluster.hosting import LocalHosting, Place
+from minikafka.cluster.hosting import Place
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.cluster.local_hosting import LocalHosting
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.seeds import Seeds
@@ -25,7 +26,7 @@ def local(transport: str = "memory") -> LocalHosting:
     loop = asyncio.get_running_loop()
     clock = LoopClock(loop.time, lambda: time.time_ns() // 1_000_000)
     network = Network(loop, "tcp" if transport == "tcp" else "memory")
-    return LocalHosting(network, clock, Seeds(1))
+    return LocalHosting(network, clock, Seeds(1), {}, None, [])
 
 
 class Apart(LocalHosting):
@@ -36,7 +37,7 @@ class Apart(LocalHosting):
 
     def __init__(self) -> None:
         first = local(transport="tcp")
-        super().__init__(first.network, first.clock, Seeds(1))
+        super().__init__(first.network, first.clock, Seeds(1), {}, None, [])
         self._brokers_at: dict[int, tuple[str, int]] = {}
         self.starts: list[int] = []
         self.heard: dict[str, set[str]] = {}

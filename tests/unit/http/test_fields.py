@@ -12,7 +12,6 @@ from minikafka.http.route_table import ROUTES
 from minikafka.http.structs import (
     AdvanceBody,
     Count,
-    CutBody,
     Fields,
     Name,
     NewRecordsBody,
@@ -20,6 +19,8 @@ from minikafka.http.structs import (
 )
 
 FETCH = next(each.parameters for each in ROUTES if each.name == "fetch")
+
+CutBody = next(route.body for route in ROUTES if route.name == "partition_network")
 
 
 class Circle(Fields, tag="circle"):

@@ -73,7 +73,7 @@ def test_end_of_a_leader_is_told() -> None:
         ("leader", leader),
         ("isr", {"topic": "orders", "partition": 0, "isr": [2, 3]}),
         ("broker", {"id": 1, "state": "up"}),
-        ("partition", {"a": [1], "b": [2, 3], "oneway": False}),
+        ("partition", {"a": [1], "b": [2, 3], "oneway": False, "text": "the links were cut"}),
         ("hello", HELLO),
     ]
     assert after(events, "live.steps(0).map((step) => step.text)") == [
@@ -82,7 +82,7 @@ def test_end_of_a_leader_is_told() -> None:
         "broker 2 became the leader of orders-0",
         "the in-sync replicas of orders-0 are 2 and 3",
         "broker 1 is up again",
-        "the links between broker 1 and brokers 2 and 3 were cut",
+        "the links were cut",
         "broker 1 leads orders-0",
     ]
 

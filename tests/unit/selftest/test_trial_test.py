@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from minikafka.faults import Crash, NetworkPartition
 from minikafka.selftest.trial_test import EDITS, trial_test
-from minikafka.sim.reduction.recorded_faults import Fault, FaultCall
+from minikafka.sim.reduction.recorded_faults import RecordedKind, TimedFault
 
 
 @pytest.mark.parametrize("profile", ["default", "swarm", "groups", "transactions"])
@@ -27,10 +28,8 @@ def test_broker_leaves_with_its_faults() -> None:
         for seed in range(50)
         if (found := trial_test(seed, seconds=30)).cluster["brokers"] == 4
     )
-    faults = tuple(
-        Fault("kill", (FaultCall(1.0, f"s.broker({broker})", "crash"),)) for broker in (3, 4)
-    )
-    cut = Fault("partition", (FaultCall(1.0, "s.network", "partition", ("b1", ["b4", "b2"])),))
+    faults = tuple(RecordedKind("kill", (TimedFault(1.0, Crash(broker)),)) for broker in (3, 4))
+    cut = RecordedKind("partition", (TimedFault(1.0, NetworkPartition((1,), (4, 2))),))
     (fewer,) = (
         each
         for edit in EDITS

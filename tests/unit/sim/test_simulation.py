@@ -145,7 +145,7 @@ def test_timeline_shows_requests_faults_and_notes() -> None:
 
     timeline = outcome(scenario).timeline(last=400)
     assert "NOTE now" in timeline
-    assert "FAULT pause b2 1" in timeline
+    assert "FAULT broker 2 was paused for 1 s" in timeline
     assert "b2 -> b1" in timeline
 
 

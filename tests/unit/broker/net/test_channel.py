@@ -138,12 +138,12 @@ async def test_cut_holds_requests_and_heal_delivers_them_in_order(
     async with ends(transport) as pair:
         pair.ask(1)
         await pair.until(1)
-        pair.network.partition([1], [2])
+        pair.network.links.partition([1], [2])
         pair.ask(2)
         pair.ask(3)
         await pair.turns()
         assert pair.answerer.asked == [1]
-        pair.network.heal()
+        pair.network.links.heal()
         await pair.until(1, 2, 3)
 
 
@@ -151,12 +151,12 @@ async def test_cut_holds_requests_and_heal_delivers_them_in_order(
 async def test_oneway_cut_of_the_way_back_holds_answers(transport: Transport) -> None:
     """The request is carried out, and nobody hears of it until the heal."""
     async with ends(transport) as pair:
-        pair.network.partition([2], [1], oneway=True)
+        pair.network.links.partition([2], [1], oneway=True)
         pair.ask(1)
         await pair.asked(1)
         await pair.turns()
         assert pair.answers == []
-        pair.network.heal()
+        pair.network.links.heal()
         await pair.until(1)
 
 
@@ -168,12 +168,12 @@ async def test_request_given_up_during_a_cut_is_not_sent_by_the_heal(
     async with ends(transport, timeout_ms=300) as pair:
         pair.ask(1)
         await pair.until(1)
-        pair.network.partition([1], [2])
+        pair.network.links.partition([1], [2])
         pair.ask(2)
         pair.channel.reset("for the test")
         await pair.until(1, "ChannelClosed")
         pair.ask(3)
-        pair.network.heal()
+        pair.network.links.heal()
         await pair.until(1, "ChannelClosed", 3)
         assert pair.answerer.asked == [1, 3]
 
@@ -182,7 +182,7 @@ async def test_request_given_up_during_a_cut_is_not_sent_by_the_heal(
 async def test_latency_counts_both_ways(transport: Transport) -> None:
     """A round trip takes at least twice the latency of the link."""
     async with ends(transport) as pair:
-        pair.network.set_link(1, 2, latency=0.02)
+        pair.network.links.set_link(1, 2, latency=0.02)
         loop = asyncio.get_running_loop()
         start = loop.time()
         pair.ask(1)

@@ -59,10 +59,10 @@ async def test_links_are_cut_and_healed_through_it() -> None:
     """One way or both, and all of them whole again with one word."""
     network = Network(asyncio.get_running_loop())
     cut = network.links.is_cut
-    network.partition([1], [2], oneway=True)
-    network.partition([2], [3])
+    network.links.partition([1], [2], oneway=True)
+    network.links.partition([2], [3])
     assert [cut(1, 2), cut(2, 1), cut(2, 3), cut(3, 2)] == [True, False, True, True]
-    network.heal()
+    network.links.heal()
     assert not any((cut(1, 2), cut(2, 3), cut(3, 2)))
 
 
@@ -70,12 +70,12 @@ async def test_latency_delays_both_ways() -> None:
     """A request takes the link twice; healed, it takes no time."""
     async with ends("memory") as pair:
         loop = asyncio.get_running_loop()
-        pair.network.set_link(1, 2, latency=0.02)
+        pair.network.links.set_link(1, 2, latency=0.02)
         started = loop.time()
         pair.ask(1)
         await pair.until(1)
         assert loop.time() - started >= 0.039
-        pair.network.heal()
+        pair.network.links.heal()
         pair.ask(2)
         await pair.turns()
         assert pair.answers == [1, 2]

@@ -11,8 +11,9 @@ import pytest
 
 from minikafka.cli import main
 from minikafka.core.base.ids import TopicPartition
+from minikafka.faults import Crash, Heal
 from minikafka.sim.picture.run_picture import run_picture
-from minikafka.sim.stories.cluster_recorder import ClusterStep
+from minikafka.sim.stories.cluster_recorder import ClusterStep, fault_step
 from tests.support import sim_scenarios
 
 ORDERS = TopicPartition("orders", 0)
@@ -39,7 +40,7 @@ def test_lost_record_comes_first() -> None:
     steps = [
         stored(1.0, 1, 6, 0),
         ClusterStep(1.1, "acknowledged", 1, ORDERS, 6, 7, text="1"),
-        ClusterStep(1.2, "killed", 1),
+        fault_step(1.2, Crash(1)),
         ClusterStep(1.9, "led", 2, ORDERS, epoch=1),
         stored(2.0, 2, 6, 1),
         ClusterStep(2.5, "truncated", 1, ORDERS, 6, 7, other=2, text="lost"),
@@ -60,13 +61,13 @@ def test_lost_record_comes_first() -> None:
 def test_run_without_records_has_a_page() -> None:
     """Only faults, or nothing at all."""
     assert model(run_picture([], "Empty"))["record"] is None
-    assert model(run_picture([ClusterStep(0.0, "fault", text="heal")], ""))["steps"]
+    assert model(run_picture([fault_step(0.0, Heal())], ""))["steps"]
 
 
 def test_text_cannot_end_its_element() -> None:
     """Names and errors come from users."""
     evil = "</script><script>alert(1)</script>"
-    page = run_picture([ClusterStep(0.0, "fault", text=evil)], evil, text=evil)
+    page = run_picture([fault_step(0.0, Crash(evil))], evil, text=evil)
     assert evil not in page
     assert model(page)["title"] == evil
     assert "src=" not in page

@@ -7,8 +7,9 @@ from random import Random
 from typing import Any
 
 from minikafka import sim
+from minikafka.faults import Crash, NetworkPartition, Restart
 from minikafka.selftest.faults.quorum import changed_voters
-from minikafka.sim.reduction.recorded_faults import Fault, FaultCall, recording
+from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind, recording
 from minikafka.sim.scenario import Result, run
 
 
@@ -21,7 +22,7 @@ def result(*kinds: Callable[..., Any], until: float = 3.0) -> Result:
     return run(scenario, seed=3, keep_trace=False)
 
 
-def recorded(*kinds: Callable[..., Any], whole: bool = False) -> list[Fault]:
+def recorded(*kinds: Callable[..., Any], whole: bool = False) -> list[RecordedKind]:
     """Return the faults of such a run, which must be the same run."""
     with recording(whole=lambda _: whole) as faults:
         found = result(*kinds)
@@ -44,9 +45,8 @@ def test_fault_is_recorded_as_its_calls() -> None:
     first, _ = recorded(cut_and_kill)
     cut, crash, restart = first.steps
     assert first.kind == "cut_and_kill"
-    assert cut[1:] == ("s.network", "partition", ("b1", ["b2", "shop"]), (("oneway", True),))
-    assert crash[1:] == ("s.broker(3)", "crash", ("kill",), ())
-    assert restart[1:3] == ("s.broker(3)", "restart")
+    assert cut.fault == NetworkPartition((1,), (2, "shop"), oneway=True)
+    assert (crash.fault, restart.fault) == (Crash(3), Restart(3))
     assert cut.seconds == crash.seconds
     assert restart.seconds == round(crash.seconds + 0.5 + 1e-6, 9)
 
@@ -55,7 +55,7 @@ def test_fault_that_calls_clients_is_recorded_as_a_whole() -> None:
     """Its function is called again, as for any fault on request."""
     for faults in (recorded(changed_voters), recorded(changed_voters, whole=True)):
         (step,) = faults[0].steps
-        assert step[1:3] == (changed_voters.__module__, "changed_voters")
+        assert step.fault == KindCall(changed_voters.__module__, "changed_voters", 0)
 
 
 def test_repeated_calls_are_the_same_run() -> None:
@@ -64,15 +64,8 @@ def test_repeated_calls_are_the_same_run() -> None:
         original = result(sim.kill, sim.slow_link, sim.disk_error, until=8)
 
     async def scenario(s: sim.Simulation) -> None:
-        places = {
-            "s.network": s.network,
-            **{f"s.broker({each.id})": each for each in s.brokers},
-            **{f"s.broker({each.id}).disk": each.disk for each in s.brokers},
-        }
-        steps: list[FaultCall] = [step for fault in faults for step in fault.steps]
-        for step in steps:
-            call = getattr(places[step.place], step.name)
-            s.at(step.seconds, call, *step.args, **dict(step.options))
+        for step in (step for kind in faults for step in kind.steps):
+            s.at(step.seconds, step.fault)
         await s.chaos(until=8)
 
     again = run(scenario, seed=3, keep_trace=False)

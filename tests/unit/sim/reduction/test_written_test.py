@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import ast
 
-from minikafka.sim.reduction.recorded_faults import Fault, FaultCall
+from minikafka.faults import Crash
+from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind, TimedFault
 from minikafka.sim.reduction.written_test import WrittenTest
 
 FAULTS = (
-    Fault("kill", (FaultCall(2.0, "s.broker(1)", "crash", ("kill",)),)),
-    Fault("own", (FaultCall(1.0, "shop.faults", "deploy", (7,)),)),
+    RecordedKind("kill", (TimedFault(2.0, Crash(1, "power")),)),
+    RecordedKind("own", (TimedFault(1.0, KindCall("shop.faults", "deploy", 7)),)),
 )
 
 
@@ -29,7 +30,7 @@ def test_own_scenario_is_imported_and_runs_with_the_faults() -> None:
 
 from random import Random
 
-from minikafka import sim
+from minikafka import faults, sim
 from shop.faults import deploy
 from shop.test_orders import test_sale as original
 
@@ -37,7 +38,7 @@ from shop.test_orders import test_sale as original
 @sim.test(seeds=[5], brokers=1, random_faults=False, time_limit=9)
 async def test_seed_5(s: sim.Simulation) -> None:
     s.at(1.0, deploy, s, Random(7))
-    s.at(2.0, s.broker(1).crash, "kill")
+    s.at(2.0, faults.Crash(1, mode="power"))
     await original.simulation.scenario(s)
 '''
     )

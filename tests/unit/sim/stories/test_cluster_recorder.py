@@ -113,7 +113,7 @@ def test_broker_that_halts_has_a_reason() -> None:
 
     halted, restarted = broker_steps(recorded(scenario), 2)
     assert (halted.kind, restarted.kind) == ("halted", "restarted")
-    assert "No space left" in halted.text
+    assert "No space left" in str(halted.fault)
 
 
 def test_broker_that_cannot_start_has_a_reason() -> None:
@@ -121,19 +121,19 @@ def test_broker_that_cannot_start_has_a_reason() -> None:
 
     async def scenario(s: Simulation) -> None:
         s.broker(2).crash()
-        real = s.cluster.boot
+        real = s.cluster._brokers.start_node
 
         async def boot(broker: int) -> None:
             raise ValueError(f"no start\nof {broker}")
 
-        s.cluster.boot = boot  # type: ignore[method-assign]
+        s.cluster._brokers.start_node = boot  # type: ignore[method-assign]
         s.broker(2).restart()
         await s.sleep(1)
-        s.cluster.boot = real  # type: ignore[method-assign]
+        s.cluster._brokers.start_node = real  # type: ignore[method-assign]
         s.broker(2).crash()
         s.broker(2).restart()
         await s.converged()
 
     steps = broker_steps(recorded(scenario), 2)
     assert [step.kind for step in steps][:3] == ["killed", "restarted", "unstarted"]
-    assert steps[2].text == "ValueError: no start of 2"
+    assert steps[2].fault.reason == "ValueError: no start of 2"

@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.core.base.ids import TopicPartition
+from minikafka.faults import Crash, FailedStart, Restart
 from minikafka.sim.rules.subjects import Subject
-from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind
+from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind, fault_step
 from minikafka.sim.stories.story import STORY_LINES_MAX, lost_record, story
 
 PLACE = TopicPartition("orders", 0)
@@ -24,7 +25,7 @@ def of_record(at_s: float, kind: StepKind, broker: int, **details: Any) -> Clust
 
 
 LIFE = [
-    step(0.5, "killed", 1),
+    fault_step(0.5, Crash(1)),
     of_record(1.0, "stored", 1),
     of_record(1.1, "copied", 3, other=1),
     of_record(1.2, "copied", 2, other=1),
@@ -32,7 +33,7 @@ LIFE = [
     of_record(1.3, "acknowledged", 1, text="1"),
     of_record(1.4, "delivered", 1),
     of_record(1.5, "delivered", 1),
-    step(2.0, "killed", 1),
+    fault_step(2.0, Crash(1)),
     step(2.1, "elected", 2, partition=PLACE, epoch=1),
     of_record(3.0, "truncated", 1, other=2, text="lost"),
     step(4.0, "isr", 2, partition=PLACE, isr=(1, 2)),
@@ -78,15 +79,15 @@ def test_first_lost_record_is_found() -> None:
 def test_broker_that_never_works_again_has_its_last_end() -> None:
     """Restarts that worked come before the outage; further failures add nothing."""
     steps = [
-        step(1.0, "killed", 1),
-        step(2.0, "restarted", 1),
-        step(3.0, "power", 1),
-        step(4.0, "restarted", 1),
-        step(4.0, "unstarted", 1, text="damaged"),
-        step(5.0, "killed", 1),
-        step(6.0, "restarted", 1),
-        step(6.0, "unstarted", 1, text="damaged"),
-        step(7.0, "killed", 2),
+        fault_step(1.0, Crash(1)),
+        fault_step(2.0, Restart(1)),
+        fault_step(3.0, Crash(1, "power")),
+        fault_step(4.0, Restart(1)),
+        fault_step(4.0, FailedStart(1, "damaged")),
+        fault_step(5.0, Crash(1)),
+        fault_step(6.0, Restart(1)),
+        fault_step(6.0, FailedStart(1, "damaged")),
+        fault_step(7.0, Crash(2)),
     ]
     assert story(steps, Subject(), ["no broker is running"], down=[1, 2]) == [
         "  3.000 s  broker 1 lost power",
@@ -119,7 +120,7 @@ def test_group_has_its_generations_and_its_commits_of_the_partition() -> None:
         step(2.0, "offset", 1, partition=PLACE, start=4, end=4, name="g"),
         step(2.0, "offset", 1, partition=OTHER, start=4, end=4, name="g"),
         step(3.0, "elected", 2, partition=place, epoch=1),
-        step(3.5, "fault", text="crash worker kill"),
+        fault_step(3.5, Crash("worker")),
     ]
     assert story(steps, Subject(PLACE, group="g"), []) == [
         "  1.000 s  group g: generation 1 with no members",

@@ -3,31 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any
 
-from minikafka.cluster.calls import call_controller
+from minikafka.cluster.admin.controller import (
+    TIMEOUT_S,
+    ask_controller,
+)
+from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.observe import ClusterView
-from minikafka.cluster.voters.quorum_majority import explaining_lost_majority
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.cluster.waits.waits import Waits
+from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.metadata.image_parts import QuotaEntity
-from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 
-if TYPE_CHECKING:
-    from minikafka.cluster.loop_thread import LoopThread
-
-__all__ = ["LimitedClients", "SyncLimitedClients"]
-
-_VERSION = 1
-_TIMEOUT_S = 30.0
+__all__ = ["QuotaAdmin"]
 
 
-class LimitedClients:
-    """The methods of `AsyncCluster` that concern the quotas of clients."""
+@checks_arguments
+class QuotaAdmin:
+    """The part of `AsyncCluster` that sets the quotas of clients."""
 
-    # Set by AsyncCluster.
-    _view: ClusterView
-    wait_until: Callable[..., Any]
+    def __init__(self, brokers: Brokers, waits: Waits) -> None:
+        self._view = brokers.view
+        self._waits = waits
 
     async def set_quotas(
         self,
@@ -69,44 +66,9 @@ class LimitedClients:
             "connection_creation_rate": connection_creation_rate,
         }
         entity = QuotaEntity(user, client_id, ip)
-        with explaining_lost_majority(self._view):
-            await _alter(self._view, entity, values)
+        await _alter(self._view, entity, values)
         wanted = {name: value for name, value in values.items() if value is not None}
-        await self.wait_until(_is_applied(self._view, entity, wanted), timeout=_TIMEOUT_S)
-
-
-class SyncLimitedClients:
-    """The same method of `Cluster`."""
-
-    # Set by Cluster.
-    _cluster: LimitedClients
-    _thread: LoopThread
-
-    def set_quotas(
-        self,
-        *,
-        user: str | None = None,
-        client_id: str | None = None,
-        ip: str | None = None,
-        producer_byte_rate: float | None = None,
-        consumer_byte_rate: float | None = None,
-        request_percentage: float | None = None,
-        controller_mutation_rate: float | None = None,
-        connection_creation_rate: float | None = None,
-    ) -> None:
-        """Set the quotas of clients; see `AsyncCluster.set_quotas`."""
-        self._thread.run(
-            self._cluster.set_quotas(
-                user=user,
-                client_id=client_id,
-                ip=ip,
-                producer_byte_rate=producer_byte_rate,
-                consumer_byte_rate=consumer_byte_rate,
-                request_percentage=request_percentage,
-                controller_mutation_rate=controller_mutation_rate,
-                connection_creation_rate=connection_creation_rate,
-            )
-        )
+        await self._waits.wait_until(_is_applied(self._view, entity, wanted), timeout=TIMEOUT_S)
 
 
 async def _alter(
@@ -129,13 +91,10 @@ async def _alter(
             for name, value in values.items()
         ],
     }
-    request = build_request(
-        ApiKey.ALTER_CLIENT_QUOTAS, _VERSION, {"entries": [entry], "validate_only": False}
+    shape = {"entries": [entry], "validate_only": False}
+    await ask_controller(
+        view, ApiKey.ALTER_CLIENT_QUOTAS, 1, shape, lambda answer: answer.entries
     )
-    answer = await call_controller(view, ApiKey.ALTER_CLIENT_QUOTAS, _VERSION, request)
-    result = answer.entries[0]
-    if result.error_code != ErrorCode.NONE:
-        raise KafkaError(result.error_code, result.error_message)
 
 
 def _is_applied(

@@ -3,31 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from minikafka.cluster.calls import call_controller
+from minikafka.cluster.admin.controller import TIMEOUT_S, ask_controller
+from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.observe import ClusterView
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.cluster.waits.waits import Waits
+from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.metadata.image_parts import CLIENT_METRICS_RESOURCE
-from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.broker.requests.client_metric import PushedMetrics
-    from minikafka.cluster.loop_thread import LoopThread
 
-__all__ = ["MeasuredClients", "SyncMeasuredClients"]
-
-_VERSION = 2
-_TIMEOUT_S = 30.0
+__all__ = ["MetricsAdmin"]
 
 
-class MeasuredClients:
-    """The methods of `AsyncCluster` that concern the metrics of clients."""
+@checks_arguments
+class MetricsAdmin:
+    """The part of `AsyncCluster` that concerns the metrics of clients."""
 
-    # Set by AsyncCluster.
-    _view: ClusterView
-    wait_until: Callable[..., Any]
+    def __init__(self, brokers: Brokers, waits: Waits) -> None:
+        self._view = brokers.view
+        self._waits = waits
 
     async def subscribe_client_metrics(
         self,
@@ -54,7 +53,7 @@ class MeasuredClients:
                 names an unknown attribute or has a malformed pattern.
         """
         await _subscribe(self._view, name, metrics, interval_ms, match)
-        await self.wait_until(_is_ready(self._view, name), timeout=_TIMEOUT_S)
+        await self._waits.wait_until(_is_ready(self._view, name), timeout=TIMEOUT_S)
 
     def client_metrics(self, client_id: str | None = None) -> list[PushedMetrics]:
         """Return the metrics that clients have pushed, oldest first.
@@ -66,33 +65,6 @@ class MeasuredClients:
             client_id: only the pushes of clients with this `client.id`; the default is all.
         """
         return _pushed(self._view, client_id)
-
-
-class SyncMeasuredClients:
-    """The same methods of `Cluster`."""
-
-    # Set by Cluster.
-    _cluster: MeasuredClients
-    _thread: LoopThread
-
-    def subscribe_client_metrics(
-        self,
-        metrics: str = "*",
-        *,
-        interval_ms: int = 1_000,
-        match: Mapping[str, str] | None = None,
-        name: str = "minikafka",
-    ) -> None:
-        """Let clients push their metrics; see `AsyncCluster.subscribe_client_metrics`."""
-        self._thread.run(
-            self._cluster.subscribe_client_metrics(
-                metrics, interval_ms=interval_ms, match=match, name=name
-            )
-        )
-
-    def client_metrics(self, client_id: str | None = None) -> list[PushedMetrics]:
-        """Return the pushed metrics; see `AsyncCluster.client_metrics`."""
-        return self._thread.call(self._cluster.client_metrics, client_id)
 
 
 async def _subscribe(
@@ -122,11 +94,7 @@ async def _subscribe(
         ],
         "validate_only": False,
     }
-    request = build_request(ApiKey.ALTER_CONFIGS, _VERSION, shape)
-    answer = await call_controller(view, ApiKey.ALTER_CONFIGS, _VERSION, request)
-    result = answer.responses[0]
-    if result.error_code != ErrorCode.NONE:
-        raise KafkaError(result.error_code, result.error_message)
+    await ask_controller(view, ApiKey.ALTER_CONFIGS, 2, shape, lambda answer: answer.responses)
 
 
 def _is_ready(view: ClusterView, name: str) -> Callable[[], bool]:

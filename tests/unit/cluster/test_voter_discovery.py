@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from minikafka.cluster.voters import voter_discovery
-from minikafka.cluster.voters.voter_discovery import find_voters
+from minikafka.cluster import voter_discovery
+from minikafka.cluster.voter_discovery import find_voters
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
 VOTERS = {1: ("127.0.0.1", 9093)}

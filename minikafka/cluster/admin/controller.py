@@ -1,17 +1,52 @@
-"""Explains why the controller did not carry out a request: most voters are not running."""
+"""Sends a request to the controller, and explains a failure if most voters are not running.
+
+The request goes to any broker, which forwards it. Kafka counterpart:
+org.apache.kafka.clients.admin.Admin.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
+from typing import Any
 
+from minikafka.cluster.calls import call_controller
 from minikafka.cluster.observe import ClusterView
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
 
-__all__ = ["explaining_lost_majority"]
+__all__ = ["TIMEOUT_MS", "TIMEOUT_S", "ask_controller", "explaining_lost_majority"]
+
+TIMEOUT_MS = 30_000
+TIMEOUT_S = TIMEOUT_MS / 1000
+"""The time for a request, and then for the brokers to apply its change."""
 
 # A broker returns these errors if it finds no controller, or the controller cannot commit.
 _WITHOUT_CONTROLLER = (ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT)
+
+
+async def ask_controller(
+    view: ClusterView,
+    key: ApiKey,
+    version: int,
+    shape: Shape,
+    results: Callable[[Any], Iterable[Any]] = lambda answer: [answer],
+) -> Any:
+    """Send a request, and return the response.
+
+    Args:
+        results: returns the parts of the response that have an error code.
+
+    Raises:
+        KafkaError: the first of these errors.
+    """
+    with explaining_lost_majority(view):
+        answer = await call_controller(view, key, version, build_request(key, version, shape))
+        for result in results(answer):
+            if result.error_code != ErrorCode.NONE:
+                raise KafkaError(ErrorCode(int(result.error_code)), result.error_message)
+    return answer
 
 
 @contextmanager

@@ -2,30 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
 from minikafka.broker.net.network import Transport
-from minikafka.cluster.hosting import Hosting
+from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
-from minikafka.cluster.node import Node
-from minikafka.cluster.observe import ClusterView
 from minikafka.core.base.addresses import ClientListener
-from minikafka.core.base.config import BrokerConfig, ConfigError, config_text
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.config import ConfigError, config_text
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.config_unused import concerns_security
-from minikafka.core.base.seeds import Seeds
 
 if TYPE_CHECKING:
     from minikafka.broker.net.tcp_channel import Opener
     from minikafka.cluster.security.client_settings import ClientAccess, ClientLibrary
     from minikafka.cluster.security.cluster_security import ClusterSecurity
 
-__all__ = ["SecuredCluster"]
+__all__ = ["SecurityPlan"]
 
 
 def _without_tls(listeners: ClusterListeners) -> ClusterListeners:
@@ -44,79 +41,68 @@ def _is_remote_key_set(name: str, text: str) -> bool:
     return name.endswith(".jwks.endpoint.url") and text.strip().lower().startswith("http")
 
 
-class SecuredCluster:
-    """Certificates, users and client settings of an `AsyncCluster`."""
+@checks_arguments
+class SecurityPlan:
+    """The part of `AsyncCluster` with its certificates, users and client settings.
 
-    _listeners: ClusterListeners
-    _configs: dict[int, BrokerConfig]
-    _given: Mapping[str, ConfigInput]
-    _addresses: Mapping[str, str] = MappingProxyType({})
-    _hosting: Hosting | None
-    _release: str
-    _transport: Transport
-    _seeds: Seeds
-    _view: ClusterView
-    _security: ClusterSecurity | None = None
-    _security_warnings: Sequence[str] = ()
+    It gives the brokers their listeners, and the configs that these need for TLS and SASL.
 
-    def _secured(
+    Args:
+        given: the configs of the user.
+    """
+
+    def __init__(
         self,
+        brokers: Brokers,
         listeners: ClusterListeners,
         given: Mapping[str, ConfigInput],
         users: Mapping[str, str] | None,
-    ) -> ClusterListeners:
-        """Return the listeners, and add the configs that they need for TLS and SASL.
-
-        Args:
-            given: the configs of the user.
-        """
+        transport: Transport,
+    ) -> None:
+        self._brokers = brokers
+        self._security: ClusterSecurity | None = None
+        self.warnings: Sequence[str] = ()
         link = None
-        if self._hosting is not None:
-            # Only the simulator passes a hosting.
+        if brokers.is_simulated:
             listeners = _without_tls(listeners)
-        elif self._transport == "tcp" and "controller.listener.names" in given:
+        elif transport == "tcp" and "controller.listener.names" in given:
             from minikafka.core.base.config_listeners import secured_link
 
-            first = self._configs[listeners.first_id]
+            first = brokers.configs[listeners.first_id]
             link = secured_link(first.explicit, listeners.first[0].host)
+        brokers.listeners = listeners
         is_plain = link is None and all(
             each.protocol == "PLAINTEXT" for each in listeners.first
         )
         if is_plain and users is None and not concerns_security(given):
-            return listeners
+            return
         # Imported here because most clusters are plaintext.
         from minikafka.cluster.security.cluster_security import ClusterSecurity
 
         texts = {name: config_text(value) for name, value in given.items()}
         security = ClusterSecurity(
-            listeners.first, texts, users, link=link, release=self._release
+            listeners.first, texts, users, link=link, release=brokers.release
         )
-        if self._hosting is None:
-            self._security_warnings = security.warnings
+        if not brokers.is_simulated:
+            self.warnings = security.warnings
         elif any(_is_remote_key_set(name, text) for name, text in texts.items()):
             raise ConfigError(
                 "simulated brokers cannot reach an OAuth provider: "
                 "sasl.oauthbearer.jwks.endpoint.url must begin with file:"
             )
         if not is_plain:
+            from minikafka.cluster.security.secured_node import SecuredNode
+
             self._security = security
-            self._given = {**self._given, **security.configs}
-            self._configs = {
-                broker: each.with_overrides(security.configs)
-                for broker, each in self._configs.items()
-            }
-        return listeners
+            brokers.override(security.configs)
+            brokers.new_node = partial(SecuredNode, security)
 
     @property
-    def _new_node(self) -> Callable[..., Node]:
-        """The class of the cluster's nodes; its arguments are those of `Node`."""
-        if self._security is None:
-            return Node
-        from minikafka.cluster.security.secured_node import SecuredNode
+    def is_secured(self) -> bool:
+        """True if a listener has TLS or SASL."""
+        return self._security is not None
 
-        return partial(SecuredNode, self._security)
-
-    def _link_opener(self) -> Opener | None:
+    def link_opener(self) -> Opener | None:
         """Return how brokers open connections to each other; None is plaintext."""
         if self._security is None or self._security.link is None:
             return None
@@ -124,21 +110,17 @@ class SecuredCluster:
 
         return LinkOpener(self._security).stream
 
-    async def _create_users(self) -> None:
+    async def create_users(self) -> None:
         """Store the credentials of the cluster's users in its metadata."""
         if self._security is not None and self._security.scram_users:
             from minikafka.cluster.security.scram_users import create_scram_users
 
-            chance = self._seeds.generator("scram-salt")
-            await create_scram_users(self._view, self._security.scram_users, chance)
+            chance = self._brokers.seeds.generator("scram-salt")
+            await create_scram_users(self._brokers.view, self._security.scram_users, chance)
 
     @property
     def ca_file(self) -> str:
-        """Path of the certificate that clients must trust: the one of the certificate authority.
-
-        Raises:
-            RuntimeError: the cluster has no TLS, or a keystore of its own.
-        """
+        """See `AsyncCluster.ca_file`."""
         if self._security is None or self._security.ca_file is None:
             raise RuntimeError(
                 "the cluster has made no certificates: create it with security='ssl' or 'sasl_ssl'"
@@ -169,19 +151,20 @@ class SecuredCluster:
         """
         from minikafka.cluster.security.client_settings import client_settings
 
-        return client_settings(client, self._access(user, mechanism, listener))
+        return client_settings(client, self.access(user, mechanism, listener))
 
-    def _access(
+    def access(
         self, user: str | None = None, mechanism: str | None = None, listener: str | None = None
     ) -> ClientAccess:
-        if not self._addresses or self._hosting is None:
-            raise RuntimeError("the cluster is not started: call start() or use `with`")
+        """Return what a client needs to connect; see `client_settings`."""
+        if not self._brokers.addresses:
+            raise RuntimeError(NOT_STARTED)
         from minikafka.cluster.security.client_settings import ClientAccess
 
         chosen = self._listener_named(listener)
-        servers = self._addresses[chosen.name]
+        servers = self._brokers.addresses[chosen.name]
         if self._security is not None:
-            clock = self._hosting.clock.wall_ms
+            clock = self._brokers.hosting.clock.wall_ms
             return self._security.access(
                 chosen, servers, user=user, mechanism=mechanism, clock=clock
             )
@@ -192,7 +175,7 @@ class SecuredCluster:
         return ClientAccess(servers)
 
     def _listener_named(self, name: str | None) -> ClientListener:
-        shown = [each for each in self._listeners.first if each.is_advertised]
+        shown = [each for each in self._brokers.listeners.first if each.is_advertised]
         for each in shown:
             if name is None or each.name == name.upper():
                 return each

@@ -1,0 +1,84 @@
+"""A command for each fault of `minikafka.faults` that a cluster on sockets has.
+
+The required fields of a fault are arguments, and the others are options.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from inspect import Parameter, Signature
+from typing import Annotated, Any, Literal, get_args, get_origin
+from urllib.parse import urlencode
+
+import typer
+from msgspec.structs import FieldInfo
+
+from minikafka.faults import BrokerFault, Crash, Endpoint, Fault
+
+__all__ = ["fault_command"]
+
+_Power = Annotated[bool, typer.Option("--power", help="An alias of --mode power.")]
+
+
+def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..., int]:
+    """Return the function of a fault's command.
+
+    Args:
+        common: the options `http` and `timeout`.
+    """
+    verb = kind.name.replace("_", "-")
+
+    def command(*, http: str, timeout: float, power: bool = False, **given: Any) -> int:
+        from minikafka.cli.running_cluster import cause_fault
+
+        values = _values(kind, {**given, "mode": "power"} if power else given)
+        if not issubclass(kind, BrokerFault):
+            return cause_fault(verb, http, timeout, f"/v1/network/{verb}", values or None)
+        path = f"/v1/brokers/{values.pop('broker')}/{verb}?{urlencode(values)}"
+        return cause_fault(verb, http, timeout, path, None)
+
+    own = [_parameter(kind, field, text) for field, text in kind.arguments()]
+    if kind is Crash:
+        own.append(Parameter("power", Parameter.KEYWORD_ONLY, default=False, annotation=_Power))
+    command.__signature__ = Signature([*own, *common])  # type: ignore[attr-defined]  # for typer
+    command.__annotations__ = {each.name: each.annotation for each in (*own, *common)}
+    command.__doc__ = kind.summary()
+    return command
+
+
+def _parameter(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
+    """Return the argument or option for a field. The HTTP API checks the values."""
+    if field.type == tuple[Endpoint, ...]:
+        text = f"{text} Commas separate them."
+    if field.required:
+        is_broker = field.name == "broker" and issubclass(kind, BrokerFault)
+        argument = typer.Argument(
+            metavar=field.name.upper(), help=text, min=0 if is_broker else None
+        )
+        annotation: Any = Annotated[int if is_broker else str, argument]
+        return Parameter(field.name, Parameter.KEYWORD_ONLY, annotation=annotation)
+    shown, metavar = field.type, None
+    if get_origin(shown) is Literal:
+        shown, metavar = str, "|".join(get_args(shown))
+    elif field.default is None:
+        shown = get_args(shown)[0] | None
+    option = typer.Option(f"--{field.name.replace('_', '-')}", metavar=metavar, help=text)
+    annotation = Annotated[shown, option]
+    return Parameter(
+        field.name, Parameter.KEYWORD_ONLY, default=field.default, annotation=annotation
+    )
+
+
+def _values(kind: type[Fault], given: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the fields that differ from their defaults, with lists for `1,2,shop`."""
+    values = {}
+    for field, _ in kind.arguments():
+        value = given[field.name]
+        if field.type == tuple[Endpoint, ...]:
+            parts = filter(None, map(str.strip, value.split(",")))
+            value = [int(part) if part.isdecimal() else part for part in parts]
+        elif get_origin(field.type) is Literal:
+            value = value.strip().lower()
+        if value != field.default:
+            values[field.name] = value
+    return values

@@ -1,0 +1,230 @@
+"""Creates, moves, compacts and deletes topics."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from uuid import UUID
+
+from minikafka.cluster.admin.controller import TIMEOUT_MS, TIMEOUT_S, ask_controller
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.observe import ClusterView, unknown_topic
+from minikafka.cluster.waits.waits import Waits
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.config import TOPIC_KEYS, config_text
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+from minikafka.faults import CreateTopic, DeleteTopic, Reassign, TopicChange
+
+__all__ = ["Topics", "topic_is_ready"]
+
+MOVE_TIMEOUT_S = 60.0
+
+
+@checks_arguments
+class Topics:
+    """The part of `AsyncCluster` that creates, moves, compacts and deletes topics.
+
+    Args:
+        has_default_factor: the user has set `default.replication.factor`.
+    """
+
+    def __init__(self, brokers: Brokers, waits: Waits, has_default_factor: bool) -> None:
+        self._brokers = brokers
+        self._view = brokers.view
+        self._waits = waits
+        self._has_default_factor = has_default_factor
+
+    async def create_topic(
+        self,
+        name: str,
+        *,
+        partitions: int = 1,
+        replication_factor: int | None = None,
+        config: Mapping[str, ConfigInput] | None = None,
+    ) -> None:
+        """Create a topic and wait until every partition has a leader.
+
+        Args:
+            name: name of the topic.
+            partitions: number of partitions.
+            replication_factor: replicas of each partition. The default is the cluster's
+                `default.replication.factor` if it was given, else 3, or the number of brokers if
+                that is less. (Kafka's own default is 1.) -1 takes the broker's default.
+            config: topic configs by Kafka's names, for example {"cleanup.policy": "compact"}.
+
+        Raises:
+            KafkaError: TOPIC_ALREADY_EXISTS, INVALID_TOPIC_EXCEPTION, INVALID_PARTITIONS,
+                INVALID_REPLICATION_FACTOR, INVALID_CONFIG; NOT_CONTROLLER or REQUEST_TIMED_OUT if
+                most voters are down.
+            TimeoutError: the topic was created, but a partition has no leader after 30 seconds.
+        """
+        self._publish(
+            CreateTopic(name, partitions, replication_factor, dict(config or {}) or None)
+        )
+        if replication_factor is None:
+            replication_factor = (
+                -1 if self._has_default_factor else min(3, len(self._brokers.ids))
+            )
+        shape: Shape = {
+            "topics": [
+                {
+                    "name": name,
+                    "num_partitions": partitions,
+                    "replication_factor": replication_factor,
+                    "assignments": [],
+                    "configs": [
+                        {"name": key, "value": config_text(value)}
+                        for key, value in (config or {}).items()
+                    ],
+                }
+            ],
+            "timeout": TIMEOUT_MS,
+            "validate_only": False,
+        }
+        try:
+            answer = await ask_controller(
+                self._view, ApiKey.CREATE_TOPICS, 7, shape, lambda answer: answer.topics
+            )
+        except KafkaError as error:
+            if error.code == ErrorCode.INVALID_CONFIG:
+                raise KafkaError(
+                    error.code, _with_hint(error.message or "", config or {})
+                ) from None
+            raise
+        ready = topic_is_ready(self._view, name, answer.topics[0].topic_id)
+        await self._waits.wait_until(ready, TIMEOUT_S)
+
+    async def delete_topic(self, name: str) -> None:
+        """Delete a topic and wait until the brokers that the controller reaches have applied that.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION, TOPIC_DELETION_DISABLED; NOT_CONTROLLER or
+                REQUEST_TIMED_OUT if most voters are down.
+            TimeoutError: such a broker did not apply the deletion within 30 seconds.
+        """
+        self._publish(DeleteTopic(name))
+        view = self._view
+        shape: Shape = {"topics": [{"name": name, "topic_id": None}], "timeout": TIMEOUT_MS}
+        try:
+            await ask_controller(
+                view, ApiKey.DELETE_TOPICS, 6, shape, lambda answer: answer.responses
+            )
+        except KafkaError as error:
+            if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+                raise unknown_topic(name, view.image()) from None
+            raise
+        await self._waits.wait_until(
+            lambda: all(name not in image.topics for image in view.connected_images()),
+            TIMEOUT_S,
+        )
+
+    async def reassign(
+        self,
+        topic: str,
+        partition: int,
+        replicas: Sequence[int] | None,
+        *,
+        timeout: float = MOVE_TIMEOUT_S,
+    ) -> None:
+        """Move a partition to other brokers and wait until the move is complete.
+
+        Args:
+            topic: name of the topic.
+            partition: number of the partition, counted from 0.
+            replicas: ids of the brokers, the preferred leader first, for example [2, 3]. None
+                cancels a move that is under way.
+            timeout: seconds to wait.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT,
+                NO_REASSIGNMENT_IN_PROGRESS.
+            TimeoutError: the move is not complete. It continues.
+        """
+        target = None if replicas is None else tuple(replicas)
+        self._publish(Reassign(topic, partition, target))
+        asked = {"partition_index": partition, "replicas": target}
+        shape: Shape = {
+            "timeout": TIMEOUT_MS,
+            "allow_replication_factor_change": True,
+            "topics": [{"name": topic, "partitions": [asked]}],
+        }
+        await ask_controller(
+            self._view,
+            ApiKey.ALTER_PARTITION_REASSIGNMENTS,
+            1,
+            shape,
+            lambda answer: (
+                answer,
+                *(each for of in answer.responses for each in of.partitions),
+            ),
+        )
+        await self._waits.wait_until(_is_at_rest(self._view, topic, partition), timeout)
+
+    async def compact(self, topic: str) -> None:
+        """Compact the logs of a topic on all running brokers now.
+
+        This ignores `min.cleanable.dirty.ratio` and includes the newest segment. Tombstones stay
+        for `delete.retention.ms`. Records that are not committed yet stay unchanged.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION; INVALID_CONFIG if the topic's
+                `cleanup.policy` does not include `compact`.
+            TimeoutError: an in-sync replica did not receive the current high watermark within 30
+                seconds.
+        """
+        committed = self._view.committed_everywhere(topic)
+        await self._waits.wait_until(committed, timeout=TIMEOUT_S)
+        for node, partition in self._view.compacted_replicas(topic):
+            await node.within(node.broker.cleaner.compact(partition))
+
+    def _publish(self, change: TopicChange) -> None:
+        if self._brokers.is_started:
+            self._brokers.hosting.publish(change)
+
+
+def _is_at_rest(view: ClusterView, topic: str, partition: int) -> Callable[[], bool]:
+    """Return a predicate: True when the move is complete and the leader has applied it."""
+
+    def rests() -> bool:
+        newest = view.partition_image(topic, partition)
+        leader = view.nodes.get(newest.leader)
+        if newest.adding or newest.removing or leader is None:
+            return False
+        return leader.broker.image.partition(TopicPartition(topic, partition)) == newest
+
+    return rests
+
+
+def topic_is_ready(view: ClusterView, name: str, topic_id: UUID) -> Callable[[], bool]:
+    """Return a predicate: True when connected brokers have the topic and its leaders lead."""
+
+    def ready() -> bool:
+        for image in view.connected_images():
+            topic = image.topics.get(name)
+            if topic is None or topic.topic_id != topic_id:
+                return False
+        return all(_leads(view, name, number) for number in view.partitions(name))
+
+    return ready
+
+
+def _with_hint(message: str, config: Iterable[str]) -> str:
+    """Add the closest config name to Kafka's message about an unknown config."""
+    from minikafka.core.base.config_names import nearest_topic_config  # only for an error
+
+    for name in config:
+        near = None if name in TOPIC_KEYS else nearest_topic_config(name)
+        if near is not None and message.endswith(f": {name}"):
+            return f"{message}; did you mean {near}?"
+    return message
+
+
+def _leads(view: ClusterView, topic: str, number: int) -> bool:
+    leader = view.leader(topic, number)
+    if leader is None or leader not in view.nodes:
+        return False
+    replica = view.nodes[leader].broker.replicas.partition(TopicPartition(topic, number))
+    return replica is not None and replica.leader is not None

@@ -1,0 +1,66 @@
+"""Changes the voters of a cluster's metadata quorum (KIP-853)."""
+
+from __future__ import annotations
+
+from minikafka.cluster.admin.controller import (
+    TIMEOUT_MS,
+    ask_controller,
+)
+from minikafka.cluster.brokers import Brokers
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.quorum.voters import VoterSet
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["VoterAdmin"]
+
+
+@checks_arguments
+class VoterAdmin:
+    """The part of `AsyncCluster` that concerns the metadata quorum."""
+
+    def __init__(self, brokers: Brokers) -> None:
+        self._brokers = brokers
+        self._view = brokers.view
+
+    @property
+    def voter_set(self) -> VoterSet:
+        """The voters with their disks, from the broker with the newest metadata."""
+        found = self._view.voter_set()
+        return self._brokers.first_voters if found is None else found
+
+    async def add_voter(self, broker: int) -> None:
+        """Give a running broker a vote in the metadata quorum.
+
+        Raises:
+            KafkaError: DUPLICATE_VOTER if the broker has a vote already, or still has one for an
+                earlier disk; REQUEST_TIMED_OUT if another change is under way.
+            RuntimeError: the broker is not running.
+        """
+        if broker not in self._view.nodes:
+            raise RuntimeError(f"broker {broker} is not up")
+        node = self._view.nodes[broker]
+        host, _, port = node.address.rpartition(":")
+        shape = {
+            "cluster_id": node.broker.cluster_id,
+            "timeout": TIMEOUT_MS,
+            "voter_id": broker,
+            "voter_directory_id": node.broker.directory_id,
+            "listeners": [{"name": "CONTROLLER", "host": host.strip("[]"), "port": int(port)}],
+        }
+        await ask_controller(self._view, ApiKey.ADD_RAFT_VOTER, 0, shape)
+
+    async def remove_voter(self, broker: int) -> None:
+        """Remove a broker's vote from the metadata quorum; the broker may be down.
+
+        If the broker is the controller, it resigns.
+
+        Raises:
+            KafkaError: VOTER_NOT_FOUND; INVALID_REQUEST for the last voter; REQUEST_TIMED_OUT if
+                another change is under way.
+        """
+        voter = self.voter_set.get(broker)
+        if voter is None:
+            raise KafkaError(ErrorCode.VOTER_NOT_FOUND, f"broker {broker} is not a voter")
+        shape = {"voter_id": broker, "voter_directory_id": voter.directory_id}
+        await ask_controller(self._view, ApiKey.REMOVE_RAFT_VOTER, 0, shape)

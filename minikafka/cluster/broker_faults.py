@@ -1,0 +1,183 @@
+"""Faults of the brokers of a cluster, on sockets and in a simulation.
+
+This module checks a call. The cluster's `Hosting` carries it out and publishes the fault.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container
+from typing import get_args
+
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.links import ClusterNetwork
+from minikafka.core.base.arguments import checks_arguments, one_of
+from minikafka.faults import CrashMode
+
+__all__ = ["BrokerFaults", "BrokerHandle"]
+
+
+@checks_arguments
+class BrokerFaults:
+    """The part of `AsyncCluster` that breaks and repairs brokers."""
+
+    def __init__(self, brokers: Brokers) -> None:
+        self._brokers = brokers
+        self._pauses: dict[int, object] = {}  # identifies the latest pause of each broker
+
+    def broker(self, broker: int) -> BrokerHandle:
+        """Return a handle to stop, crash, pause and start one broker.
+
+        Args:
+            broker: id of the broker. The methods of the handle fail if there is no such broker.
+        """
+        return BrokerHandle(self, broker)
+
+    async def crash(self, broker: int, mode: CrashMode = "kill") -> None:
+        """Kill a broker. It stays down until `restart`.
+
+        Args:
+            broker: id of the broker.
+            mode: "kill" ends the process as `kill -9` does: its connections are reset and its
+                data stays. "power" switches its machine off: its peers notice only by timeouts,
+                and data that was not flushed is lost.
+
+        Raises:
+            RuntimeError: the broker is not running.
+        """
+        mode = one_of("mode", mode, get_args(CrashMode))
+        self._brokers.running(broker)
+        await self._brokers.hosting.crash(broker, mode)
+
+    async def restart(self, broker: int) -> None:
+        """Start a broker that is down, on the same port and with the data it kept.
+
+        Returns when the broker listens. To wait until it has caught up, wait for the ISR:
+        `wait_until(lambda: broker in cluster.isr(topic, partition))`.
+
+        Raises:
+            OSError: the broker's port is in use.
+            RuntimeError: the broker is running or does not exist.
+        """
+        self._require_down(broker, self._brokers.starts)
+        await self._brokers.hosting.restart(broker)
+
+    def replace_disk(self, broker: int) -> None:
+        """Replace the disk of a broker that is down with an empty one.
+
+        Its logs are lost. If it was a voter, it returns as an observer of the metadata quorum
+        (KIP-853): remove the old vote with `remove_voter`, and add the new one with `add_voter`.
+
+        Raises:
+            RuntimeError: the broker is running or does not exist.
+        """
+        self._require_down(broker, self._brokers.ids)
+        self._brokers.hosting.replace_disk(broker)
+
+    async def stop(self, broker: int) -> None:
+        """Shut a broker down cleanly: its leaderships move to other brokers first.
+
+        `restart` starts it again.
+
+        Raises:
+            RuntimeError: the broker is not running or does not exist.
+        """
+        if self._brokers.running(broker).paused:
+            self.resume(broker)
+        await self._brokers.hosting.stop(broker)
+
+    def pause(self, broker: int, seconds: float | None = None) -> None:
+        """Freeze a broker, as SIGSTOP or a long garbage collection does, until `resume`.
+
+        Its connections stay open, and it sends no responses.
+
+        Args:
+            broker: id of the broker.
+            seconds: resume the broker after this time.
+
+        Raises:
+            RuntimeError: the broker is not running or does not exist.
+        """
+        if seconds is not None and seconds < 0:
+            raise ValueError(f"seconds must not be negative: {seconds}")
+        node, hosting = self._brokers.running(broker), self._brokers.hosting
+        node.pause()
+        hosting.pause(broker, seconds)
+        self._pauses[broker] = pause = object()
+
+        def end() -> None:
+            is_same = self._pauses[broker] is pause and self._brokers.nodes.get(broker) is node
+            if is_same and node.paused:
+                self.resume(broker)
+
+        if seconds is not None:
+            hosting.time.call_at(hosting.time.time() + seconds, end)
+
+    def resume(self, broker: int) -> None:
+        """Let a paused broker continue with the requests that arrived during the pause.
+
+        Raises:
+            RuntimeError: the broker is not running or does not exist.
+        """
+        self._brokers.running(broker).resume()
+        self._brokers.hosting.resume(broker)
+
+    def isolate(self, broker: int) -> None:
+        """Cut a broker off from all other brokers until `network.heal()`.
+
+        Clients still reach it.
+
+        Raises:
+            RuntimeError: the broker does not exist, or the cluster is not started.
+        """
+        if broker not in self._brokers.ids:
+            raise RuntimeError(f"there is no broker {broker}")
+        others = [each for each in self._brokers.ids if each != broker]
+        ClusterNetwork(self._brokers).partition(broker, others)
+
+    def _require_down(self, broker: int, known: Container[int]) -> None:
+        if broker in self._brokers.nodes:
+            raise RuntimeError(f"broker {broker} is running")
+        if broker not in known:
+            raise RuntimeError(f"there is no broker {broker}")
+
+
+class BrokerHandle:
+    """One broker of an `AsyncCluster`, with the cluster's methods for it."""
+
+    def __init__(self, cluster: BrokerFaults, broker: int) -> None:
+        self.id = broker
+        self._cluster = cluster
+
+    async def stop(self) -> None:
+        """Shut the broker down cleanly."""
+        await self._cluster.stop(self.id)
+
+    async def crash(self, mode: CrashMode = "kill") -> None:
+        """Kill the broker's process, or with "power" switch its machine off."""
+        await self._cluster.crash(self.id, mode)
+
+    async def power_off(self) -> None:
+        """An alias of `crash("power")`."""
+        await self.crash("power")
+
+    def replace_disk(self) -> None:
+        """Replace the disk with an empty one, while the broker is down."""
+        self._cluster.replace_disk(self.id)
+
+    async def restart(self) -> None:
+        """Start the broker again with the data it kept."""
+        await self._cluster.restart(self.id)
+
+    start = restart
+
+    def isolate(self) -> None:
+        """Cut the broker off from all other brokers."""
+        self._cluster.isolate(self.id)
+
+    def pause(self, seconds: float | None = None) -> None:
+        """Freeze the broker for some seconds, or until `resume`."""
+        self._cluster.pause(self.id, seconds)
+
+    def resume(self) -> None:
+        """Let the paused broker continue."""
+        self._cluster.resume(self.id)

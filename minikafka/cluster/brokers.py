@@ -1,0 +1,195 @@
+"""The brokers of a cluster, and what they share. Each part of `AsyncCluster` works on them."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from minikafka.broker.net.network import Network, Transport
+from minikafka.broker.requests.client_traffic import ClientTraffic
+from minikafka.cluster.hosting import Hosting
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.cluster.listeners.reserved_ports import ReservedPorts
+from minikafka.cluster.local_hosting import LocalHosting
+from minikafka.cluster.node import Node
+from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.timing.loop_watch import LoopWatch
+from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.cluster.waits.waiting import Changes
+from minikafka.core.base.addresses import ClientListener
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.ids import short_id
+from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.quorum.voters import Voter, VoterSet
+from minikafka.faults import Fault
+
+if TYPE_CHECKING:
+    from minikafka.broker.net.tcp_channel import Opener
+
+__all__ = ["NOT_STARTED", "Brokers"]
+
+NOT_STARTED = "the cluster is not started: call start() or use `with`"
+
+
+class Brokers:
+    """Creates and starts the nodes of a cluster.
+
+    Args:
+        racks: the rack of each broker by its id.
+        given: the configs of all brokers.
+        hosting: None runs the brokers in this process.
+
+    Attributes:
+        ids: of all brokers, running or not.
+        nodes: the running brokers by id.
+        starts: how often each broker was started.
+        listeners: as configured; `bound_listeners` has those of each broker with their ports.
+        addresses: by name of the listener, comma separated; empty until the cluster has started.
+        new_node: the class of the nodes; its arguments are those of `Node`.
+    """
+
+    listeners: ClusterListeners
+
+    def __init__(
+        self,
+        racks: Mapping[int, str | None],
+        given: Mapping[str, ConfigInput],
+        release: str,
+        seeds: Seeds,
+        hosting: Hosting | None,
+    ) -> None:
+        self.ids = tuple(racks)
+        self.given = given
+        self.release = release
+        self.seeds = seeds
+        self.is_simulated = hosting is not None
+        self.is_started = False
+        self.configs = {broker: self.config_of(broker, rack) for broker, rack in racks.items()}
+        self.cluster_id = short_id(random_id(seeds.generator("cluster_id")))
+        self.nodes: dict[int, Node] = {}
+        self.new_node: Callable[..., Node] = Node
+        self.view = ClusterView(self.nodes, self._are_connected)
+        self.changes = Changes()
+        self.starts: dict[int, int] = {}
+        self.first_voters = VoterSet(())
+        self.addresses: Mapping[str, str] = {}
+        self.bound_listeners: dict[int, tuple[ClientListener, ...]] = {}
+        self.reserved_ports = ReservedPorts()
+        self.traffic = ClientTraffic()
+        self.on_fault: list[Callable[[Fault], None]] = (
+            [] if hosting is None else hosting.on_fault
+        )
+        self.watch: LoopWatch | None = None
+        self._hosting = hosting
+
+    @property
+    def hosting(self) -> Hosting:
+        """Where the brokers run; raises RuntimeError before the start."""
+        if self._hosting is None:
+            raise RuntimeError(NOT_STARTED)
+        return self._hosting
+
+    def open(self, transport: Transport, opener: Opener | None, voters: int) -> None:
+        """Create the network and the clock in the running loop, and choose the first voters."""
+        if self.is_started:
+            raise RuntimeError("a cluster can be started only once: create a new one")
+        self.is_started = True
+        if self._hosting is None:
+            loop = asyncio.get_running_loop()
+            self.watch = LoopWatch(loop)
+            time = self.watch.time
+            self._hosting = LocalHosting(
+                Network(loop, transport, time=time, opener=opener),
+                LoopClock(time.time, wall_ms),
+                self.seeds,
+                self.nodes,
+                self.start_node,
+                self.on_fault,
+            )
+        # DIVERGENCE(quorum-voters): Kafka's nodes read them from the snapshot of a formatted disk.
+        self.first_voters = VoterSet(
+            Voter(broker, self.hosting.directory_id(broker)) for broker in self.ids[:voters]
+        )
+
+    def close(self) -> None:
+        """Release the ports, and stop watching the event loop."""
+        self.reserved_ports.release()
+        if self.watch is not None:
+            self.watch.close()
+
+    def override(self, configs: Mapping[str, str]) -> None:
+        """Change static configs of the brokers that start from now on."""
+        self.given = {**self.given, **configs}
+        self.configs = {
+            broker: each.with_overrides(configs) for broker, each in self.configs.items()
+        }
+
+    def running(self, broker: int) -> Node:
+        """Return the node of a broker; raise RuntimeError if it is not running."""
+        node = self.nodes.get(broker)
+        if node is None:
+            down = f"broker {broker} is not running"
+            raise RuntimeError(down if broker in self.ids else f"there is no broker {broker}")
+        return node
+
+    async def end_faults(self) -> None:
+        """Resume paused brokers, and reset the connections to those that lost power."""
+        if self._hosting is not None:
+            await self._hosting.end_faults()
+        for broker in sorted(self.nodes):
+            self.nodes[broker].resume()
+
+    def _are_connected(self, a: int, b: int) -> bool:
+        return self._hosting is None or self._hosting.are_connected(a, b)
+
+    async def start_node(
+        self, broker: int, sockets: Sequence[socket.socket | None] = ()
+    ) -> Node:
+        """Start a process of a broker; `sockets` are those of `Node`."""
+        node = self._make_node(broker, sockets)
+        try:
+            await node.within(node.start())
+        except BaseException:
+            # The node's listener may be open already.
+            await node.within(node.stop(leave=False))
+            raise
+        self.nodes[broker] = node
+        self.bound_listeners[broker] = node.listeners
+        node.broker.on_change(self.changes.note)
+        return node
+
+    def config_of(self, broker: int, rack: str | None) -> BrokerConfig:
+        """Return the config of a broker in this rack."""
+        given = self.given if rack is None else {**self.given, "broker.rack": rack}
+        return BrokerConfig.parse(broker, given, self.release)
+
+    def _make_node(self, broker: int, sockets: Sequence[socket.socket | None]) -> Node:
+        seeds = self.next_seeds(broker)
+        self.starts[broker] = self.starts.get(broker, 0) + 1
+        place = self.hosting.place(broker, self.listeners)
+        listeners = self.bound_listeners.get(broker, place.listeners)
+        if isinstance(self.hosting, LocalHosting):
+            listeners = self.reserved_ports.reserve(listeners)
+        return self.new_node(
+            broker,
+            self.configs[broker],
+            cluster_id=self.cluster_id,
+            voters=self.first_voters,
+            seeds=seeds,
+            place=replace(place, listeners=listeners),
+            sockets=sockets,
+            traffic=self.traffic,
+        )
+
+    def next_seeds(self, broker: int) -> Seeds:
+        """Return the seeds of the broker's next process, which has an incarnation id of its own."""
+        start = self.starts.get(broker, 0) + 1
+        return self.seeds.child(
+            f"broker-{broker}" if start == 1 else f"broker-{broker}:{start}"
+        )

@@ -1,0 +1,125 @@
+"""The part of `AsyncCluster` that starts with the topics of Apache Kafka's log directories.
+
+The brokers start as if they had run before: with registrations, metadata and logs on their disks.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Sequence
+from typing import TypeAlias
+
+from msgspec.structs import replace
+
+from minikafka.broker.broker import incarnation_id
+from minikafka.cluster.admin.topics import topic_is_ready
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.importing.import_refused import reading_files
+from minikafka.cluster.local_hosting import LocalHosting
+from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.waits.waits import Waits
+from minikafka.core.base.seeds import random_id
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.metadata.image_parts import BrokerImage
+
+__all__ = ["IMPORT_CONFIG", "ImportSource", "Importer"]
+
+ImportSource: TypeAlias = str | os.PathLike[str] | Sequence[str | os.PathLike[str]]
+
+IMPORT_CONFIG = {"offsets.retention.minutes": 2**31 - 1}
+"""Keeps the old offsets of groups."""
+
+_EPOCH = 1
+_READY_TIMEOUT_S = 30.0
+
+
+class Importer:
+    """Finds the partitions to import, and fills the disks of the brokers with them.
+
+    Raises:
+        ImportRefused: a directory has no partitions, or a file is damaged.
+    """
+
+    def __init__(self, source: ImportSource) -> None:
+        from pathlib import Path
+
+        from minikafka.cluster.importing.partition_directories import find_partitions
+
+        several = [source] if isinstance(source, str | os.PathLike) else source
+        if not isinstance(several, Iterable):
+            raise TypeError(
+                f"import_from must be a directory or a list of them, not {source!r}"
+            )
+        with reading_files():
+            self._imported = find_partitions([Path(each) for each in several])
+
+    def fill_disks(self, cluster: Brokers, *, has_default_factor: bool) -> None:
+        """Fill the disks of the brokers, before they start.
+
+        Raises:
+            ImportRefused: a log is damaged, or it has an old message format.
+        """
+        from minikafka.cluster.importing.imported_disks import imported_image, imported_storages
+        from minikafka.cluster.importing.imported_logs import (
+            abort_open_transactions,
+            load_log,
+            newest_copies,
+        )
+        from minikafka.cluster.importing.imported_topics import imported_topics
+        from minikafka.cluster.restored_metadata import metadata_checkpoint, store_metadata
+
+        hosting = cluster.hosting
+        assert isinstance(hosting, LocalHosting)
+        config, now_ms = cluster.configs[cluster.ids[0]], hosting.clock.wall_ms()
+        factor = min(3, len(cluster.ids))
+        if has_default_factor:
+            factor = config.default_replication_factor
+        generator = cluster.seeds.generator("import")
+        with reading_files():
+            found = newest_copies(self._imported)
+            topics = imported_topics(
+                found.values(), config, factor, lambda: random_id(generator)
+            )
+            files = {partition: MemoryStorage() for partition in found}
+            logs = {
+                partition: load_log(each, topics[partition.topic], config, files[partition])
+                for partition, each in found.items()
+            }
+        abort_open_transactions(logs.values())
+        brokers = self._registered(cluster)
+        image = imported_image(config, brokers, topics, logs, factor, generator)
+        disks = hosting.disks({})
+        hosting.put_back(replace(disks, storages=imported_storages(image, logs, files)))
+        offset = len(brokers) + 1
+        image = replace(image, offset=offset)
+        checkpoint = metadata_checkpoint(image, _EPOCH, cluster.first_voters, now_ms)
+        for broker in brokers:
+            store_metadata(hosting.storage(broker), offset, _EPOCH, checkpoint)
+
+    def _registered(self, cluster: Brokers) -> dict[int, BrokerImage]:
+        """Return the brokers as they will register, with ports that are reserved for them."""
+        hosting = cluster.hosting
+        brokers = {}
+        for epoch, broker in enumerate(cluster.ids, 1):
+            listeners = hosting.place(broker, cluster.listeners).listeners
+            listeners = cluster.reserved_ports.reserve(listeners)
+            cluster.bound_listeners[broker] = listeners
+            advertised = tuple(each.advertised for each in listeners if each.is_advertised)
+            brokers[broker] = BrokerImage(
+                broker,
+                epoch,
+                incarnation_id(cluster.next_seeds(broker)),
+                advertised[0].host,
+                advertised[0].port,
+                cluster.configs[broker].broker_rack,
+                fenced=False,
+                listeners=advertised if len(advertised) > 1 else (),
+            )
+        return brokers
+
+    async def until_ready(self, view: ClusterView, waits: Waits) -> None:
+        """Wait until each partition has a leader."""
+        for name in {each.partition.topic: None for each in self._imported}:
+            topic = view.image().topics[name]
+            ready = topic_is_ready(view, name, topic.topic_id)
+            await waits.wait_until(ready, timeout=_READY_TIMEOUT_S)

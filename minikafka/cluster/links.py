@@ -1,0 +1,122 @@
+"""`cluster.network`: the faults of links, on sockets and in a simulation."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from typing import TypeAlias
+
+from minikafka.cluster.brokers import Brokers
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.faults import Endpoint, Heal, NetworkPartition, SetLink
+
+__all__ = ["ClusterNetwork", "Endpoints", "UnknownEndpoint"]
+
+Endpoints: TypeAlias = Endpoint | Iterable[Endpoint]
+
+
+class UnknownEndpoint(ValueError):
+    """A fault names a broker or a client that does not exist."""
+
+
+@checks_arguments
+class ClusterNetwork:
+    """The links between brokers, and between brokers and clients.
+
+    An endpoint is a broker id or the `client.id` of a client that has sent a request. In a
+    simulation, the name of a client's host stands for the client.
+    """
+
+    def __init__(self, brokers: Brokers) -> None:
+        self._brokers = brokers
+
+    def partition(self, a: Endpoints, b: Endpoints, *, oneway: bool = False) -> None:
+        """Cut the links between `a` and `b`. Data that is sent meanwhile arrives after `heal`.
+
+        Args:
+            a: a broker id, the client id of a client that has sent a request, or a list of them.
+            b: the same.
+            oneway: cut only what `a` sends to `b`.
+
+        Raises:
+            ValueError: an endpoint does not exist, or a link has a client at both ends.
+        """
+        self._brokers.hosting.change_links(NetworkPartition(*self._ends(a, b), oneway))
+
+    def set_link(
+        self,
+        a: Endpoints,
+        b: Endpoints,
+        *,
+        latency: float | tuple[float, float] | None = None,
+        loss: float | None = None,
+        bandwidth: float | None = None,
+        oneway: bool = False,
+    ) -> None:
+        """Delay everything that `a` and `b` send each other by `latency` seconds.
+
+        Args:
+            a: a broker id, the client id of a client that has sent a request, or a list of them.
+            b: the same.
+            latency: seconds; in a simulation also (least, greatest) to draw from.
+            loss: only in a simulation: probability that a segment has to be sent again.
+            bandwidth: only in a simulation: bytes per second.
+            oneway: change only the direction from `a` to `b`.
+
+        Raises:
+            ValueError: an endpoint does not exist, both are clients, or a value is out of range.
+        """
+        if latency is loss is bandwidth is None:
+            raise ValueError("set_link changes nothing: give a latency in seconds")
+        for each in (
+            () if latency is None else latency if isinstance(latency, tuple) else [latency]
+        ):
+            _check_latency(each)
+        fault = SetLink(*self._ends(a, b), latency, loss, bandwidth, oneway)
+        self._brokers.hosting.change_links(fault)
+
+    def heal(self) -> None:
+        """Repair all links: no cuts and no delays."""
+        self._brokers.hosting.change_links(Heal())
+
+    def _ends(
+        self, a: Endpoints, b: Endpoints
+    ) -> tuple[tuple[Endpoint, ...], tuple[Endpoint, ...]]:
+        ones, others = _listed("a", a), _listed("b", b)
+        self._check((*ones, *others))
+        if any(isinstance(a, str) and isinstance(b, str) for a in ones for b in others):
+            raise ValueError("clients have no links to each other: name a broker at one end")
+        return ones, others
+
+    def _check(self, endpoints: Iterable[Endpoint]) -> None:
+        brokers, clients = self._brokers.ids, self._brokers.hosting.clients
+        for endpoint in endpoints:
+            if isinstance(endpoint, str):
+                if endpoint not in clients:
+                    raise UnknownEndpoint(_no_client(endpoint, brokers, clients))
+            elif endpoint not in brokers:
+                ids = ", ".join(map(str, brokers))
+                raise UnknownEndpoint(f"there is no broker {endpoint!r}: the brokers are {ids}")
+
+
+@checks_arguments
+def _check_latency(latency: float) -> None:
+    if latency < 0:
+        raise ValueError(f"latency must not be negative: {latency}")
+
+
+def _listed(name: str, endpoints: Endpoints) -> tuple[Endpoint, ...]:
+    # A string is one client id, not a sequence of characters.
+    if isinstance(endpoints, str | int):
+        return (endpoints,)
+    if not isinstance(endpoints, Iterable):
+        raise TypeError(f"{name} must be a list of broker ids, not {endpoints!r}")
+    return tuple(endpoints)
+
+
+def _no_client(name: str, brokers: Collection[int], clients: Collection[str]) -> str:
+    if name.isdecimal() and int(name) in brokers:
+        return f"no client has the id {name!r}; for the broker, write {name} without quotes"
+    from minikafka.broker.requests.protocol_names import did_you_mean
+
+    hint = did_you_mean(name, clients)
+    return f"no client with the id {name!r} has sent a request yet{hint}"

@@ -1,0 +1,221 @@
+"""Brokers in this process, and their faults: crashes, power losses, pauses and cuts.
+
+The faults act on the sockets, links and storages of this process. `SimHosting` has the same methods
+for simulated machines.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+
+from msgspec import Struct
+
+from minikafka.broker.net.movable_timers import MovableTimers
+from minikafka.broker.net.network import Network
+from minikafka.cluster.hosting import Directories, Place, memory_bytes
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.cluster.node import Node
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.saved_log import SavedLog, SavedStorage
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.faults import (
+    Crash,
+    CrashMode,
+    Endpoint,
+    Fault,
+    Heal,
+    LinkFault,
+    NetworkPartition,
+    Pause,
+    ReplaceDisk,
+    Restart,
+    Resume,
+    SetLink,
+    Stop,
+)
+
+__all__ = ["Disks", "LocalHosting"]
+
+
+class Disks(Struct, frozen=True):
+    """Copies of the brokers' storages, with the state of open logs and the ids of the disks.
+
+    `lead_ms` is how far the clock was advanced. The timestamps on the disks follow that clock.
+    """
+
+    storages: Mapping[int, SavedStorage]
+    directories: Directories
+    lead_ms: int
+
+
+class LocalHosting:
+    """All brokers in this process, on the running loop.
+
+    Args:
+        network: shared by all brokers.
+        clock: shared by all brokers.
+        seeds: for the ids of the disks.
+        nodes: the running brokers by id. This is the cluster's own table.
+        start: starts a broker that is down.
+        on_fault: functions that get each fault.
+    """
+
+    def __init__(
+        self,
+        network: Network,
+        clock: LoopClock,
+        seeds: Seeds,
+        nodes: dict[int, Node],
+        start: Callable[[int], Awaitable[object]],
+        on_fault: list[Callable[[Fault], None]],
+    ) -> None:
+        self.network = network
+        self.on_fault = on_fault
+        self.clients = network.links.clients
+        self._nodes = nodes
+        self._start = start
+        self._unpowered: dict[int, Node] = {}  # their peers still wait for them
+        self.clock = clock
+        self.time = network.time
+        self._timers = MovableTimers(network.time)
+        self._storages: dict[int, MemoryStorage] = {}
+        self._directories = Directories(seeds)
+
+    def directory_id(self, broker: int) -> uuid.UUID:
+        """Return the id of the broker's disk."""
+        return self._directories.id(broker)
+
+    def advance(self, ms: int) -> None:
+        """Move the clock forward, and the timers that run on it."""
+        self.clock.lead_ms += ms
+        self._timers.advance(ms / 1000)
+
+    def publish(self, fault: Fault) -> None:
+        """Pass a fault that happens now to `on_fault`."""
+        for function in self.on_fault:
+            function(fault)
+
+    async def crash(self, broker: int, mode: CrashMode) -> None:
+        """End the process of a running broker, or cut its power."""
+        self.publish(Crash(broker, mode))
+        node = self._nodes.pop(broker)
+        if mode == "kill":
+            await node.kill()
+        else:
+            self._unpowered[broker] = node
+            await node.lose_power()
+            self.storage(broker).lose_unflushed()
+
+    async def stop(self, broker: int) -> None:
+        """Shut a running broker down cleanly."""
+        self.publish(Stop(broker))
+        node = self._nodes[broker]
+        await node.shut_down()
+        if self._nodes.get(broker) is node:
+            del self._nodes[broker]
+
+    async def restart(self, broker: int) -> None:
+        """Start a broker that is down."""
+        await self._unplug(broker)
+        await self._start(broker)
+        self.publish(Restart(broker))
+
+    def pause(self, broker: int, seconds: float | None) -> None:
+        """Publish the pause; the node itself imitates it."""
+        self.publish(Pause(broker, seconds))
+
+    def resume(self, broker: int) -> None:
+        """Publish the end of a pause."""
+        self.publish(Resume(broker))
+
+    def replace_disk(self, broker: int) -> None:
+        """Replace the disk of a stopped broker with an empty one."""
+        self.publish(ReplaceDisk(broker))
+        self._storages.pop(broker, None)
+        self._directories.replace(broker)
+
+    def change_links(self, fault: LinkFault) -> None:
+        """Carry out a fault of the network.
+
+        Raises:
+            ValueError: only a simulated network has the fault.
+        """
+        links = self.network.links
+        match fault:
+            case NetworkPartition(a, b, oneway):
+                links.partition(a, b, oneway=oneway)
+            case SetLink(a, b, latency, None, None, oneway) if (
+                latency is not None and not isinstance(latency, tuple)
+            ):
+                for one in a:
+                    for other in b:
+                        links.set_link(one, other, latency=latency, oneway=oneway)
+            case Heal():
+                links.heal()
+            case _:
+                raise ValueError(
+                    "links over sockets have only a fixed latency: "
+                    "use a simulation for a range of latencies, loss or bandwidth"
+                )
+        self.publish(fault)
+
+    def cuts(self) -> Sequence[tuple[Endpoint, ...]]:
+        """Return sender and receiver of each link that is cut."""
+        return self.network.links.cuts()
+
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is paused, and neither direction is cut."""
+        return self.network.links.are_connected(a, b)
+
+    async def end_faults(self) -> None:
+        """Reset the connections to the brokers that lost power."""
+        for broker in sorted(self._unpowered):
+            await self._unplug(broker)
+
+    async def _unplug(self, broker: int) -> None:
+        node = self._unpowered.pop(broker, None)
+        if node is not None:
+            await node.unplug()
+
+    def disks(self, logs: Mapping[int, Mapping[str, SavedLog]]) -> Disks:
+        """Return a copy of all disks as they are now.
+
+        Args:
+            logs: the state of the open logs, by broker and name.
+        """
+        storages = {
+            broker: SavedStorage(storage, logs.get(broker, {}))
+            for broker, storage in self._storages.items()
+        }
+        return Disks(storages, self._directories.copy(), self.clock.lead_ms)
+
+    def storage(self, broker: int) -> MemoryStorage:
+        """Return the storage of a broker; an empty one if the broker is new."""
+        return self._storages.setdefault(broker, MemoryStorage())
+
+    def put_back(self, disks: Disks) -> None:
+        """Replace the disks of all brokers by copies of `disks`, while every broker is down.
+
+        The clock goes back, too: the time that was skipped since then would expire records,
+        offsets and transactions.
+        """
+        self._storages = {
+            broker: SavedStorage(storage, storage.logs)
+            for broker, storage in disks.storages.items()
+        }
+        self._directories = disks.directories.copy()
+        self.clock.lead_ms = disks.lead_ms
+
+    def place(self, broker: int, listeners: ClusterListeners) -> Place:
+        """Return a place in this process, with the storage of the broker's last run."""
+        return Place(
+            listeners=listeners.of(broker),
+            network=self.network,
+            storage=self.storage(broker),
+            clock=self.clock,
+            timers=self._timers,
+            directory_id=self.directory_id(broker),
+            capacity_bytes=memory_bytes() // 2,
+        )

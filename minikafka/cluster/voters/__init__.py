@@ -1,1 +1,0 @@
-"""The brokers that vote in the metadata quorum, and how they change."""

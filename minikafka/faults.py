@@ -1,0 +1,563 @@
+"""Faults of machines, links and disks as values.
+
+A fault has one name, which is also the name of its method, its HTTP route and its command.
+`apply` causes it on a `Cluster`, an `AsyncCluster` or a `Simulation`, and `str` describes it.
+Each of them passes the faults that happen to the functions in its list `on_fault`.
+
+docs/maintaining.md explains how to add one. Faults of single requests are `FaultRule`s.
+"""
+
+from __future__ import annotations
+
+import errno
+from collections.abc import Iterable, Sequence
+from typing import Any, ClassVar, Literal, TypeAlias
+
+from msgspec import Struct, structs
+
+__all__ = [
+    "BrokerEvent",
+    "BrokerFault",
+    "Busy",
+    "ClockSkew",
+    "Crash",
+    "CrashMode",
+    "CreateTopic",
+    "CutFile",
+    "DeleteTopic",
+    "DiskFault",
+    "Endpoint",
+    "Exit",
+    "FailNext",
+    "FailedStart",
+    "Fault",
+    "Heal",
+    "Isolate",
+    "LinkFault",
+    "LoseFile",
+    "Mend",
+    "NetworkPartition",
+    "Pause",
+    "PutFile",
+    "Reassign",
+    "Reconnect",
+    "Refuse",
+    "ReplaceDisk",
+    "Reset",
+    "Restart",
+    "Resume",
+    "Rot",
+    "SetLink",
+    "Signal",
+    "SlowFsync",
+    "Stop",
+    "TopicChange",
+    "cluster_faults",
+    "listed",
+    "named",
+]
+
+Endpoint: TypeAlias = int | str
+"""A broker id, or a client: its `client.id`, and in a simulation the name of its host."""
+
+CrashMode: TypeAlias = Literal["kill", "power"]
+"""`kill`: the process ends, its kernel closes the connections, and written data stays. `power`:
+peers receive nothing more, and the disk loses data that was not flushed."""
+
+_NAMED_MAX = 3
+
+
+class Fault(Struct, frozen=True):
+    """A fault, or the repair of one. Its fields are the arguments of its method.
+
+    Attributes:
+        name: the name of its method.
+        needs_simulation: True if a cluster on sockets does not have the fault.
+    """
+
+    name: ClassVar[str]
+    needs_simulation: ClassVar[bool] = False
+
+    def apply(self, target: Any) -> Any:
+        """Cause the fault on a cluster or simulation; await the result if it is a coroutine."""
+        raise NotImplementedError
+
+    @property
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The brokers and clients that the fault names."""
+        return ()
+
+    @classmethod
+    def summary(cls) -> str:
+        """Return the first line of the docstring, for the help of routes and commands."""
+        return (cls.__doc__ or "").partition("\n")[0]
+
+    @classmethod
+    def arguments(cls) -> list[tuple[structs.FieldInfo, str]]:
+        """Return each field with its line from `Args` of the docstring."""
+        lines = (line.strip().partition(": ") for line in (cls.__doc__ or "").splitlines())
+        texts = {"broker": "id of the broker.", **{name: text for name, _, text in lines}}
+        return [(field, _sentence(texts.get(field.name, ""))) for field in structs.fields(cls)]
+
+
+# --- machines ----------------------------------------------------------------------------------
+
+
+class BrokerFault(Fault, frozen=True):
+    """A fault of one broker. In a simulation, `broker` may also be the name of another host."""
+
+    broker: Endpoint
+
+    def apply(self, target: Any) -> Any:
+        """Call the method of `target.broker(id)`."""
+        return getattr(self._owner(target), self.name)(*structs.astuple(self)[1:])
+
+    def _owner(self, target: Any) -> Any:
+        return (target.host if isinstance(self.broker, str) else target.broker)(self.broker)
+
+    @property
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The broker."""
+        return (self.broker,)
+
+    @property
+    def _who(self) -> str:
+        return named(self.endpoints)
+
+
+class Stop(BrokerFault, frozen=True):
+    """Shut a broker down cleanly."""
+
+    name = "stop"
+
+    def __str__(self) -> str:
+        return f"{self._who} began to shut down"
+
+
+class Crash(BrokerFault, frozen=True):
+    """Kill a broker as SIGKILL does, or cut its power.
+
+    Args:
+        mode: "kill" keeps its stored data; "power" loses the data that it has not flushed.
+    """
+
+    name = "crash"
+    mode: CrashMode = "kill"
+
+    def __str__(self) -> str:
+        return f"{self._who} {'lost power' if self.mode == 'power' else 'was killed'}"
+
+
+class Restart(BrokerFault, frozen=True):
+    """Start a broker that is down, with its stored data."""
+
+    name = "restart"
+
+    def __str__(self) -> str:
+        return f"{self._who} was started again"
+
+
+class Pause(BrokerFault, frozen=True):
+    """Freeze a broker as SIGSTOP does.
+
+    Args:
+        seconds: length of the pause; the default is until `resume`.
+    """
+
+    name = "pause"
+    seconds: float | None = None
+
+    def __str__(self) -> str:
+        length = "" if self.seconds is None else f" for {_seconds(self.seconds)}"
+        return f"{self._who} was paused{length}"
+
+
+class Resume(BrokerFault, frozen=True):
+    """Continue a paused broker."""
+
+    name = "resume"
+
+    def __str__(self) -> str:
+        return f"{self._who} continued"
+
+
+class Isolate(BrokerFault, frozen=True):
+    """Cut a broker off from all other brokers; clients stay connected."""
+
+    name = "isolate"
+
+    def __str__(self) -> str:
+        return f"{self._who} was cut off from all other brokers"
+
+
+class ReplaceDisk(BrokerFault, frozen=True):
+    """Give a broker that is down an empty disk."""
+
+    name = "replace_disk"
+
+    def __str__(self) -> str:
+        return f"{self._who} got an empty disk"
+
+
+class ClockSkew(BrokerFault, frozen=True):
+    """Set the wall clock of a machine ahead, or back."""
+
+    name, needs_simulation = "clock_skew", True
+    seconds: float
+
+    def __str__(self) -> str:
+        how = f"{_seconds(abs(self.seconds))} {'ahead' if self.seconds > 0 else 'back'}"
+        return f"the clock of {self._who} was set {how if self.seconds else 'right'}"
+
+
+class Busy(BrokerFault, frozen=True):
+    """Let a part of the callbacks of a process take time."""
+
+    name, needs_simulation = "busy", True
+    seconds: float
+    part: float = 0.05
+
+    def __str__(self) -> str:
+        return f"steps of {self._who} took up to {_seconds(self.seconds)}"
+
+
+class Signal(BrokerFault, frozen=True):
+    """Run the handler of a process for a signal."""
+
+    name, needs_simulation = "signal", True
+    number: int
+
+    def __str__(self) -> str:
+        return f"{self._who} got signal {self.number}"
+
+
+class BrokerEvent(BrokerFault, frozen=True):
+    """An event that a fault causes in a simulated broker. It cannot be applied."""
+
+    needs_simulation = True
+    reason: str = ""
+
+    def apply(self, target: Any) -> Any:
+        """Raise TypeError."""
+        raise TypeError(f"{self!r} is the outcome of a fault: apply that fault instead")
+
+
+class Exit(BrokerEvent, frozen=True):
+    """A broker ended its own process: after a shutdown, or because of a failed disk."""
+
+    name = "exit"
+
+    def __str__(self) -> str:
+        how = f"halted, because its disk failed: {self.reason}" if self.reason else "shut down"
+        return f"{self._who} {how}"
+
+
+class FailedStart(BrokerEvent, frozen=True):
+    """A broker could not start."""
+
+    name = "failed_start"
+
+    def __str__(self) -> str:
+        return f"{self._who} could not start: {self.reason}"
+
+
+# --- links -------------------------------------------------------------------------------------
+
+
+class LinkFault(Fault, frozen=True):
+    """A fault of the network."""
+
+    def apply(self, target: Any) -> Any:
+        """Call the method of `target.network`."""
+        return getattr(target.network, self.name)(**structs.asdict(self))
+
+
+class _Between(LinkFault, frozen=True):
+    a: tuple[Endpoint, ...]
+    b: tuple[Endpoint, ...]
+
+    @property
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        return (*self.a, *self.b)
+
+    def _ends(self, *, oneway: bool = False) -> str:
+        form = "from {} to {}" if oneway else "between {} and {}"
+        return form.format(named(self.a), named(self.b))
+
+
+class NetworkPartition(_Between, frozen=True):
+    """Cut the links between brokers, or between brokers and clients.
+
+    Args:
+        a: broker ids or client ids on one side.
+        b: broker ids or client ids on the other side.
+        oneway: cut only what `a` sends to `b`.
+    """
+
+    name = "partition"
+    oneway: bool = False
+
+    def __str__(self) -> str:
+        if self.oneway:
+            return f"the link {self._ends(oneway=True)} was cut in that direction"
+        few, many = sorted((self.a, self.b), key=len)
+        return f"{named(few)} {'were' if len(few) > 1 else 'was'} cut off from {named(many)}"
+
+
+class SetLink(_Between, frozen=True):
+    """Make links slow. A property that is not given stays as it is.
+
+    Args:
+        a: broker ids or client ids on one side.
+        b: broker ids or client ids on the other side.
+        latency: delay in seconds; in a simulation also the least and the greatest delay.
+        loss: only in a simulation: probability that a segment has to be sent again.
+        bandwidth: only in a simulation: bytes per second.
+        oneway: change only the direction from `a` to `b`.
+    """
+
+    name = "set_link"
+    latency: float | tuple[float, float] | None = None
+    loss: float | None = None
+    bandwidth: float | None = None
+    oneway: bool = False
+
+    def __str__(self) -> str:
+        changes = []
+        if self.latency is not None:
+            bounds = self.latency if isinstance(self.latency, tuple) else (self.latency,)
+            changes.append(f"a delay of {' to '.join(map(_seconds, bounds))}")
+        if self.loss is not None:
+            changes.append(f"a loss of {self.loss * 100:g} %")
+        if self.bandwidth is not None:
+            changes.append(f"{self.bandwidth:.0f} bytes a second")
+        return f"the link {self._ends(oneway=self.oneway)} got {listed(changes)}"
+
+
+class Heal(LinkFault, frozen=True):
+    """Repair all links: no cuts and no delays."""
+
+    name = "heal"
+
+    def __str__(self) -> str:
+        return "all links were repaired"
+
+
+class Reconnect(_Between, frozen=True):
+    """End the cuts between some hosts; delays stay."""
+
+    name, needs_simulation = "reconnect", True
+
+    def __str__(self) -> str:
+        return f"the cut {self._ends()} ended"
+
+
+class Reset(_Between, frozen=True):
+    """Reset the connections between some hosts."""
+
+    name, needs_simulation = "reset", True
+
+    def __str__(self) -> str:
+        return f"the connections {self._ends()} were reset"
+
+
+class Refuse(LinkFault, frozen=True):
+    """Refuse new connections to a host, or accept them again."""
+
+    name, needs_simulation = "refuse", True
+    host: Endpoint
+    refuse: bool = True
+
+    @property
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The host."""
+        return (self.host,)
+
+    def __str__(self) -> str:
+        what = "refused new connections" if self.refuse else "accepted new connections again"
+        return f"{named(self.endpoints)} {what}"
+
+
+# --- disks -------------------------------------------------------------------------------------
+
+
+class DiskFault(BrokerFault, frozen=True):
+    """A fault of the disk of a simulated broker."""
+
+    needs_simulation = True
+
+    def _owner(self, target: Any) -> Any:
+        return super()._owner(target).disk
+
+
+class FailNext(DiskFault, frozen=True):
+    """Let the next call of an operation fail."""
+
+    name = "fail_next"
+    operation: str
+    code: int = errno.EIO
+
+    def __str__(self) -> str:
+        return f"the disk of {self._who} was set to fail at its next {self.operation}"
+
+
+class SlowFsync(DiskFault, frozen=True):
+    """Let each fsync take time."""
+
+    name = "slow_fsync"
+    least: float
+    greatest: float
+
+    def __str__(self) -> str:
+        return f"each fsync of {self._who} took up to {_seconds(self.greatest)}"
+
+
+class Mend(DiskFault, frozen=True):
+    """End the failures and delays of a disk."""
+
+    name = "mend"
+
+    def __str__(self) -> str:
+        return f"the disk of {self._who} was repaired"
+
+
+class Rot(DiskFault, frozen=True):
+    """Flip one bit of a file."""
+
+    name = "rot"
+    file: str
+    position: int
+    bit: int
+
+    def __str__(self) -> str:
+        return f"a bit flipped in byte {self.position} of {self.file} on {self._who}"
+
+
+class CutFile(DiskFault, frozen=True):
+    """Keep only the first bytes of a file."""
+
+    name = "cut"
+    file: str
+    size: int
+
+    def __str__(self) -> str:
+        return f"{self.file} on {self._who} was cut to {self.size} bytes"
+
+
+class LoseFile(DiskFault, frozen=True):
+    """Delete a file."""
+
+    name = "lose"
+    file: str
+
+    def __str__(self) -> str:
+        return f"{self.file} on {self._who} was deleted"
+
+
+class PutFile(DiskFault, frozen=True):
+    """Write a file, as a user would."""
+
+    name = "put"
+    file: str
+    data: bytes
+
+    def __str__(self) -> str:
+        return f"{self.file} on {self._who} was overwritten"
+
+
+# --- topics ------------------------------------------------------------------------------------
+
+
+class TopicChange(Fault, frozen=True):
+    """A change of a topic. It is no fault, but a shrunk run repeats it with the faults."""
+
+    needs_simulation = True
+    topic: str
+
+    def apply(self, target: Any) -> Any:
+        """Call the method of the simulation's cluster."""
+        arguments = structs.asdict(self)
+        return getattr(target.cluster, self.name)(arguments.pop("topic"), **arguments)
+
+
+class CreateTopic(TopicChange, frozen=True):
+    """Create a topic."""
+
+    name = "create_topic"
+    partitions: int = 1
+    replication_factor: int | None = None
+    config: dict[str, Any] | None = None
+
+    def __str__(self) -> str:
+        return f"the topic {self.topic} was created"
+
+
+class DeleteTopic(TopicChange, frozen=True):
+    """Delete a topic."""
+
+    name = "delete_topic"
+
+    def __str__(self) -> str:
+        return f"the topic {self.topic} was deleted"
+
+
+class Reassign(TopicChange, frozen=True):
+    """Move a partition to other brokers, or cancel its move."""
+
+    name = "reassign"
+    partition: int
+    replicas: tuple[int, ...] | None
+
+    @property
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The new replicas."""
+        return self.replicas or ()
+
+    def __str__(self) -> str:
+        if self.replicas is None:
+            return f"the reassignment of {self.topic}-{self.partition} was cancelled"
+        return f"{self.topic}-{self.partition} was reassigned to {named(self.replicas)}"
+
+
+def cluster_faults() -> list[type[Fault]]:
+    """Return the faults of a cluster on sockets. Each has an HTTP route and a command."""
+    kinds = (
+        *BrokerFault.__subclasses__(),
+        *_Between.__subclasses__(),
+        *LinkFault.__subclasses__(),
+    )
+    return [
+        kind
+        for kind in kinds
+        if kind.__module__ == __name__ and hasattr(kind, "name") and not kind.needs_simulation
+    ]
+
+
+def named(endpoints: Iterable[Endpoint]) -> str:
+    """Return brokers and clients in words.
+
+    >>> named([3, "worker", 1])
+    'brokers 1 and 3 and worker'
+    """
+    given = list(endpoints)
+    brokers = sorted(each for each in given if not isinstance(each, str))
+    words = [each for each in given if isinstance(each, str)]
+    if brokers:
+        words.insert(0, f"broker{'s' * (len(brokers) > 1)} {listed(brokers)}")
+    return listed(words)
+
+
+def listed(names: Sequence[object]) -> str:
+    """Return names as in "a, b and c", or "a, b, c and 4 more"."""
+    words = [str(name) for name in names]
+    if len(words) > _NAMED_MAX + 1:
+        words[_NAMED_MAX:] = [f"{len(words) - _NAMED_MAX} more"]
+    return " and ".join(filter(None, [", ".join(words[:-1]), words[-1]])) if words else "none"
+
+
+def _sentence(text: str) -> str:
+    return text[:1].upper() + text[1:]
+
+
+def _seconds(seconds: float) -> str:
+    return f"{seconds:.0f} s" if seconds >= 100 else f"{float(seconds):.3g} s"

@@ -1,0 +1,153 @@
+"""A route for each fault of `minikafka.faults` that a cluster on sockets has.
+
+Changes of brokers run one after the other. They have no time limit and continue if the client
+disconnects, because an interrupted start would leave a broker half started.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import AbstractAsyncContextManager, nullcontext
+from functools import partial
+from inspect import isawaitable
+from typing import Annotated, Any
+
+import msgspec
+from msgspec import Meta, structs
+
+from minikafka.broker.net.http.errors import (
+    CONFLICT,
+    NOT_FOUND,
+    HttpError,
+    bad_request,
+    unknown_broker,
+)
+from minikafka.cluster.links import UnknownEndpoint
+from minikafka.core.base.errors import ErrorCode
+from minikafka.faults import (
+    BrokerFault,
+    Crash,
+    Endpoint,
+    Fault,
+    Restart,
+    Resume,
+    cluster_faults,
+)
+from minikafka.http.routes import Call, Route
+from minikafka.http.structs import BROKERS_MAX, BrokerBody, DoneBody, Fields, Id, about
+from minikafka.http.views import get_broker
+
+__all__ = ["FAULT_ROUTES"]
+
+_Client = Annotated[str, Meta(min_length=1, max_length=1_000)]
+_Amount = Annotated[float, Meta(ge=0, le=2**31 - 1)]
+_BOUNDED: Mapping[Any, Any] = {
+    tuple[Endpoint, ...]: Annotated[
+        list[Id | _Client], Meta(min_length=1, max_length=BROKERS_MAX)
+    ],
+    str: _Client,
+    int | None: Id | None,
+    float | None: _Amount | None,
+    float | tuple[float, float] | None: _Amount | None,
+}
+"""The types of fields in a request, which have limits, by their types in a fault."""
+
+
+def _route(kind: type[Fault]) -> Route:
+    """Return the route of a fault: a broker's has a query, and a link's has a body."""
+    path, handler = kind.name.replace("_", "-"), partial(_cause, kind, {})
+    fields = _fields(kind)
+    if issubclass(kind, BrokerFault):
+        return _of_broker(path, kind.summary(), handler, fields or Fields)
+    return Route(
+        "POST",
+        f"/v1/network/{path}",
+        f"{kind.name}_network",
+        kind.summary(),
+        handler,
+        DoneBody,
+        body=fields,
+        errors=(404,) if fields else (),
+    )
+
+
+def _of_broker(path: str, summary: str, handler: Any, query: Any = Fields) -> Route:
+    return Route(
+        "POST",
+        f"/v1/brokers/{{broker}}/{path}",
+        f"{path.replace('-', '_')}_broker",
+        summary,
+        handler,
+        BrokerBody,
+        query=query,
+        errors=(404, 409),
+        seconds=None,
+    )
+
+
+def _fields(kind: type[Fault]) -> Any:
+    """Return the struct with the fields that are not in the path; None if there are none."""
+    found = [
+        (
+            field.name,
+            Annotated[_BOUNDED.get(field.type, field.type), about(text)],
+            field.default,
+        )
+        for field, text in kind.arguments()
+        if not (field.name == "broker" and issubclass(kind, BrokerFault))
+    ]
+    name = "Cut" if kind.name == "partition" else kind.__name__  # a released name
+    namespace = {"__doc__": kind.summary()}
+    return (
+        msgspec.defstruct(f"{name}Body", found, bases=(Fields,), namespace=namespace)
+        if found
+        else None
+    )
+
+
+async def _cause(kind: type[Fault], fixed: Mapping[str, Any], call: Call) -> dict[str, Any]:
+    """Cause a fault; return the state of its broker, if it has one."""
+    body = {} if call.body is None else structs.asdict(call.body)
+    fault = msgspec.convert({**call.given, **body, **fixed}, kind)
+    for each in fault.endpoints:
+        if isinstance(each, int) and each not in call.cluster.brokers:
+            raise unknown_broker(each, call.cluster.brokers)
+    # Another change may wait for a paused broker, or for a link.
+    is_serial = isinstance(fault, BrokerFault) and not isinstance(fault, Resume)
+    lock: AbstractAsyncContextManager[None] = (
+        call.server.broker_lock if is_serial else nullcontext()
+    )
+    async with lock:
+        await _apply(fault, call)
+    return await get_broker(call) if isinstance(fault, BrokerFault) else {}
+
+
+async def _apply(fault: Fault, call: Call) -> None:
+    try:
+        result = fault.apply(call.cluster)
+        if isawaitable(result):
+            await result
+    except RuntimeError as error:
+        # The broker is down already, or it is up already.
+        is_up = call.given.get("broker") in call.cluster._nodes
+        code = (
+            ErrorCode.DUPLICATE_BROKER_REGISTRATION if is_up else ErrorCode.BROKER_NOT_AVAILABLE
+        )
+        raise HttpError(CONFLICT, code, str(error)) from error
+    except UnknownEndpoint as error:
+        raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, str(error)) from error
+    except ValueError as error:
+        raise bad_request(str(error)) from error
+    except OSError as error:
+        reason = error.strerror or type(error).__name__
+        message = f"the broker cannot listen on its port: {reason}"
+        raise HttpError(CONFLICT, ErrorCode.BROKER_NOT_AVAILABLE, message) from error
+
+
+FAULT_ROUTES = (
+    *map(_route, cluster_faults()),
+    _of_broker("start", "An alias of restart.", partial(_cause, Restart, {})),
+    _of_broker(
+        "power-off", "An alias of crash?mode=power.", partial(_cause, Crash, {"mode": "power"})
+    ),
+)
