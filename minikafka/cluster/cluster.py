@@ -14,6 +14,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
 from minikafka.broker.net.network import Transport
+from minikafka.cluster.admin.acls import AclAdmin
 from minikafka.cluster.admin.client_metrics import MetricsAdmin
 from minikafka.cluster.admin.controller import ask_controller
 from minikafka.cluster.admin.quotas import QuotaAdmin
@@ -168,6 +169,7 @@ class AsyncCluster:
             self._registry,
             BrokerFaults(brokers),
             Topics(brokers, waits, self._has_default_factor),
+            AclAdmin(brokers, waits),
             QuotaAdmin(brokers, waits),
             MetricsAdmin(brokers, waits),
             Snapshots(brokers, waits, self._faults),
@@ -486,6 +488,8 @@ class AsyncCluster:
     restore = of_part(Snapshots.restore)
     add_voter = of_part(VoterAdmin.add_voter)
     remove_voter = of_part(VoterAdmin.remove_voter)
+    allow = of_part(AclAdmin.allow)
+    deny = of_part(AclAdmin.deny)
     set_quotas = of_part(QuotaAdmin.set_quotas)
     subscribe_client_metrics = of_part(MetricsAdmin.subscribe_client_metrics)
     client_metrics = of_part(MetricsAdmin.client_metrics)

@@ -246,6 +246,8 @@ class Cluster(Blocking):
     restore = blocking(AsyncCluster.restore)
     add_voter = blocking(AsyncCluster.add_voter)
     remove_voter = blocking(AsyncCluster.remove_voter)
+    allow = blocking(AsyncCluster.allow)
+    deny = blocking(AsyncCluster.deny)
     set_quotas = blocking(AsyncCluster.set_quotas)
     subscribe_client_metrics = blocking(AsyncCluster.subscribe_client_metrics)
     client_metrics = blocking(AsyncCluster.client_metrics)

@@ -1,0 +1,125 @@
+"""Allows and denies the operations of users."""
+
+from __future__ import annotations
+
+from minikafka.cluster.admin.controller import TIMEOUT_S, ask_controller
+from minikafka.cluster.brokers import NOT_STARTED, Brokers
+from minikafka.cluster.waits.waits import Waits
+from minikafka.core.base.arguments import checks_arguments, one_of
+from minikafka.core.wire.versions import ApiKey
+
+__all__ = ["AclAdmin"]
+
+_CLASS = "authorizer.class.name"
+_STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+_FIELDS = (
+    "resource_type", "resource_name", "resource_pattern_type", "principal", "host", "operation",
+    "permission_type",
+)  # fmt: skip
+"""The names in a CreateAcls request for the fields of an `Acl`."""
+_OPERATIONS = {
+    "topic": "read write create delete alter describe describe_configs alter_configs",
+    "group": "read delete describe describe_configs alter_configs",
+    "transactional_id": "write describe two_phase_commit",
+    "cluster": "create alter describe cluster_action describe_configs alter_configs idempotent_write",
+}
+"""The operations besides "all" that have an effect on each type of resource."""
+
+
+@checks_arguments
+class AclAdmin:
+    """The part of `AsyncCluster` that creates ACLs."""
+
+    def __init__(self, brokers: Brokers, waits: Waits) -> None:
+        self._brokers = brokers
+        self._waits = waits
+
+    async def allow(
+        self,
+        user: str,
+        operation: str,
+        *,
+        topic: str | None = None,
+        group: str | None = None,
+        transactional_id: str | None = None,
+    ) -> None:
+        """Allow a user an operation. The ACL is in effect when this method returns.
+
+        The first ACL switches Kafka's `StandardAuthorizer` on. From then on, as in Kafka, a client
+        may do only what an ACL allows. The methods of the cluster need no ACL.
+
+        Args:
+            user: name of the user; "*" for all users. Clients without a login are "ANONYMOUS".
+            operation: for example "read", "write", "describe" or "all".
+            topic: name of a topic. "*" matches all names, and "orders-*" those with this prefix.
+            group: a group id, in the same form.
+            transactional_id: the same. Each resource that is named gets an ACL; if none is named,
+                the resource is the cluster.
+
+        Raises:
+            ValueError: the resource has no such operation.
+        """
+        names = {"topic": topic, "group": group, "transactional_id": transactional_id}
+        await self._create("ALLOW", user, operation, names)
+
+    async def deny(
+        self,
+        user: str,
+        operation: str,
+        *,
+        topic: str | None = None,
+        group: str | None = None,
+        transactional_id: str | None = None,
+    ) -> None:
+        """Deny a user an operation, whatever other ACLs allow. The arguments are those of `allow`.
+
+        This switches the authorizer on, too. To deny only this, call `allow(user, "all", …)` first.
+        """
+        names = {"topic": topic, "group": group, "transactional_id": transactional_id}
+        await self._create("DENY", user, operation, names)
+
+    async def _create(
+        self, permission: str, user: str, operation: str, names: dict[str, str | None]
+    ) -> None:
+        # Imported here because few clusters have an authorizer.
+        from minikafka.core.security.acl import WILDCARD, Acl, PatternType, Permission
+        from minikafka.core.security.authorization import Operation, ResourceType
+
+        resources = {kind: name for kind, name in names.items() if name is not None}
+        acls = []
+        for kind, name in (resources or {"cluster": "kafka-cluster"}).items():
+            known = ["all", *_OPERATIONS[kind].split()]
+            chosen = Operation[one_of(f"the operation on a {kind}", operation, known).upper()]
+            is_prefix = name != WILDCARD and name.endswith(WILDCARD)
+            acls.append(
+                Acl(
+                    ResourceType[kind.upper()],
+                    name.removesuffix(WILDCARD) if is_prefix else name,
+                    PatternType.PREFIXED if is_prefix else PatternType.LITERAL,
+                    user if user.startswith("User:") else f"User:{user}",
+                    WILDCARD,
+                    chosen,
+                    Permission[permission],
+                )
+            )
+        self._switch_on()
+        shape = {"creations": [dict(zip(_FIELDS, acl, strict=True)) for acl in acls]}
+        view = self._brokers.view
+        await ask_controller(view, ApiKey.CREATE_ACLS, 3, shape, lambda answer: answer.results)
+        await self._waits.wait_until(
+            lambda: all(
+                acl in (image.acls or ()) for image in view.connected_images() for acl in acls
+            ),
+            TIMEOUT_S,
+        )
+
+    def _switch_on(self) -> None:
+        """Give the brokers an authorizer, if they have none."""
+        # DIVERGENCE(authorizer-without-restart): Kafka reads this config only at its start.
+        brokers = self._brokers
+        if not brokers.addresses:
+            raise RuntimeError(NOT_STARTED)
+        if not brokers.given.get(_CLASS):
+            brokers.override({_CLASS: _STANDARD})
+            for node in brokers.nodes.values():
+                node.set_authorizer({_CLASS: _STANDARD})
