@@ -56,6 +56,8 @@ _UsageError: Any = typer.BadParameter.__base__
 _CommandLineError: Any = _UsageError.__base__
 
 DEFAULT_SERVERS = "127.0.0.1:9092"
+_FAULT_COMMANDS = {kind.name.replace("_", "-"): kind for kind in cluster_faults()}
+
 HttpUrl = Annotated[
     str,
     typer.Option(
@@ -284,7 +286,7 @@ COMMANDS_BY_JOB = {
     "Start a cluster": ("up", "run", "broker"),
     "Topics and records of any Kafka cluster": ("topics", "produce", "consume"),
     "Watch and break a running cluster": (
-        "status", "top", "crash", "stop", "restart", "pause", "resume", "isolate", "heal", "faults",
+        "status", "top", *_FAULT_COMMANDS, "faults",
     ),
     "Find what is lost, and what faults cost": ("check", "matrix", "bench"),
     "Test minikafka itself": ("trial", "trials"),
@@ -544,8 +546,8 @@ _HTTP_OPTIONS = (
         "timeout", Parameter.KEYWORD_ONLY, default=HTTP_SECONDS, annotation=TimeoutSeconds
     ),
 )
-for _fault in cluster_faults():
-    app.command(_fault.name.replace("_", "-"))(fault_command(_fault, _HTTP_OPTIONS))
+for _verb, _fault in _FAULT_COMMANDS.items():
+    app.command(_verb)(fault_command(_fault, _HTTP_OPTIONS))
 
 
 @faults_app.callback()

@@ -89,6 +89,21 @@ async def test_links_that_are_cut_already_are_told_first() -> None:
             await api.post("/v1/network/heal")
 
 
+async def test_faults_from_python_are_events() -> None:
+    """A listener gets their words, and a later listener gets the cuts."""
+    async with serving(3) as api, api.session.get("/v1/events") as response:
+        stream = events(response)
+        await wait_for(stream, "hello")
+        api.cluster.isolate(2)
+        api.cluster.network.set_link(1, 3, latency=0.001)
+        cut, delay = await wait_for(stream, "partition"), await wait_for(stream, "fault")
+        assert cut["text"] == "broker 2 was cut off from brokers 1 and 3"
+        assert (delay["name"], delay["latency"]) == ("set_link", 0.001)
+        async with api.session.get("/v1/events") as later:
+            cuts = (await wait_for(events(later), "hello"))["cuts"]
+        assert sorted(cuts) == [[1, 2], [2, 1], [2, 3], [3, 2]]
+
+
 async def test_past_events_come_before_hello(monkeypatch: pytest.MonkeyPatch) -> None:
     """Only if they are asked for. No client has to listen while they happen."""
     monkeypatch.setattr(feed, "IDLE_SECONDS", 0.01)
