@@ -90,6 +90,7 @@ class Node:
 
     Attributes:
         listeners: for clients; with the real ports after `start`.
+        client_servers: the server of each of these listeners, with its connections.
         time: the clock and the timers of its network.
     """
 
@@ -117,7 +118,7 @@ class Node:
         self._traffic = traffic
         self._connection_numbers = count(1)
         self._secure_listeners: list[SecureListener] = []
-        self._client_servers = [self._make_server(each) for each in place.listeners]
+        self.client_servers = [self._make_server(each) for each in place.listeners]
         self._broker_server: Server | None = None
         if place.network.transport == "tcp":
             self._broker_server = self._make_server(None)
@@ -168,7 +169,7 @@ class Node:
                 self.broker,
                 [
                     (each.name, other)
-                    for each, server in zip(self.listeners, self._client_servers, strict=True)
+                    for each, server in zip(self.listeners, self.client_servers, strict=True)
                     for other in server.connections
                     if other is not connection
                 ],
@@ -255,7 +256,7 @@ class Node:
 
     def sockets(self) -> list[socket.socket | None]:
         """Return the sockets for clients, for a node that takes them over; see `Server.listener`."""
-        return [server.listener() for server in self._client_servers]
+        return [server.listener() for server in self.client_servers]
 
     def hang_up(self) -> None:
         """End all open calls to this broker with ChannelClosed."""
@@ -273,7 +274,7 @@ class Node:
         place = self._place
         # As in Kafka, clients may connect once the broker is unfenced: it has no metadata before.
         for listener, server, taken_over in zip(
-            self.listeners, self._client_servers, self._taken_over, strict=True
+            self.listeners, self.client_servers, self._taken_over, strict=True
         ):
             try:
                 await server.start(
@@ -284,7 +285,7 @@ class Node:
                 raise OSError(message) from error
         self.listeners = tuple(
             replace(listener, port=server.port)
-            for listener, server in zip(self.listeners, self._client_servers, strict=True)
+            for listener, server in zip(self.listeners, self.client_servers, strict=True)
         )
         configured = self.config.explicit.get("listeners", "")
         self.config = self.config.with_overrides(listener_configs(self.listeners, configured))
@@ -353,7 +354,7 @@ class Node:
         await self._open()
 
     async def _open(self) -> None:
-        for server in self._client_servers:
+        for server in self.client_servers:
             await server.open()
 
     def _let_in(self, done: Deferred[None]) -> None:
@@ -449,7 +450,7 @@ class Node:
 
     def _servers(self) -> list[Server]:
         for_brokers = [] if self._broker_server is None else [self._broker_server]
-        return [*self._client_servers, *for_brokers]
+        return [*self.client_servers, *for_brokers]
 
     async def stop(self, *, leave: bool = True) -> None:
         """Shut down cleanly and release all tasks, sockets and ports.

@@ -47,7 +47,7 @@ def handshake(mechanism: bytes, version: int = 0) -> bytes:
 
 def users(cluster: AsyncCluster) -> list[Principal]:
     """Return the users of the open connections of the first broker."""
-    server = cluster._view.nodes[1]._client_servers[0]
+    server = cluster._view.nodes[1].client_servers[0]
     return [each.session.principal for each in server._connections]
 
 
