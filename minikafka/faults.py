@@ -25,6 +25,7 @@ __all__ = [
     "CreateTopic",
     "CutFile",
     "DeleteTopic",
+    "Disconnect",
     "DiskFault",
     "Endpoint",
     "Exit",
@@ -332,6 +333,31 @@ class SetLink(_Between, frozen=True):
         if self.bandwidth is not None:
             changes.append(f"{self.bandwidth:.0f} bytes a second")
         return f"the link {self._ends(oneway=self.oneway)} got {listed(changes)}"
+
+
+class Disconnect(LinkFault, frozen=True):
+    """End the open connections of a client; new ones work.
+
+    Args:
+        client: the client's id.
+        broker: id of a broker; the default is all brokers.
+        how: "close" ends them in order, and "reset" as a firewall does.
+    """
+
+    name = "disconnect"
+    client: str
+    broker: int | None = None
+    how: Literal["close", "reset"] = "close"
+
+    @property
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The client, and the broker if one is named."""
+        return (self.client,) if self.broker is None else (self.client, self.broker)
+
+    def __str__(self) -> str:
+        to = "" if self.broker is None else f" to broker {self.broker}"
+        how = "closed" if self.how == "close" else "reset"
+        return f"the connections of {self.client}{to} were {how}"
 
 
 class Heal(LinkFault, frozen=True):

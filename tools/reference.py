@@ -245,7 +245,16 @@ FAULTS = [
     and not issubclass(kind, faults.BrokerEvent)
 ]
 DISK = ("fail_next", "mend", "rot")
-NETWORK = ("partition", "heal", "set_link", "reconnect", "reset", "refuse", "is_cut")
+NETWORK = (
+    "partition",
+    "heal",
+    "set_link",
+    "reconnect",
+    "disconnect",
+    "reset",
+    "refuse",
+    "is_cut",
+)
 """Members for users; the others serve the simulator itself."""
 
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from typing import TypeAlias
+from typing import Literal, TypeAlias
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.core.base.arguments import checks_arguments
-from minikafka.faults import Endpoint, Heal, NetworkPartition, SetLink
+from minikafka.core.base.arguments import checks_arguments, one_of
+from minikafka.faults import Disconnect, Endpoint, Heal, NetworkPartition, SetLink
 
 __all__ = ["ClusterNetwork", "Endpoints", "UnknownEndpoint"]
 
@@ -72,6 +72,23 @@ class ClusterNetwork:
         ):
             _check_latency(each)
         fault = SetLink(*self._ends(a, b), latency, loss, bandwidth, oneway)
+        self._brokers.hosting.change_links(fault)
+
+    def disconnect(
+        self, client: str, broker: int | None = None, how: Literal["close", "reset"] = "close"
+    ) -> None:
+        """End the open connections of a client, as a load balancer does. New ones work.
+
+        Args:
+            client: the client id of a client that has sent a request.
+            broker: id of a broker; the default is all brokers.
+            how: with "close" the client reads the end of the stream; with "reset", an error.
+
+        Raises:
+            ValueError: the client or the broker does not exist.
+        """
+        fault = Disconnect(client, broker, one_of("how", how, ("close", "reset")))
+        self._check(fault.endpoints)
         self._brokers.hosting.change_links(fault)
 
     def heal(self) -> None:

@@ -23,6 +23,7 @@ from minikafka.core.log.storage import MemoryStorage
 from minikafka.faults import (
     Crash,
     CrashMode,
+    Disconnect,
     Endpoint,
     Fault,
     Heal,
@@ -152,6 +153,8 @@ class LocalHosting:
                 for one in a:
                     for other in b:
                         links.set_link(one, other, latency=latency, oneway=oneway)
+            case Disconnect():
+                self._disconnect(fault)
             case Heal():
                 links.heal()
             case _:
@@ -160,6 +163,13 @@ class LocalHosting:
                     "use a simulation for a range of latencies, loss or bandwidth"
                 )
         self.publish(fault)
+
+    def _disconnect(self, fault: Disconnect) -> None:
+        for broker, node in self._nodes.items():
+            for server in node.client_servers if fault.broker in (None, broker) else ():
+                for connection in tuple(server.connections):
+                    if connection.client_id == fault.client:
+                        (connection.close if fault.how == "close" else connection.abort)()
 
     def cuts(self) -> Sequence[tuple[Endpoint, ...]]:
         """Return sender and receiver of each link that is cut."""

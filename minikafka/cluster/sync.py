@@ -39,6 +39,7 @@ class SyncNetwork(Blocking):
 
     partition = blocking(ClusterNetwork.partition)
     set_link = blocking(ClusterNetwork.set_link)
+    disconnect = blocking(ClusterNetwork.disconnect)
     heal = blocking(ClusterNetwork.heal)
 
 

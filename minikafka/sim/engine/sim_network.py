@@ -7,9 +7,10 @@ import errno
 import socket
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
 from minikafka.faults import (
+    Disconnect,
     Endpoint,
     Fault,
     Heal,
@@ -268,6 +269,24 @@ class SimNetwork:
                     end.cut_off()
         self.publish(Reset(self.endpoints(ones), self.endpoints(others)))
         return count
+
+    def disconnect(
+        self, client: str, broker: int | None = None, how: Literal["close", "reset"] = "close"
+    ) -> None:
+        """End the connections that the host `client` has opened to one broker, or to all."""
+        if how not in ("close", "reset"):
+            raise ValueError(f"how must be 'close' or 'reset', not {how!r}")
+        self.publish(Disconnect(client, broker, how))
+        for near, far in list(self._ends.values()):
+            target = far.incarnation.host.endpoint
+            is_meant = isinstance(target, int) and broker in (None, target)
+            if near.incarnation.host.name != client or not is_meant or far.gone:
+                continue
+            if how == "close":
+                far.close()
+            else:
+                near.cut_off()
+                far.cut_off()
 
     def refuse(self, host: Endpoint | Host, *, refuse: bool = True) -> None:
         """Refuse new connections to a host; with `refuse=False`, accept them again."""

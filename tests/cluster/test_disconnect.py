@@ -1,0 +1,90 @@
+"""`network.disconnect` exists in Python, the simulator, HTTP, the command line and stories."""
+
+from __future__ import annotations
+
+import asyncio
+import struct
+
+import pytest
+
+from minikafka import AsyncCluster, sim
+from minikafka.cli import main
+from minikafka.http.server import HttpServer
+from minikafka.sim.stories.step_words import step_words
+
+
+async def connected(cluster, client, broker=1):
+    """Return a connection on which the client has sent ApiVersions and got the response."""
+    host, port = cluster.bootstrap_servers.split(",")[broker - 1].rsplit(":", 1)
+    streams = await asyncio.open_connection(host, int(port))
+    assert await outcome(streams, client) == "works"
+    return streams
+
+
+async def outcome(streams, client=None):
+    """Send a request if a client is named; return how the next read ends."""
+    reader, writer = streams
+    if client is not None:
+        request = struct.pack(">hhih", 18, 0, 1, len(client)) + client.encode()
+        writer.write(struct.pack(">i", len(request)) + request)
+    try:
+        await reader.readexactly(int.from_bytes(await reader.readexactly(4)))
+    except asyncio.IncompleteReadError:
+        return "close"
+    except ConnectionResetError:
+        return "reset"
+    return "works"
+
+
+async def only_the_named_connection_ends(cluster, how, disconnect):
+    """The connection to the other broker stays, and a new one works."""
+    named, other = await connected(cluster, "shop"), await connected(cluster, "shop", 2)
+    await disconnect()
+    assert (await outcome(named), await outcome(other, "shop")) == (how, "works")
+    for _, writer in (named, other, await connected(cluster, "shop")):
+        writer.close()
+
+
+@pytest.mark.parametrize("how", ["close", "reset"])
+async def test_on_sockets_from_python(how):
+    """Another client keeps its connection, too."""
+    async with AsyncCluster(2) as cluster:
+        audit = await connected(cluster, "audit")
+
+        async def disconnect():
+            cluster.network.disconnect("shop", 1, how)
+
+        await only_the_named_connection_ends(cluster, how, disconnect)
+        assert await outcome(audit, "audit") == "works"
+        audit[1].close()
+
+
+async def test_from_the_command_line_over_http(capsys):
+    """A client that does not exist is one line."""
+    async with AsyncCluster(2) as cluster, HttpServer(cluster, port=0) as server:
+
+        async def command(*words):
+            return await asyncio.to_thread(main, ["disconnect", *words, "--http", server.url])
+
+        async def disconnect():
+            assert await command("shop", "--broker", "1", "--how", "RESET") == 0
+
+        await only_the_named_connection_ends(cluster, "reset", disconnect)
+        assert await command("shopp") == 1
+        assert "no client with the id 'shopp'" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("how", "word"), [("close", "closed"), ("reset", "reset")])
+def test_in_a_simulation_and_its_story(how, word):
+    """The name of the client's host stands for the client."""
+
+    async def scenario(s):
+        async def disconnect():
+            s.cluster.network.disconnect("shop", 1, how)
+
+        await s.host("shop").spawn(only_the_named_connection_ends(s.cluster, how, disconnect))
+
+    result = sim.run(scenario, seed=1, brokers=2)
+    assert result.error is None
+    words = [step_words(step) for step in result.recorder.steps]
+    assert f"the connections of shop to broker 1 were {word}" in words
