@@ -95,10 +95,14 @@ class Fault(Struct, frozen=True):
 
     @classmethod
     def arguments(cls) -> list[tuple[structs.FieldInfo, str]]:
-        """Return each field with its line from `Args` of the docstring."""
+        """Return the fields that routes and commands offer: those in `Args`, with their lines."""
         lines = (line.strip().partition(": ") for line in (cls.__doc__ or "").splitlines())
         texts = {"broker": "id of the broker.", **{name: text for name, _, text in lines}}
-        return [(field, _sentence(texts.get(field.name, ""))) for field in structs.fields(cls)]
+        return [
+            (field, _sentence(texts[field.name]))
+            for field in structs.fields(cls)
+            if field.name in texts
+        ]
 
 
 # --- machines ----------------------------------------------------------------------------------
@@ -306,14 +310,14 @@ class NetworkPartition(_Between, frozen=True):
 
 
 class SetLink(_Between, frozen=True):
-    """Make links slow. A property that is not given stays as it is.
+    """Delay the data on links.
+
+    A simulation also takes a range of latencies, `loss` and `bandwidth`; see `SimNetwork.set_link`.
 
     Args:
         a: broker ids or client ids on one side.
         b: broker ids or client ids on the other side.
-        latency: delay in seconds; in a simulation also the least and the greatest delay.
-        loss: only in a simulation: probability that a segment has to be sent again.
-        bandwidth: only in a simulation: bytes per second.
+        latency: delay in seconds.
         oneway: change only the direction from `a` to `b`.
     """
 

@@ -64,7 +64,8 @@ def test_fault_has_the_same_name_everywhere(kind, capsys):
     assert path in [route.path for route in ROUTES]
     assert main([verb, "--help"]) == 0
     assert kind.summary()[:20] in capsys.readouterr().out
-    assert all(text for _, text in kind.arguments())
+    offered = {field.name for field, _ in kind.arguments()}
+    assert set(kind.__struct_fields__) - offered <= {"loss", "bandwidth"}  # only simulated
 
 
 STEPS = [
