@@ -44,6 +44,8 @@ def report_lack_of_descriptors(loop: asyncio.AbstractEventLoop) -> None:
     def handle(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         nonlocal reported
         error = context.get("exception")
+        if isinstance(error, ValueError) and "._start_serving(" in context["message"]:
+            return  # asyncio tries again after a second, even if the listener has closed
         if not isinstance(error, OSError) or error.errno not in (errno.EMFILE, errno.ENFILE):
             loop.default_exception_handler(context)
             return

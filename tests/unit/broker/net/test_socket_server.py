@@ -334,3 +334,18 @@ async def test_port_closes_although_another_process_has_the_socket() -> None:
         await server.stop()
         with pytest.raises(ConnectionRefusedError):
             await asyncio.open_connection(HOST, server.port)
+
+
+async def test_retry_of_a_closed_listener_is_not_reported(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    """After a lack of descriptors, asyncio listens again, although the broker may have crashed."""
+    loop = asyncio.get_running_loop()
+    if not isinstance(loop, asyncio.SelectorEventLoop):
+        pytest.skip("only this loop retries")
+    report_lack_of_descriptors(loop)
+    with socket.socket() as closed:
+        pass
+    loop.call_soon(loop._start_serving, asyncio.Protocol, closed)
+    await asyncio.sleep(0)
+    assert caplog.records == []
