@@ -328,8 +328,10 @@ def _creating(topic: str) -> Iterator[None]:
 def _existing(config: pytest.Config, options: Mapping[str, Any]) -> Any:
     """Return the cluster of `--kafka-bootstrap`, or None; skip a test that it cannot run."""
     # Before the conftest.py files are loaded, only the namespace of known options is filled.
-    given = config.option if "kafka_bootstrap" in config.option else config.known_args_namespace
-    servers, settings = given.kafka_bootstrap, given.kafka_command_config
+    servers, settings = (
+        getattr(config.option, name, None) or getattr(config.known_args_namespace, name, None)
+        for name in ("kafka_bootstrap", "kafka_command_config")
+    )
     if servers is None:
         return None
     from minikafka.cluster.remote.existing_cluster import ExistingCluster
@@ -354,17 +356,17 @@ def _existing(config: pytest.Config, options: Mapping[str, Any]) -> Any:
 
 
 @contextmanager
-def _cleaned(cluster: Any, *, restored: bool = False) -> Iterator[None]:
-    """Undo the changes of a test: on an existing cluster always, otherwise if `restored`."""
+def _cleaned(cluster: Any, was_used: Callable[[], object] | None = None) -> Iterator[None]:
+    """Undo the changes of a test: on an existing cluster always, otherwise if `was_used()`."""
     if hasattr(type(cluster), "cleaned"):
         with cluster.cleaned():
             yield
         return
-    snapshot = cluster.snapshot() if restored else None
+    snapshot = cluster.snapshot() if was_used else None
     try:
         yield
     finally:
-        if snapshot is not None:
+        if was_used and was_used():
             cluster.restore(snapshot)
 
 
@@ -542,7 +544,13 @@ def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
             f"{', '.join(options)} cannot be set for a test with kafka_session: override the "
             "fixture kafka_session_options, or use the setting kafka_options"
         )
-    with _cleaned(cluster, restored=True), _reported(request.node, cluster):
+
+    def was_used() -> object:
+        # With `kafka_env`, most tests of a project have nothing to do with Kafka.
+        has_fixture = {"kafka", "kafka_session"}.intersection(request.fixturenames)
+        return has_fixture or topics or len(cluster.requests)
+
+    with _cleaned(cluster, was_used), _reported(request.node, cluster):
         _create_topics(cluster, topics)
         yield
 
@@ -585,7 +593,9 @@ def _exported(config: pytest.Config) -> Cluster:
     if cluster is not None:
         return cluster
     variables = _pairs(config, "kafka_env", "KAFKA_BOOTSTRAP_SERVERS={address}")
-    with ExitStack() as stack:
+    from minikafka.cluster.system_threads import patch_may_follow
+
+    with ExitStack() as stack, patch_may_follow():
         try:
             cluster = stack.enter_context(_session_cluster(config, {}))
         except (pytest.fail.Exception, pytest.skip.Exception, OSError, ValueError) as error:

@@ -175,7 +175,8 @@ class LoopThread:
     def _run(self) -> None:
         try:
             with asyncio.Runner(loop_factory=OwnLoop) as runner:
-                runner.run(self._live())
+                # `runner.run` would list a hidden thread in `threading`.
+                runner.get_loop().run_until_complete(self._live())
         except BaseException as error:
             if self._opened.is_set:
                 raise

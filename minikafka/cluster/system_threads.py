@@ -9,15 +9,33 @@ from __future__ import annotations
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import cache
 from importlib import import_module
 from typing import Any
 
-__all__ = ["Latch", "SystemThread", "has_greenlets", "unpatched"]
+__all__ = ["Latch", "SystemThread", "has_greenlets", "patch_may_follow", "unpatched"]
 
 _TURN_S = 0.001
 """A greenlet that waits for a thread blocks the other greenlets for so long at a time."""
+
+
+_patch_may_follow = ContextVar("patch_may_follow", default=False)
+
+
+@contextmanager
+def patch_may_follow() -> Iterator[None]:
+    """Hide the threads that start in the block from `threading`.
+
+    gevent's patch fails during an import if `threading` lists a second thread.
+    """
+    token = _patch_may_follow.set(True)
+    try:
+        yield
+    finally:
+        _patch_may_follow.reset(token)
 
 
 def _patcher() -> Any:
@@ -106,7 +124,7 @@ class SystemThread:
             finally:
                 self._ended.set()
 
-        if has_greenlets():
+        if has_greenlets() or _patch_may_follow.get():
             unpatched("_thread", "start_new_thread")(run, ())
         else:
             # Debuggers and coverage.py see only the threads of `threading`.

@@ -84,7 +84,9 @@ def test_brokers_do_not_depend_on_the_process(
 ) -> None:
     """Each has a failover over plaintext and one over SASL_SSL, and tests of its own."""
     (tmp_path / "test_shop.py").write_bytes(PROJECT.read_bytes())
-    assert passes(tmp_path, ENVIRONMENT=environment).startswith(f"{tests} passed")
+    # With this setting, a further cluster runs already when gevent patches the process.
+    early = ["-okafka_env=KAFKA={address}"] if environment == "gevent" else []
+    assert passes(tmp_path, *early, ENVIRONMENT=environment).startswith(f"{tests} passed")
 
 
 @pytest.mark.parametrize("security", ["plaintext", "sasl_ssl"])

@@ -543,3 +543,19 @@ def test_marker_asks_for_the_defaults_of_kafka(project: pytest.Pytester) -> None
         """
     )
     project.runpytest_inprocess().assert_outcomes(passed=1)
+
+
+def test_exported_address_may_be_that_of_an_existing_cluster(project: pytest.Pytester) -> None:
+    """`--kafka-bootstrap` takes effect although pytest has not parsed all options yet."""
+    with minikafka.Cluster(1) as existing:
+        servers = existing.bootstrap_servers
+        project.makepyfile(
+            f"""
+            import os
+
+            def test_one(kafka):
+                assert os.environ["SERVERS"] == kafka.bootstrap_servers == "{servers}"
+            """
+        )
+        options = ("-okafka_env=SERVERS={address}", f"--kafka-bootstrap={servers}")
+        project.runpytest_inprocess(*options).assert_outcomes(passed=1)
