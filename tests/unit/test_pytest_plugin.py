@@ -64,7 +64,11 @@ def test_plugin_imports_neither_brokers_nor_an_event_loop() -> None:
     ran = subprocess.run(
         [sys.executable, "-c", code], capture_output=True, text=True, check=True
     )
-    assert ran.stdout.split() == ["minikafka", "minikafka.pytest_plugin"]
+    assert ran.stdout.split() == [
+        "minikafka",
+        "minikafka.moved_modules",
+        "minikafka.pytest_plugin",
+    ]
 
 
 def test_pytest_does_not_rewrite_the_package(project: pytest.Pytester) -> None:
