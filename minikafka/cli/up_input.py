@@ -18,7 +18,8 @@ from minikafka.cluster.partition_state import Record
 __all__ = ["StartInput", "read_input", "write_input"]
 
 BATCH_BYTES_MAX = 16_384
-"""As `batch.size` of Java's producer, so that a batch fits a small `max.message.bytes`."""
+"""As `batch.size` of Java's producer."""
+_BATCH_HEADER_BYTES = 61
 _RECORD_BYTES = 20
 """The bytes of a record beside its key, value and headers, rounded up."""
 
@@ -71,14 +72,18 @@ async def write_input(cluster: AsyncCluster, source: InputSource) -> None:
         KafkaError: the brokers refuse a record.
     """
     topic, client = str(source.topic), cluster.client()
-    partitions = len(cluster._view.image().topics[topic].partitions)
+    image = cluster._view.image()
+    partitions = len(image.topics[topic].partitions)
+    room = (
+        min(BATCH_BYTES_MAX, image.topic_config(topic).max_message_bytes) - _BATCH_HEADER_BYTES
+    )
     made = input_of(CheckOptions(key=""), [source], {topic: partitions}).records
     batches: dict[int, list[Record]] = {}
     sizes: dict[int, int] = {}
     for each in made:
         parts = [each.key, each.value, *(part for header in each.headers for part in header)]
         size = _RECORD_BYTES + sum(len(part or b"") for part in parts)
-        if each.partition in sizes and sizes[each.partition] + size > BATCH_BYTES_MAX:
+        if each.partition in sizes and sizes[each.partition] + size > room:
             await client.produce(topic, each.partition, batches.pop(each.partition))
             del sizes[each.partition]
         sizes[each.partition] = sizes.get(each.partition, 0) + size

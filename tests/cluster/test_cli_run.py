@@ -88,7 +88,14 @@ def test_input_is_read_back_with_the_settings_for_sasl(tmp_path: Path) -> None:
     """Lines keep their order beyond one batch, and consumed records keep all that they have."""
     values = [f"value {number} ü" for number in range(12_000)]
     (tmp_path / "lines").write_text("\r\n".join(values), "utf-8-sig")
-    secured = ("--brokers", "1", "--security", "sasl_plaintext")
+    secured = (
+        "--brokers",
+        "1",
+        "--security",
+        "sasl_plaintext",
+        "--set",
+        "message.max.bytes=4000",
+    )
     done = run(*secured, "--input", f"orders=@{tmp_path / 'lines'}", "--", *CONSUME, "orders")
     assert (done.stderr, done.stdout.splitlines()) == ("", values)
     record = {
