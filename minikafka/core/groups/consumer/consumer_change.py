@@ -46,11 +46,11 @@ from minikafka.core.groups.records.consumer_group_records import (
     GroupEpoch,
     PartitionMetadata,
     StoredEpoch,
-    StoredTarget,
     TargetAssignment,
     TargetEpoch,
 )
 from minikafka.core.groups.records.group_records import GroupRecord
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.state.consumer_group import (
     ConsumerGroup,
     ConsumerMember,

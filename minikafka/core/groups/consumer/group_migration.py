@@ -37,11 +37,11 @@ from minikafka.core.groups.records.consumer_group_records import (
     ConsumerRecord,
     GroupEpoch,
     StoredEpoch,
-    StoredTarget,
     TargetAssignment,
     TargetEpoch,
 )
 from minikafka.core.groups.records.group_records import GroupMetadata, GroupRecord
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.state.classic_group import (
     CONSUMER_PROTOCOL_TYPE,
     ClassicGroup,

@@ -9,6 +9,7 @@ ConsumerGroup*Value. KIP-848, KIP-1101, KIP-1251, KIP-1263.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
@@ -21,6 +22,9 @@ from minikafka.core.groups.records.record_parts import (
     RecordLayout,
     RecordOfGroup,
     RecordOfMember,
+    StoredTarget,
+    epoch_value,
+    read_epoch,
     read_partitions,
     read_strings,
     record_value,
@@ -44,13 +48,11 @@ __all__ = [
     "StoredConsumer",
     "StoredEpoch",
     "StoredExpression",
-    "StoredTarget",
     "TargetAssignment",
     "TargetEpoch",
 ]
 
 _FIRST_TAG = uvarint(1) + uvarint(0)
-_LONG_TAG = _FIRST_TAG + uvarint(INT64.size)
 
 
 class StoredEpoch(NamedTuple):
@@ -98,16 +100,6 @@ class StoredConsumer(Struct, frozen=True):
 
 class MemberMetadata(RecordOfMember[StoredConsumer], frozen=True):
     """A member and its subscription (ConsumerGroupMemberMetadata)."""
-
-
-class StoredTarget(NamedTuple):
-    """The group epoch of a target assignment, and the time at which it was computed.
-
-    The time is 0 if the next assignment need not wait for `group.consumer.assignment.interval.ms`.
-    """
-
-    epoch: int
-    timestamp_ms: int = 0
 
 
 class TargetEpoch(RecordOfGroup[StoredTarget], frozen=True):
@@ -175,17 +167,6 @@ CONSUMER_RECORDS = (
 )
 
 
-def _epoch_value(value: StoredEpoch) -> bytes:
-    if not value.metadata_hash:
-        return record_value(INT32.pack(value.epoch))
-    return VERSION_0 + INT32.pack(value.epoch) + _LONG_TAG + INT64.pack(value.metadata_hash)
-
-
-def _read_epoch(reader: RecordReader) -> StoredEpoch:
-    epoch, tags = reader.int32(), reader.tagged_fields()
-    return StoredEpoch(epoch, RecordReader(tags[0]).int64() if 0 in tags else 0)
-
-
 def _member_value(value: StoredConsumer) -> bytes:
     body = [
         VERSION_0,
@@ -232,17 +213,6 @@ def _read_classic(reader: RecordReader) -> ClassicMemberMetadata | None:
         protocols.append((reader.compact_string(), reader.compact_data()))
         reader.skip_tagged_fields()
     return ClassicMemberMetadata(session_ms, tuple(protocols))
-
-
-def _target_epoch_value(value: StoredTarget) -> bytes:
-    if not value.timestamp_ms:
-        return record_value(INT32.pack(value.epoch))
-    return VERSION_0 + INT32.pack(value.epoch) + _LONG_TAG + INT64.pack(value.timestamp_ms)
-
-
-def _read_target_epoch(reader: RecordReader) -> StoredTarget:
-    epoch, tags = reader.int32(), reader.tagged_fields()
-    return StoredTarget(epoch, RecordReader(tags[0]).int64() if 0 in tags else 0)
 
 
 def _current_value(value: StoredAssignment) -> bytes:
@@ -311,10 +281,10 @@ def _read_expression(reader: RecordReader) -> StoredExpression:
 
 
 CONSUMER_FORMATS = (
-    RecordLayout(GroupEpoch, 3, _epoch_value, _read_epoch),
+    RecordLayout(GroupEpoch, 3, epoch_value, partial(read_epoch, StoredEpoch)),
     RecordLayout(PartitionMetadata, 4, bytes, RecordReader.everything),
     RecordLayout(MemberMetadata, 5, _member_value, _read_member),
-    RecordLayout(TargetEpoch, 6, _target_epoch_value, _read_target_epoch),
+    RecordLayout(TargetEpoch, 6, epoch_value, partial(read_epoch, StoredTarget)),
     RecordLayout(TargetAssignment, 7, target_value, read_partitions),
     RecordLayout(CurrentAssignment, 8, _current_value, _read_current),
     RecordLayout(RegularExpression, 16, _expression_value, _read_expression),

@@ -1,4 +1,4 @@
-"""The storage format of the records of consumer groups and share groups. KIP-848, KIP-932."""
+"""The storage format of the records of consumer, share and streams groups."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from msgspec import Struct
 from minikafka.core.base.ids import TopicId
 from minikafka.core.groups.assignable_topics import Partitions, partitions_of
 from minikafka.core.wire.primitives import INT16, INT32, compact_bytes, legacy_string, uvarint
-from minikafka.core.wire.record_reader import RecordReader
+from minikafka.core.wire.record_reader import INT64, RecordReader
 
 __all__ = [
     "NO_TAGS",
@@ -18,12 +18,14 @@ __all__ = [
     "RecordLayout",
     "RecordOfGroup",
     "RecordOfMember",
+    "StoredTarget",
+    "epoch_value",
     "partitions_bytes",
+    "read_epoch",
     "read_partitions",
     "read_strings",
     "record_value",
     "strings_bytes",
-    "target_epoch_value",
     "target_value",
 ]
 
@@ -31,6 +33,19 @@ T = TypeVar("T")
 
 VERSION_0 = INT16.pack(0)
 NO_TAGS = b"\0"
+# One tagged field: number 0, 8 bytes.
+_LONG_TAG = b"\1\0\x08"
+
+
+class StoredTarget(NamedTuple):
+    """The group epoch of a target assignment, and the wall-clock time at which it was computed.
+
+    The time is 0 if the next assignment need not wait for the assignment interval, and in records
+    before Kafka 4.3 (KIP-1263).
+    """
+
+    epoch: int
+    timestamp_ms: int = 0
 
 
 class RecordOfGroup(Struct, Generic[T], frozen=True):
@@ -119,9 +134,18 @@ def _pairs(reader: RecordReader) -> Iterable[tuple[TopicId, list[int]]]:
         yield topic_id, numbers
 
 
-def target_epoch_value(epoch: int) -> bytes:
-    """Return the value of the record that has the epoch of the target assignment."""
-    return record_value(INT32.pack(epoch))
+def epoch_value(value: tuple[int, int]) -> bytes:
+    """Return the value of a record with an epoch, and a hash or a time as its tagged field."""
+    epoch, tagged = value
+    if not tagged:
+        return record_value(INT32.pack(epoch))
+    return VERSION_0 + INT32.pack(epoch) + _LONG_TAG + INT64.pack(tagged)
+
+
+def read_epoch(kind: Callable[[int, int], T], reader: RecordReader) -> T:
+    """Read the result of `epoch_value`."""
+    epoch, tags = reader.int32(), reader.tagged_fields()
+    return kind(epoch, RecordReader(tags[0]).int64() if 0 in tags else 0)
 
 
 def target_value(partitions: Partitions) -> bytes:

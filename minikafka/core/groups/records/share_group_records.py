@@ -9,7 +9,8 @@ ShareGroup*Value. KIP-932.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import NamedTuple, TypeAlias
+from functools import partial
+from typing import TypeAlias
 
 from msgspec import Struct
 
@@ -18,11 +19,13 @@ from minikafka.core.groups.assignable_topics import Partitions, partitions_of
 from minikafka.core.groups.records.consumer_group_records import StoredEpoch
 from minikafka.core.groups.records.record_parts import (
     NO_TAGS,
-    VERSION_0,
     RecordLayout,
     RecordOfGroup,
     RecordOfMember,
+    StoredTarget,
+    epoch_value,
     partitions_bytes,
+    read_epoch,
     read_partitions,
     read_strings,
     record_value,
@@ -44,13 +47,10 @@ __all__ = [
     "ShareTargetEpoch",
     "StoredShareAssignment",
     "StoredShareMember",
-    "StoredShareTarget",
     "StoredStatePartitions",
 ]
 
 _STABLE = b"\0"
-# One tagged field: number 0, 8 bytes.
-_TIME_TAG = b"\1\0\x08"
 
 
 class ShareEpoch(RecordOfGroup[StoredEpoch], frozen=True):
@@ -70,17 +70,7 @@ class ShareMemberMetadata(RecordOfMember[StoredShareMember], frozen=True):
     """A member and its subscription (ShareGroupMemberMetadata)."""
 
 
-class StoredShareTarget(NamedTuple):
-    """The group epoch of a target assignment, and the time at which it was computed.
-
-    The time is 0 in records before Kafka 4.3 (KIP-1263).
-    """
-
-    epoch: int
-    timestamp_ms: int = 0
-
-
-class ShareTargetEpoch(RecordOfGroup[StoredShareTarget], frozen=True):
+class ShareTargetEpoch(RecordOfGroup[StoredTarget], frozen=True):
     """The epoch of the target assignment (ShareGroupTargetAssignmentMetadata)."""
 
 
@@ -218,22 +208,10 @@ def _epoch_value(epoch: StoredEpoch) -> bytes:
     return record_value(INT32.pack(epoch.epoch), INT64.pack(epoch.metadata_hash))
 
 
-def _target_epoch_value(target: StoredShareTarget) -> bytes:
-    if not target.timestamp_ms:
-        return record_value(INT32.pack(target.epoch))
-    time = INT64.pack(target.timestamp_ms)
-    return VERSION_0 + INT32.pack(target.epoch) + _TIME_TAG + time
-
-
-def _read_target_epoch(reader: RecordReader) -> StoredShareTarget:
-    epoch, tags = reader.int32(), reader.tagged_fields()
-    return StoredShareTarget(epoch, INT64.unpack(tags[0])[0] if 0 in tags else 0)
-
-
 SHARE_FORMATS = (
     RecordLayout(ShareMemberMetadata, 10, _member_value, _read_member),
     RecordLayout(ShareEpoch, 11, _epoch_value, _read_epoch),
-    RecordLayout(ShareTargetEpoch, 12, _target_epoch_value, _read_target_epoch),
+    RecordLayout(ShareTargetEpoch, 12, epoch_value, partial(read_epoch, StoredTarget)),
     RecordLayout(ShareTargetAssignment, 13, target_value, read_partitions),
     RecordLayout(ShareAssignment, 14, _current_value, _read_current),
     RecordLayout(ShareStatePartitions, 15, _state_value, _read_state),

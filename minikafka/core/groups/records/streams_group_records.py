@@ -8,6 +8,7 @@ StreamsGroup*Value. KIP-1071, KIP-1263, KIP-1331.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple, TypeAlias, TypeVar
 
 from msgspec import Struct
@@ -18,6 +19,9 @@ from minikafka.core.groups.records.record_parts import (
     RecordLayout,
     RecordOfGroup,
     RecordOfMember,
+    StoredTarget,
+    epoch_value,
+    read_epoch,
     read_strings,
     record_value,
     strings_bytes,
@@ -35,7 +39,6 @@ __all__ = [
     "StoredStreamsAssignment",
     "StoredStreamsEpoch",
     "StoredStreamsMember",
-    "StoredStreamsTarget",
     "StreamsAssignment",
     "StreamsGroupEpoch",
     "StreamsGroupTopology",
@@ -203,14 +206,7 @@ class StreamsMemberMetadata(RecordOfMember[StoredStreamsMember], frozen=True):
     """A member (StreamsGroupMemberMetadata)."""
 
 
-class StoredStreamsTarget(NamedTuple):
-    """The group epoch of the target assignment, and the wall-clock time of its calculation."""
-
-    epoch: int
-    timestamp_ms: int
-
-
-class StreamsTargetEpoch(RecordOfGroup[StoredStreamsTarget], frozen=True):
+class StreamsTargetEpoch(RecordOfGroup[StoredTarget], frozen=True):
     """The group epoch of the target assignment (StreamsGroupTargetAssignmentMetadata)."""
 
 
@@ -382,16 +378,6 @@ def _read_epoch(reader: RecordReader) -> StoredStreamsEpoch:
     )
 
 
-def _target_epoch_value(target: StoredStreamsTarget) -> bytes:
-    tags = {0: INT64.pack(target.timestamp_ms)} if target.timestamp_ms else {}
-    return VERSION_0 + INT32.pack(target.epoch) + _tags(tags)
-
-
-def _read_target_epoch(reader: RecordReader) -> StoredStreamsTarget:
-    epoch, tags = reader.int32(), reader.tagged_fields()
-    return StoredStreamsTarget(epoch, RecordReader(tags[0]).int64() if 0 in tags else 0)
-
-
 def _member_value(member: StoredStreamsMember) -> bytes:
     endpoint = b"\xff"
     if member.endpoint is not None:
@@ -504,7 +490,7 @@ def _read_topology(reader: RecordReader) -> Topology:
 STREAMS_FORMATS = (
     RecordLayout(StreamsGroupEpoch, 17, _epoch_value, _read_epoch),
     RecordLayout(StreamsMemberMetadata, 19, _member_value, _read_member),
-    RecordLayout(StreamsTargetEpoch, 20, _target_epoch_value, _read_target_epoch),
+    RecordLayout(StreamsTargetEpoch, 20, epoch_value, partial(read_epoch, StoredTarget)),
     RecordLayout(StreamsTargetAssignment, 21, _target_value, _read_target),
     RecordLayout(StreamsAssignment, 22, _assignment_value, _read_assignment),
     RecordLayout(StreamsGroupTopology, 23, _topology_value, _read_topology),

@@ -32,12 +32,12 @@ from minikafka.core.groups.group_commands import (
     ShareHeartbeatAnswer,
 )
 from minikafka.core.groups.records.consumer_group_records import StoredEpoch
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.records.share_group_records import (
     ShareEpoch,
     ShareGroupRecord,
     ShareTargetAssignment,
     ShareTargetEpoch,
-    StoredShareTarget,
 )
 from minikafka.core.groups.share.share_state import missing_state
 from minikafka.core.groups.state.group_table import GroupTable
@@ -229,6 +229,6 @@ def _next_targets(
     for member_id, target in found.items():
         if target != group.targets.get(member_id):
             records.append(ShareTargetAssignment(group.group_id, member_id, target))
-    target_epoch = StoredShareTarget(epoch, now.timestamp_ms)
+    target_epoch = StoredTarget(epoch, now.timestamp_ms)
     records.append(ShareTargetEpoch(group.group_id, target_epoch))
     return found[updated.member_id]

@@ -39,10 +39,10 @@ from minikafka.core.groups.records.consumer_group_records import (
     StoredConsumer,
     StoredEpoch,
     StoredExpression,
-    StoredTarget,
     TargetAssignment,
     TargetEpoch,
 )
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.state.modern_group import ModernGroup, ModernMember
 
 __all__ = [

@@ -14,6 +14,7 @@ from msgspec import Struct
 
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
+from minikafka.core.groups.records.record_parts import StoredTarget
 
 __all__ = ["ModernGroup", "ModernMember", "check_ids", "invalid_request", "replay_record"]
 
@@ -216,7 +217,7 @@ class ModernGroup(ABC, Generic[M, T]):
         """Whether the replay has deleted all that must go before the group itself."""
         return not self.members and not self.targets and self.assignment_epoch == -1
 
-    def _replay_target_epoch(self, target: tuple[int, int] | None) -> None:
+    def _replay_target_epoch(self, target: StoredTarget | None) -> None:
         if target is None and self.targets:
             raise BrokerBug(f"group {self.group_id} has targets, but no epoch of them")
         self.assignment_epoch, self.assigned_at_ms = target or (-1, 0)

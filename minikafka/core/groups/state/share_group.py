@@ -19,6 +19,7 @@ from minikafka.core.groups.assignable_topics import (
     partitions_of,
 )
 from minikafka.core.groups.records.consumer_group_records import StoredEpoch
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.records.share_group_records import (
     ShareAssignment,
     ShareEpoch,
@@ -29,7 +30,6 @@ from minikafka.core.groups.records.share_group_records import (
     ShareTargetEpoch,
     StoredShareAssignment,
     StoredShareMember,
-    StoredShareTarget,
     StoredStatePartitions,
 )
 from minikafka.core.groups.state.modern_group import ModernGroup, ModernMember
@@ -108,7 +108,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
                 assert epoch is not None, "a group's tombstone is for the table"
                 self.epoch, self.metadata_hash = epoch
             case ShareTargetEpoch(_, target):
-                stored = StoredShareTarget(-1) if target is None else target
+                stored = StoredTarget(-1) if target is None else target
                 self.assignment_epoch, self.assigned_at_ms = stored
             case ShareTargetAssignment(_, member_id, None):
                 self.targets.pop(member_id, None)
@@ -166,7 +166,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
         records.append(ShareEpoch(self.group_id, stored))
         if len(gone) == len(self.members):
             # The next member need not wait for `group.share.assignment.interval.ms`.
-            records.append(ShareTargetEpoch(self.group_id, StoredShareTarget(stored.epoch)))
+            records.append(ShareTargetEpoch(self.group_id, StoredTarget(stored.epoch)))
         return tuple(records)
 
     def tombstones(self) -> tuple[ShareGroupRecord, ...]:

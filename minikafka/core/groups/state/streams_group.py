@@ -22,6 +22,7 @@ from msgspec.structs import replace
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.assignable_topics import Topics
 from minikafka.core.groups.group_commands import LEAVE_EPOCH, LEAVE_STATIC_EPOCH
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.records.streams_group_records import (
     NO_TASKS,
     AssignedTasks,
@@ -29,7 +30,6 @@ from minikafka.core.groups.records.streams_group_records import (
     StoredStreamsAssignment,
     StoredStreamsEpoch,
     StoredStreamsMember,
-    StoredStreamsTarget,
     StreamsAssignment,
     StreamsGroupEpoch,
     StreamsGroupTopology,
@@ -387,7 +387,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         records = [record for member_id in gone for record in self.removal(member_id)]
         records.append(StreamsGroupEpoch(group_id, replace(self.stored, epoch=epoch)))
         if len(gone) == len(self.members):
-            records.append(StreamsTargetEpoch(group_id, StoredStreamsTarget(epoch, 0)))
+            records.append(StreamsTargetEpoch(group_id, StoredTarget(epoch)))
         return tuple(records)
 
     def tombstones(self) -> tuple[StreamsRecord, ...]:

@@ -24,8 +24,8 @@ from minikafka.core.groups.assignable_topics import Topics, group_hash
 from minikafka.core.groups.fencing import expect_revocation, expect_session, fence_members
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
 from minikafka.core.groups.records.group_records import GroupMetadata, GroupRecord
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.records.streams_group_records import (
-    StoredStreamsTarget,
     StreamsGroupEpoch,
     StreamsGroupTopology,
     StreamsTargetAssignment,
@@ -313,7 +313,7 @@ class _Beat:
                 held = former
             if target != held:
                 self._records.append(StreamsTargetAssignment(group.group_id, member_id, target))
-        stored = StoredStreamsTarget(epoch, now.timestamp_ms)
+        stored = StoredTarget(epoch, now.timestamp_ms)
         self._records.append(StreamsTargetEpoch(group.group_id, stored))
         return epoch, targets[updated.member_id]
 
@@ -479,7 +479,7 @@ def _schedule_first_assignment(
             for member_id, target in targets.items()
             if target != group.targets.get(member_id)
         ]
-        stored = StoredStreamsTarget(group.epoch, then.timestamp_ms)
+        stored = StoredTarget(group.epoch, then.timestamp_ms)
         records.append(StreamsTargetEpoch(group_id, stored))
         return Decision(tuple(records), None)
 

@@ -9,9 +9,9 @@ from minikafka.core.groups.records.consumer_group_records import (
     GroupEpoch,
     RegularExpression,
     StoredEpoch,
-    StoredTarget,
     TargetEpoch,
 )
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.state.group_timers import RETRY_MS
 from tests.unit.core.groups.consumer_desk import REVOKE_MS, ConsumerDesk
 

@@ -21,11 +21,11 @@ from minikafka.core.groups.records.consumer_group_records import (
     StoredConsumer,
     StoredEpoch,
     StoredExpression,
-    StoredTarget,
     TargetAssignment,
     TargetEpoch,
 )
 from minikafka.core.groups.records.group_records import decode_record, encode_record
+from minikafka.core.groups.records.record_parts import StoredTarget
 
 HOST = "/127.0.0.1"
 FIRST = UUID("11223344-5566-7788-99aa-bbccddeeff00")

@@ -8,6 +8,7 @@ import pytest
 
 from minikafka.core.groups.records.consumer_group_records import StoredEpoch
 from minikafka.core.groups.records.group_records import decode_record, encode_record
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.records.share_group_records import (
     ShareAssignment,
     ShareEpoch,
@@ -18,7 +19,6 @@ from minikafka.core.groups.records.share_group_records import (
     ShareTargetEpoch,
     StoredShareAssignment,
     StoredShareMember,
-    StoredShareTarget,
     StoredStatePartitions,
 )
 
@@ -43,9 +43,9 @@ KAFKAS: list[tuple[ShareGroupRecord, str, str]] = [
         "000a00016700016d",
         "00000002630b2f3132372e302e302e310100",
     ),
-    (ShareTargetEpoch("g", StoredShareTarget(7)), "000c000167", "00000000000700"),
+    (ShareTargetEpoch("g", StoredTarget(7)), "000c000167", "00000000000700"),
     (
-        ShareTargetEpoch("g", StoredShareTarget(7, 9)),
+        ShareTargetEpoch("g", StoredTarget(7, 9)),
         "000c000167",
         "0000000000070100080000000000000009",
     ),

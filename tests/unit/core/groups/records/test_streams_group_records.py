@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.groups.records.group_records import decode_record, encode_record
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.records.streams_group_records import (
     NO_TASKS,
     AssignedTasks,
@@ -13,7 +14,6 @@ from minikafka.core.groups.records.streams_group_records import (
     StoredStreamsAssignment,
     StoredStreamsEpoch,
     StoredStreamsMember,
-    StoredStreamsTarget,
     StreamsAssignment,
     StreamsGroupEpoch,
     StreamsGroupTopology,
@@ -67,11 +67,11 @@ KAFKAS: list[tuple[StreamsRecord, str, str]] = [
         "0000000002630b2f3132372e302e302e31000493e0000000000270ff02057a6f6e6502780000",
     ),
     (
-        StreamsTargetEpoch("g", StoredStreamsTarget(4, 1797756712007)),
+        StreamsTargetEpoch("g", StoredTarget(4, 1797756712007)),
         f"0014{KEY}",
         "000000000004010008000001a292a67447",
     ),
-    (StreamsTargetEpoch("g", StoredStreamsTarget(6, 0)), f"0014{KEY}", "00000000000600"),
+    (StreamsTargetEpoch("g", StoredTarget(6, 0)), f"0014{KEY}", "00000000000600"),
     (
         StreamsTargetAssignment(
             "g", "m", TargetTasks(frozenset({ONE, TWO}), frozenset({STATE}))

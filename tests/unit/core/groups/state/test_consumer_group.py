@@ -17,10 +17,10 @@ from minikafka.core.groups.records.consumer_group_records import (
     StoredAssignment,
     StoredConsumer,
     StoredEpoch,
-    StoredTarget,
     TargetAssignment,
     TargetEpoch,
 )
+from minikafka.core.groups.records.record_parts import StoredTarget
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.modern_group import replay_record
 from tests.unit.core.groups.consumer_desk import ConsumerDesk
