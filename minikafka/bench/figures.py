@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from itertools import pairwise
@@ -10,7 +9,7 @@ from typing import Any
 
 from minikafka.bench.send_log import TimedSend
 from minikafka.bench.settings import Setting
-from minikafka.core.histories.anomalies import find_anomalies
+from minikafka.core.histories.anomalies import find_anomalies, tally
 from minikafka.core.histories.history import History
 
 __all__ = ["Figures", "Span", "figures_of", "percentile"]
@@ -57,7 +56,7 @@ class Figures:
             elections; None if there was none during the fault.
         lost: number of acknowledged records that are missing at the end.
         duplicated: number of values that are stored more than once.
-        reordered: number of acknowledged records stored before one that was sent earlier.
+        reordered: number of acknowledged records stored behind one that was sent later.
         latency_ms: milliseconds by percentile, by phase; without phases that had no
             acknowledgement.
         violations: names of anomalies that Kafka rules out for the setting.
@@ -88,10 +87,7 @@ def figures_of(
     spans: Sequence[Span],
 ) -> Figures:
     """Return the figures of one run; `history.final` has the records stored at the end."""
-    (final,) = history.final.values()
-    where: dict[bytes, int] = {}
-    for offset, value in final:
-        where.setdefault(value, offset)
+    found = tally(history)
     acknowledged = [each for each in sends if each.send.outcome == "ok"]
     anomalies = find_anomalies(history, setting.rules())
     return Figures(
@@ -102,9 +98,9 @@ def figures_of(
         failover_s=tuple(_since(span, span.led_s) for span in spans),
         controller_s=tuple(_since(span, span.controlled_s) for span in spans),
         resumed_s=tuple(_since(span, span.resumed_s) for span in spans),
-        lost=sum(each.send.value not in where for each in acknowledged),
-        duplicated=sum(count > 1 for count in Counter(value for _, value in final).values()),
-        reordered=_reordered(acknowledged, where),
+        lost=len(found.lost),
+        duplicated=len(found.duplicated),
+        reordered=len(found.reordered),
         latency_ms=_latencies(acknowledged, spans),
         violations=(
             *dict.fromkeys(anomaly.name for anomaly in anomalies),
@@ -145,16 +141,6 @@ def _longest_gap(acknowledged: Sequence[TimedSend], span: Span) -> float:
     if not times or times[-1] < span.over_s:
         gaps.append(span.over_s - max([span.at_s, *times]))
     return max(gaps, default=span.over_s - span.at_s)
-
-
-def _reordered(acknowledged: Sequence[TimedSend], where: dict[bytes, int]) -> int:
-    count, furthest = 0, -1
-    for each in acknowledged:
-        offset = where.get(each.send.value)
-        if offset is not None:
-            count += offset < furthest
-            furthest = max(furthest, offset)
-    return count
 
 
 def _latencies(

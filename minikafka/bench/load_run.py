@@ -12,6 +12,7 @@ from minikafka.bench.loads import Load
 from minikafka.bench.send_log import SendLog, TimedSend
 from minikafka.bench.settings import CLUSTER_CONFIG
 from minikafka.cluster.sync import Cluster
+from minikafka.core.histories.anomalies import Tally, tally
 
 __all__ = ["TOPIC", "LoadRun", "latency_ms"]
 
@@ -95,19 +96,15 @@ class LoadRun:
             self.wait(lambda: len(self.log.acknowledged) >= first + at_least)
         return self.log.acknowledged[first:]
 
-    def finish(self) -> dict[bytes, int]:
-        """Stop the client; return how often each value is stored in the end."""
+    def finish(self) -> Tally:
+        """Stop the client; return the records that are lost, duplicated or reordered in the end."""
         self._load.stop()
         self.cluster.wait_in_sync(TOPIC, timeout=RECOVERY_S)
-        stored: dict[bytes, int] = {}
-        for record in self.cluster.records(TOPIC, 0):
-            value = record.value or b""
-            stored[value] = stored.get(value, 0) + 1
-        return stored
-
-    def lost(self, stored: Mapping[bytes, int]) -> int:
-        """Return the number of acknowledged records that are not stored."""
-        return sum(each.send.value not in stored for each in self.log.acknowledged)
+        records = self.cluster.records(TOPIC, 0)
+        self.log.history.final[TOPIC, 0] = [
+            (each.offset, each.value or b"") for each in records
+        ]
+        return tally(self.log.history)
 
     def longest_pause_s(self, since_s: float) -> float:
         """Return the longest time between two acknowledgements after `since_s`."""

@@ -52,10 +52,9 @@ def _restarted(acks: int, kind: str, client: str, rate: int, seed: int) -> Bench
             run.cluster.wait_in_sync(TOPIC, timeout=30)
         run.rest(0.3)
         took_s, pause_s = run.log.now_s() - began_s, run.longest_pause_s(began_s)
-        stored = run.finish()
-        lost = run.lost(stored)
+        found = run.finish()
     acknowledged = len(run.log.acknowledged)
-    repeated = sum(count > 1 for count in stored.values())
+    lost, repeated = len(found.lost), len(found.duplicated)
     ended = "shut down in turn" if kind == "shutdown" else "killed in turn"
     text = f"acks={acks_text(acks)}: all brokers were {ended}, and "
     if lost:

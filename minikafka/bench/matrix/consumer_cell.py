@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections import Counter
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from dataclasses import dataclass
 from random import Random
@@ -16,8 +15,11 @@ from aiokafka.errors import KafkaError as ClientError
 
 from minikafka.bench.matrix.table import CellOutcome, CellScenario
 from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.histories.anomalies import tally
+from minikafka.core.histories.history import History
 from minikafka.sim.clients.own_producer import OwnProducer
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.simulation import Simulation
@@ -318,14 +320,24 @@ def consumer_scenario(row: ConsumerRow, fault: ConsumerFault) -> CellScenario:
             if host.name.startswith("billing"):
                 host.program = None
                 host.crash()
-        found = Counter(record.value for record in simulation.records(INVOICES))
-        outcome = CellOutcome(story=billing.story)
-        for order in orders:
-            if found[order] != 1:
-                outcome.add("D" if found[order] else "L", order.decode())
+        outcome = _outcome(orders, simulation.records(INVOICES))
+        outcome.story = billing.story
         for letter, name in outcome.examples.items():
             count = "no invoice" if letter == "L" else "more than one invoice"
             billing.add_step(f"{name} has {count}")
         return outcome
 
     return CellScenario(scenario, {"brokers": 1, "config": CONFIG})
+
+
+def _outcome(orders: Sequence[bytes], invoices: Sequence[Record]) -> CellOutcome:
+    """Find the orders without an invoice, and those with several. Their order does not matter."""
+    history = History(
+        final={(INVOICES, 0): [(each.offset, each.value or b"") for each in invoices]}
+    )
+    for order in orders:
+        history.ok(history.invoke_send(APPLICATION, INVOICES, 0, order, -1, 0), None, 0)
+    found, outcome = tally(history), CellOutcome()
+    outcome.add_all("L", found.lost)
+    outcome.add_all("D", found.duplicated)
+    return outcome

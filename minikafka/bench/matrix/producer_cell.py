@@ -77,7 +77,7 @@ class _ProducerCell:
         sending.cancel()
         watching.cancel()
         self._read(simulation)
-        outcome = producer_outcome(self._history, (TOPIC, 0), available=available)
+        outcome = producer_outcome(self._history, available=available)
         steps = record_story(
             outcome, self._history, (TOPIC, 0), producer.failures, simulation.now
         )

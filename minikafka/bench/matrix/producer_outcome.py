@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from minikafka.bench.matrix.table import LETTERS, CellOutcome
+from minikafka.core.histories.anomalies import tally
 from minikafka.core.histories.history import History, Place
 
 __all__ = ["producer_outcome", "record_story"]
@@ -13,35 +14,19 @@ _FAILURES_MAX = 3
 """The most failed attempts that the story of a record shows."""
 
 
-def producer_outcome(history: History, place: Place, *, available: bool) -> CellOutcome:
+def producer_outcome(history: History, *, available: bool) -> CellOutcome:
     """Find lost, duplicated and reordered records of one producer.
 
     If the final content is unknown, because the partition is offline, no record counts as lost.
 
     Args:
-        place: the only partition that the producer writes to.
         available: the topic accepted records at the end of the fault.
     """
     outcome = CellOutcome()
     if not available:
         outcome.add("U")
-    final = history.final.get(place)
-    if final is None:
-        return outcome
-    order = {send.value: number for number, send in enumerate(history.sends)}
-    seen: set[bytes] = set()
-    highest = -1
-    for _, value in final:
-        if value in seen:
-            outcome.add("D", value.decode())
-            continue
-        seen.add(value)
-        if order[value] < highest:
-            outcome.add("R", value.decode())
-        highest = max(highest, order[value])
-    for send in history.sends:
-        if send.outcome == "ok" and send.value not in seen:
-            outcome.add("L", send.value.decode())
+    for letter, records in zip("LDR", tally(history), strict=True):
+        outcome.add_all(letter, records)
     return outcome
 
 

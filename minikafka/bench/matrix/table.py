@@ -100,6 +100,11 @@ class CellOutcome:
         self.examples.setdefault(letter, record)
         self.counts[letter] = self.counts.get(letter, 0) + 1
 
+    def add_all(self, letter: str, records: Sequence[bytes]) -> None:
+        """Count the records of one field of a `Tally`."""
+        for record in records:
+            self.add(letter, record.decode())
+
 
 class CellScenario(NamedTuple):
     """The scenario of a cell, and the options of its run.

@@ -14,7 +14,7 @@ from typing import NamedTuple, TypeAlias
 
 from minikafka.core.histories.history import NO_PARTITION, History, Place, Send
 
-__all__ = ["FOUND_MAX", "Anomaly", "Rules", "find_anomalies"]
+__all__ = ["FOUND_MAX", "Anomaly", "Rules", "Tally", "find_anomalies", "tally"]
 
 FOUND_MAX = 100
 """The maximum number of anomalies that each check reports."""
@@ -31,12 +31,28 @@ class Anomaly(NamedTuple):
     Args:
         place: partition of the example; None if it is unknown.
         offset: of the example's record; -1 if it is unknown.
+        value: of the record that is lost, duplicated or reordered; else empty.
     """
 
     name: str
     text: str
     place: Place | None = None
     offset: int = -1
+    value: bytes = b""
+
+
+class Tally(NamedTuple):
+    """The values of all records with an anomaly, whatever the settings allow.
+
+    Args:
+        lost: reported as written, also with acks=0, and missing in the end.
+        duplicated: stored more than once.
+        reordered: stored behind a record that the same process sent later; both were acknowledged.
+    """
+
+    lost: list[bytes]
+    duplicated: list[bytes]
+    reordered: list[bytes]
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +68,7 @@ class Rules:
             election or by a power loss that only KIP-966 prevents.
         acks1_loss_allowed: a record that only the leader acknowledged may be lost, and another
             may get its offset, because leadership can move.
+        acks0_loss_allowed: a record that no broker acknowledged may be lost.
     """
 
     duplicates_allowed: bool = False
@@ -59,6 +76,7 @@ class Rules:
     idempotent: frozenset[str] = frozenset()
     loss_allowed: bool = False
     acks1_loss_allowed: bool = True
+    acks0_loss_allowed: bool = True
 
     def may_repeat(self, process: str) -> bool:
         """Return True if a record that a process sent once may be in the log twice."""
@@ -72,7 +90,8 @@ class Rules:
         """Return True if a record must stay at the offset that was acknowledged."""
         if send.outcome != "ok":
             return False
-        return send.acks == -1 or (send.acks == 1 and not self.acks1_loss_allowed)
+        may_be_lost = self.acks1_loss_allowed if send.acks else self.acks0_loss_allowed
+        return send.acks == -1 or not may_be_lost
 
 
 def find_anomalies(history: History, rules: Rules) -> list[Anomaly]:
@@ -95,6 +114,19 @@ def find_anomalies(history: History, rules: Rules) -> list[Anomaly]:
         passes.append(_reordered_sends(known, rules))
     passes.append(_nonmonotonic_polls(known))
     return [anomaly for one in passes for anomaly in islice(one, FOUND_MAX)]
+
+
+def tally(history: History) -> Tally:
+    """Return the lost, duplicated and reordered records, without a limit of their number.
+
+    Raises:
+        ValueError: two sends to one topic have the same value.
+    """
+    known = _Known(history)
+    # With `loss_allowed`, only the final content shows duplicates.
+    rules = Rules(loss_allowed=True, acks1_loss_allowed=False, acks0_loss_allowed=False)
+    checks = (_lost_writes, _duplicates, _reordered_sends)
+    return Tally(*([anomaly.value for anomaly in check(known, rules)] for check in checks))
 
 
 class _Known:
@@ -221,13 +253,12 @@ def _lost_writes(known: _Known, rules: Rules) -> Iterator[Anomaly]:
             reported.add((send.place[0], send.value))
             text = f"{send.value!r} of {send.process} was acknowledged"
             if send.offset is None:
-                yield Anomaly(
-                    "lost-write", f"{text} at an unknown offset of {_named(send.place)}"
-                )
+                text = f"{text} at an unknown offset of {_named(send.place)}"
+                yield Anomaly("lost-write", text, value=send.value)
             else:
                 around = known.around(send.place, send.offset)
                 text = f"{text} at offset {send.offset}; {around}"
-                yield Anomaly("lost-write", text, _known_place(send), send.offset)
+                yield Anomaly("lost-write", text, _known_place(send), send.offset, send.value)
     # Consumers read only below the high watermark, so even a record with acks=0 must stay.
     for poll in known.history.polls:
         there = known.first.get(poll.place)
@@ -241,7 +272,7 @@ def _lost_writes(known: _Known, rules: Rules) -> Iterator[Anomaly]:
                 reported.add(key)
                 text = f"{value!r} was read by {poll.process} at offset {offset}"
                 text = f"{text}; {known.around(poll.place, offset)}"
-                yield Anomaly("lost-write", text, poll.place, offset)
+                yield Anomaly("lost-write", text, poll.place, offset, value)
 
 
 def _duplicates(known: _Known, rules: Rules) -> Iterator[Anomaly]:
@@ -266,25 +297,25 @@ def _duplicates(known: _Known, rules: Rules) -> Iterator[Anomaly]:
                 )
                 around = known.around(place, offset)
                 text = f"{text} of {_named(place)} for {who}; {around}"
-                yield Anomaly("duplicate", text, place, offset)
+                yield Anomaly("duplicate", text, place, offset, value)
 
 
 def _reordered_sends(known: _Known, rules: Rules) -> Iterator[Anomaly]:
-    """Two acknowledged sends of one process in the wrong order in the log."""
-    last: dict[tuple[str, Place], tuple[int, Send]] = {}
-    for send in known.history.sends:
+    """An acknowledged send that is stored behind a later one of the same process."""
+    stored: dict[tuple[str, Place], list[tuple[int, int, bytes]]] = {}
+    for number, send in enumerate(known.history.sends):
         at = known.where(send) if send.outcome == "ok" else None
-        if at is None or rules.may_reorder(send.process):
-            continue
-        place, offset = at
-        before = last.get((send.process, place))
-        if before is not None and before[0] > offset:
-            text = (
-                f"{send.value!r} at {offset} was sent after {before[1].value!r} at {before[0]}"
-            )
-            text = f"{text}; {known.around(place, offset)}"
-            yield Anomaly("nonmonotonic-send", text, place, offset)
-        last[send.process, place] = (offset, send)
+        if at is not None and not rules.may_reorder(send.process):
+            stored.setdefault((send.process, at[0]), []).append((at[1], number, send.value))
+    for (_, place), records in stored.items():
+        latest = (-1, -1, b"")
+        for offset, number, value in sorted(records):
+            latest = max(latest, (number, offset, value))
+            latest_number, ahead, ahead_value = latest
+            if number < latest_number:
+                text = f"{ahead_value!r} at {ahead} was sent after {value!r} at {offset}"
+                text = f"{text}; {known.around(place, ahead)}"
+                yield Anomaly("nonmonotonic-send", text, place, ahead, value)
 
 
 def _nonmonotonic_polls(known: _Known) -> Iterator[Anomaly]:

@@ -36,25 +36,25 @@ def test_outcome_compares_results_with_the_log(
     final: str | None, examples: dict[str, str]
 ) -> None:
     """Each anomaly has a record as an example; an offline partition shows none."""
-    assert producer_outcome(history(final), PLACE, available=True).examples == examples
+    assert producer_outcome(history(final), available=True).examples == examples
 
 
 def test_record_without_result_is_not_lost() -> None:
     """Only a record that was reported as written can be lost."""
     made = history("abc")
     made.info(made.invoke_send("producer", "orders", 0, b"d", 1, 20), 30)
-    assert producer_outcome(made, PLACE, available=True).examples == {}
+    assert producer_outcome(made, available=True).examples == {}
 
 
 def test_topic_that_refuses_records_is_unavailable() -> None:
     """This does not depend on the log."""
-    assert producer_outcome(history(None), PLACE, available=False).examples == {"U": ""}
+    assert producer_outcome(history(None), available=False).examples == {"U": ""}
 
 
 def test_story_tells_the_worst_outcome() -> None:
     """A loss comes before a duplicate."""
     made = history("aca")
-    outcome = producer_outcome(made, PLACE, available=True)
+    outcome = producer_outcome(made, available=True)
     told = record_story(outcome, made, PLACE, {b"b": [(0.005, "NETWORK_EXCEPTION")]}, 1.0)
     assert [text for _, text in told] == [
         "b failed with NETWORK_EXCEPTION: the producer sends it again",
