@@ -14,7 +14,7 @@ from msgspec import Struct
 
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
-from minikafka.core.groups.records.record_parts import StoredTarget
+from minikafka.core.groups.records.record_parts import RecordOfGroup, StoredTarget
 
 __all__ = ["ModernGroup", "ModernMember", "check_ids", "invalid_request", "replay_record"]
 
@@ -79,7 +79,7 @@ class ModernGroup(ABC, Generic[M, T]):
 
     KIND: ClassVar[str]
     """The type of the group, as in Kafka's messages."""
-    EPOCH_RECORD: ClassVar[type]
+    EPOCH_RECORD: ClassVar[type[RecordOfGroup[Any]]]
     """The record whose tombstone deletes the group."""
 
     def __init__(self, group_id: str) -> None:
