@@ -15,10 +15,9 @@ from dataclasses import dataclass
 from typing import TypeAlias
 
 from minikafka.bench.figures import Figures, Span, figures_of
-from minikafka.bench.loads import Load
+from minikafka.bench.loads import Load, SendLog
 from minikafka.bench.local_cluster import TOPIC, ClusterState, LocalCluster
 from minikafka.bench.process_cluster import ProcessCluster
-from minikafka.bench.send_log import SendLog
 from minikafka.bench.settings import CLIENT_REQUEST_TIMEOUT_MS, PlannedFault, Setting
 
 __all__ = ["Run", "run_setting"]

@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from itertools import pairwise
 from typing import Any
 
-from minikafka.bench.send_log import TimedSend
+from minikafka.bench.loads import TimedSend
 from minikafka.bench.settings import Setting
 from minikafka.core.histories.anomalies import find_anomalies, tally
 from minikafka.core.histories.history import History

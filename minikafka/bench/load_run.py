@@ -8,8 +8,7 @@ from types import TracebackType
 from typing import Self
 
 from minikafka.bench.figures import percentile
-from minikafka.bench.loads import Load
-from minikafka.bench.send_log import SendLog, TimedSend
+from minikafka.bench.loads import Load, SendLog, TimedSend
 from minikafka.bench.settings import CLUSTER_CONFIG
 from minikafka.cluster.sync import Cluster
 from minikafka.core.histories.anomalies import Tally, tally

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 
 from minikafka.bench.bench_row import BenchRow
 from minikafka.bench.load_run import TOPIC, LoadRun, latency_ms
-from minikafka.bench.send_log import TimedSend
+from minikafka.bench.loads import TimedSend
 from minikafka.bench.settings import CLUSTER_CONFIG, acks_text
 
 __all__ = ["slow_follower_rows"]

@@ -6,8 +6,7 @@ import json
 
 import pytest
 
-from minikafka.bench.matrix.all_tables import chosen_cells
-from minikafka.bench.matrix.cell_run import run_cell
+from minikafka.bench.matrix.all_tables import chosen_cells, run_cell
 from minikafka.cli.matrix_command import matrix
 
 

@@ -1,8 +1,10 @@
-"""All tables of the matrix, and the cells that a name selects."""
+"""All tables of the matrix, the cells that a name selects, and their runs in worker processes."""
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
+from dataclasses import asdict, replace
 from functools import cache
 from typing import NamedTuple
 
@@ -13,17 +15,18 @@ from minikafka.bench.matrix.consumer_cell import (
     consumer_loss,
     consumer_scenario,
 )
-from minikafka.bench.matrix.loss_reasons import producer_loss
 from minikafka.bench.matrix.producer_cell import producer_scenario
-from minikafka.bench.matrix.producer_rows import PRODUCER_ROWS
+from minikafka.bench.matrix.producer_rows import PRODUCER_ROWS, producer_loss
 from minikafka.bench.matrix.table import Column, Expected, MatrixTable, Row
 from minikafka.bench.matrix.transaction_cell import (
     TRANSACTION_FAULTS,
     TRANSACTION_ROWS,
     transaction_scenario,
 )
+from minikafka.sim.runner.job import Report
+from minikafka.sim.scenario import run
 
-__all__ = ["TABLES", "Cell", "all_cells", "cell_of", "chosen_cells"]
+__all__ = ["TABLES", "Cell", "all_cells", "cell_of", "chosen_cells", "run_cell", "run_numbered"]
 
 TABLES = (
     MatrixTable(
@@ -114,6 +117,34 @@ def chosen_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -> list[
     if not found:
         raise ValueError("these rows do not have these faults: they are in different tables")
     return found
+
+
+def run_numbered(
+    seed: int, trace_file: str | None = None, *, cells: Sequence[Sequence[str]]
+) -> Report:
+    """Run one cell of several: all with seed 0, then all with seed 1, and so on.
+
+    Args:
+        seed: the number of the run, which determines the cell and its seed.
+        cells: the names of the row and the column of each cell.
+    """
+    row, column = cells[seed % len(cells)]
+    return replace(run_cell(cell_of((row, column)), seed // len(cells)), seed=seed)
+
+
+def run_cell(cell: Cell, seed: int) -> Report:
+    """Run one cell; the report's text is the outcome as JSON."""
+    scenario = cell.table.scenario(cell.row, cell.column)
+    result = run(scenario.run, seed=seed, keep_trace=False, **scenario.options)
+    text = result.text() if result.error is not None else json.dumps(asdict(result.value))
+    return Report(
+        seed,
+        result.hash,
+        result.violations,
+        virtual_s=result.virtual,
+        wall_s=result.outcome.wall_s,
+        text=text,
+    )
 
 
 def _has(row: Row, text: str) -> bool:

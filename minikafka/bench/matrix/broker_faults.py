@@ -7,14 +7,13 @@ everything, except brokers that are permanently gone.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine
-from dataclasses import dataclass
-from typing import Any
-
 from minikafka.bench.matrix.situation import SETTLED_S, TOPIC, Situation
+from minikafka.bench.matrix.table import Column
 from minikafka.broker.requests.fault_rule import FaultRule
 
-__all__ = ["BROKER_FAULTS", "BrokerFault"]
+__all__ = [
+    "BROKER_FAULTS",
+]
 
 _REPEATS = 3
 _HISTORY_S = 1.5
@@ -23,25 +22,6 @@ longer log makes a loss more likely.
 """
 _PAUSE_S = 2.6
 """Longer than a broker's session, and shorter than a producer waits for a response."""
-
-
-@dataclass(frozen=True, slots=True)
-class BrokerFault:
-    """One column.
-
-    Args:
-        name: the name on the command line.
-        title: the description of the fault.
-        cause: arranges and causes the fault.
-        gone: the first leader never comes back.
-        main: the column matters to most users.
-    """
-
-    name: str
-    title: str
-    cause: Callable[[Situation], Coroutine[Any, Any, None]]
-    gone: bool = False
-    main: bool = True
 
 
 async def _nothing(at: Situation) -> None:
@@ -171,38 +151,36 @@ async def _no_controller(at: Situation) -> None:
 
 
 BROKER_FAULTS = (
-    BrokerFault("leader-killed", "The leader's process is killed", _kill),
-    BrokerFault("leader-power-loss", "The leader's machine loses power", _power_loss),
-    BrokerFault(
+    Column("leader-killed", "The leader's process is killed", _kill),
+    Column("leader-power-loss", "The leader's machine loses power", _power_loss),
+    Column(
         "leader-cut-off",
         "The leader is cut off from the other brokers; producers still reach it",
         _cut_leader,
     ),
-    BrokerFault("leader-paused", "The leader stands still for longer than its session", _pause),
-    BrokerFault(
+    Column("leader-paused", "The leader stands still for longer than its session", _pause),
+    Column(
         "last-replica-lost",
         "Both followers are cut off, then the leader is lost for good",
         _lose_last_replica,
         gone=True,
     ),
-    BrokerFault(
+    Column(
         "last-replica-power-loss",
         "Both followers are cut off, then the leader loses power and is back before them",
         _cut_power_of_last_replica,
     ),
-    BrokerFault(
+    Column(
         "response-lost",
         "The connection breaks after a write, before the response",
         _lose_responses,
     ),
-    BrokerFault(
-        "batch-refused", "One of several batches gets an error that passes", _refuse_batch
-    ),
-    BrokerFault("all-power-loss", "All replicas lose power at once", _cut_all_power),
-    BrokerFault("none", "No fault", _nothing, main=False),
-    BrokerFault("leader-restarted", "The leader is restarted cleanly", _restart, main=False),
-    BrokerFault("follower-cut-off", "One follower is cut off", _cut_follower, main=False),
-    BrokerFault("two-killed", "Two of the three replicas are down", _two_down, main=False),
-    BrokerFault("controller-killed", "The controller is down", _no_controller, main=False),
+    Column("batch-refused", "One of several batches gets an error that passes", _refuse_batch),
+    Column("all-power-loss", "All replicas lose power at once", _cut_all_power),
+    Column("none", "No fault", _nothing, main=False),
+    Column("leader-restarted", "The leader is restarted cleanly", _restart, main=False),
+    Column("follower-cut-off", "One follower is cut off", _cut_follower, main=False),
+    Column("two-killed", "Two of the three replicas are down", _two_down, main=False),
+    Column("controller-killed", "The controller is down", _no_controller, main=False),
 )
 """All columns, in the order of the page."""

@@ -13,7 +13,7 @@ from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka import TopicPartition as ClientPartition
 from aiokafka.errors import KafkaError as ClientError
 
-from minikafka.bench.matrix.table import CellOutcome, CellScenario
+from minikafka.bench.matrix.table import CellOutcome, CellScenario, Column
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import KafkaError
@@ -27,7 +27,6 @@ from minikafka.sim.simulation import Simulation
 __all__ = [
     "CONSUMER_FAULTS",
     "CONSUMER_ROWS",
-    "ConsumerFault",
     "ConsumerRow",
     "consumer_loss",
     "consumer_scenario",
@@ -79,16 +78,6 @@ class ConsumerRow:
     def settings(self) -> Mapping[str, str]:
         """Return the only setting."""
         return {"commit": self.commit}
-
-
-@dataclass(frozen=True, slots=True)
-class ConsumerFault:
-    """A fault of a consumer."""
-
-    name: str
-    title: str
-    cause: Callable[[Any], Coroutine[Any, Any, None]]
-    main: bool = True
 
 
 class _Billing:
@@ -283,8 +272,8 @@ async def _pause(billing: _Billing) -> None:
 
 
 CONSUMER_FAULTS = (
-    ConsumerFault("consumer-killed", "The application is killed and started again", _kill),
-    ConsumerFault(
+    Column("consumer-killed", "The application is killed and started again", _kill),
+    Column(
         "consumer-paused",
         "The application stands still for longer than its session; another one takes over, and "
         "then the first one continues",
@@ -303,7 +292,7 @@ def consumer_loss(row: ConsumerRow, _fault: str) -> str:
     return ""
 
 
-def consumer_scenario(row: ConsumerRow, fault: ConsumerFault) -> CellScenario:
+def consumer_scenario(row: ConsumerRow, fault: Column) -> CellScenario:
     """Return how to run a cell."""
 
     async def scenario(simulation: Simulation) -> CellOutcome:

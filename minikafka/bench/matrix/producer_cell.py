@@ -4,21 +4,23 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from random import Random
+from typing import Any, cast
 
-from minikafka.bench.matrix.broker_faults import BrokerFault
-from minikafka.bench.matrix.producer_outcome import producer_outcome, record_story
 from minikafka.bench.matrix.producer_rows import ProducerRow
 from minikafka.bench.matrix.retrying_producer import RetryingProducer
 from minikafka.bench.matrix.situation import REPLICAS, TOPIC, Situation
-from minikafka.bench.matrix.table import CellOutcome, CellScenario
-from minikafka.bench.matrix.without_elr import without_elr
+from minikafka.bench.matrix.table import LETTERS, CellOutcome, CellScenario, Column
 from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
-from minikafka.core.histories.history import History
+from minikafka.core.histories.anomalies import tally
+from minikafka.core.histories.history import History, Place
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.sim.placed_topic import create_placed_topic
 from minikafka.sim.simulation import Simulation
 
-__all__ = ["producer_scenario"]
+__all__ = ["producer_outcome", "producer_scenario", "record_story"]
 
 BROKER_CONFIG = {
     "broker.session.timeout.ms": 2_000,
@@ -33,9 +35,11 @@ _FRESH_S = 1.5
 """The topic is available if a record was written within this time before the end of the fault."""
 _REPAIRED_S = 20.0
 _LOOK_S = 0.02
+_FAILURES_MAX = 3
+"""The most failed attempts that the story of a record shows."""
 
 
-def producer_scenario(row: ProducerRow, fault: BrokerFault) -> CellScenario:
+def producer_scenario(row: ProducerRow, fault: Column) -> CellScenario:
     """Return how to run a cell."""
     options = {"brokers": len(REPLICAS) + 1, "voters": 1, "config": BROKER_CONFIG}
     return CellScenario(_ProducerCell(row, fault).run, options)
@@ -44,7 +48,7 @@ def producer_scenario(row: ProducerRow, fault: BrokerFault) -> CellScenario:
 class _ProducerCell:
     """One run of a cell."""
 
-    def __init__(self, row: ProducerRow, fault: BrokerFault) -> None:
+    def __init__(self, row: ProducerRow, fault: Column) -> None:
         self._row = row
         self._fault = fault
         self._history = History()
@@ -56,7 +60,7 @@ class _ProducerCell:
             return await self._run(simulation)
         for checks in simulation.invariants.hooks.values():
             checks.clear()  # the invariants assume ELRs
-        with without_elr():
+        with _without_elr():
             return await self._run(simulation)
 
     async def _run(self, simulation: Simulation) -> CellOutcome:
@@ -151,3 +155,70 @@ def _is_readable(at: Situation) -> bool:
     state = at.simulation.cluster.describe(TOPIC, 0)
     leader = state.replica_states.get(state.leader)
     return leader is not None and leader.high_watermark == leader.log_end_offset
+
+
+def producer_outcome(history: History, *, available: bool) -> CellOutcome:
+    """Find lost, duplicated and reordered records of one producer.
+
+    If the final content is unknown, because the partition is offline, no record counts as lost.
+
+    Args:
+        available: the topic accepted records at the end of the fault.
+    """
+    outcome = CellOutcome()
+    if not available:
+        outcome.add("U")
+    for letter, records in zip("LDR", tally(history), strict=True):
+        outcome.add_all(letter, records)
+    return outcome
+
+
+def record_story(
+    outcome: CellOutcome,
+    history: History,
+    place: Place,
+    failures: Mapping[bytes, Sequence[tuple[float, str]]],
+    end_s: float,
+) -> list[tuple[float, str]]:
+    """Return the story of the record with the worst outcome, as (virtual seconds, text).
+
+    Args:
+        failures: by record, the failed attempts with their errors.
+        end_s: when the final content was read.
+    """
+    name = next((outcome.examples[each] for each in LETTERS if outcome.examples.get(each)), "")
+    send = next((each for each in history.sends if each.value.decode() == name), None)
+    if send is None:
+        return []
+    lines = [
+        (at_s, f"{name} failed with {error}: the producer sends it again")
+        for at_s, error in failures.get(send.value, ())[:_FAILURES_MAX]
+    ]
+    if send.outcome == "ok":
+        if not send.acks:
+            text = f"the producer sends {name} and does not wait for a response"
+        elif send.offset is None:
+            text = f"a broker reports that it has {name} already"
+        else:
+            text = f"a broker reports that it has written {name} at offset {send.offset}"
+        lines.append((send.completed_ms / 1000, text))
+    offsets = [str(at) for at, value in history.final[place] if value == send.value]
+    found = f"at offset {' and '.join(offsets)}" if offsets else "not there"
+    lines.append((end_s, f"in the end, {name} is {found}"))
+    return lines
+
+
+@contextmanager
+def _without_elr() -> Iterator[None]:
+    """Run the block with controllers that do not use ELRs, as in a cluster upgraded to Kafka 4.
+
+    The last in-sync replica then stays in the ISR, even if it has lost records. New clusters have
+    ELRs since Kafka 4.1 (KIP-966). An upgraded one needs `kafka-features.sh upgrade --feature
+    eligible.leader.replicas.version=1`.
+    """
+    images, real = cast("Any", MetadataImage), MetadataImage.has_elr
+    images.has_elr = property(lambda _: False)
+    try:
+        yield
+    finally:
+        images.has_elr = real

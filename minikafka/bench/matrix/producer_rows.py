@@ -1,11 +1,11 @@
-"""The rows of the producer's table: settings of a producer and its topic."""
+"""The rows of the producer's table: settings of a producer and its topic, and why they lose records."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-__all__ = ["PRODUCER_ROWS", "ProducerRow"]
+__all__ = ["PRODUCER_ROWS", "ProducerRow", "producer_loss"]
 
 ACKS = "acks"
 MIN_ISR = "min.insync.replicas"
@@ -105,3 +105,53 @@ PRODUCER_ROWS = (
     ProducerRow(-1, 2, "dr dr dr dr  dr Ldr  Dr Rd  Ldr .  dr dr Udr .", unclean=True),
 )
 """All rows, in the order of the page; of similar ones, the nearest to the defaults first."""
+
+_ONLY_LEADER = "Only the leader had the record when it was reported as written."
+_NOT_SENT = (
+    "The producer counts a record as written when it has sent it, and the broker was gone."
+)
+_DISK = "Kafka does not flush each record to disk, so the leader lost the newest ones."
+_REASONS: dict[str, dict[int, str]] = {
+    "leader-killed": {0: _NOT_SENT, 1: _ONLY_LEADER},
+    "leader-power-loss": {0: _NOT_SENT, 1: _ONLY_LEADER},
+    "leader-restarted": {0: _NOT_SENT, 1: _ONLY_LEADER},
+    "two-killed": {0: _NOT_SENT, 1: _ONLY_LEADER},
+    "leader-cut-off": dict.fromkeys(
+        (0, 1),
+        "The old leader accepts records while another broker leads, and drops them when it is "
+        "connected again.",
+    ),
+    "leader-paused": dict.fromkeys(
+        (0, 1),
+        "After the pause, the old leader accepts the records that waited, although another "
+        "broker leads.",
+    ),
+    "response-lost": {
+        0: "The producer does not notice that records behind the break are gone."
+    },
+    "batch-refused": {0: "Without a response, the producer does not learn that it must retry."},
+    "all-power-loss": dict.fromkeys(
+        (0, 1, -1),
+        "Kafka does not flush each record to disk: all replicas had the newest in memory only.",
+    ),
+}
+
+
+def producer_loss(row: ProducerRow, fault: str) -> str:
+    """Return why records are lost; empty if they are not."""
+    if fault == "last-replica-lost":
+        if row.min_isr > 1 and row.acks >= 0:
+            return "min.insync.replicas has no effect without acks=all: only the leader had the record."
+        return "A follower without the newest records became leader: an unclean election."
+    if fault == "last-replica-power-loss":
+        if row.min_isr > 1 and row.acks >= 0:
+            return "min.insync.replicas has no effect without acks=all: only the leader had the record."
+        if row.unclean:
+            return f"{_DISK} An unclean election made it leader again before the followers were back."
+        if row.min_isr == 1:
+            return f"{_DISK} One in-sync replica was enough, so no other had them."
+        return (
+            f"{_DISK} Without ELR, the last in-sync replica leads again whatever it has lost, "
+            "and the followers drop what it lacks."
+        )
+    return _REASONS.get(fault, {}).get(row.acks, "")

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from minikafka.bench.bench_row import counted
 from minikafka.bench.matrix.all_tables import Cell, cell_of
 from minikafka.bench.matrix.table import LETTERS
 from minikafka.sim.runner.job import Report
@@ -155,7 +156,7 @@ def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
     found = [
         PHRASES[letter]
         if letter in "TU"
-        else f"{_counted(counts[letter], 'record')} {LETTERS[letter]}"
+        else f"{counted(counts[letter], 'record')} {LETTERS[letter]}"
         for letter in LETTERS
         if letter in counts
     ]
@@ -167,11 +168,7 @@ def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
 
 
 def _runs(count: int) -> str:
-    return _counted(count, "run")
-
-
-def _counted(count: int, noun: str) -> str:
-    return f"{count} {noun}{'' if count == 1 else 's'}"
+    return counted(count, "run")
 
 
 def _listed(items: Sequence[str]) -> str:

@@ -47,23 +47,23 @@ class Row(Protocol):
         ...
 
 
-class Column(Protocol):
-    """A fault."""
+@dataclass(frozen=True, slots=True)
+class Column:
+    """A fault.
 
-    @property
-    def name(self) -> str:
-        """The fault in one word."""
-        ...
+    Args:
+        name: the name on the command line.
+        title: the description of the fault.
+        cause: arranges and causes the fault; its argument depends on the table.
+        gone: the first leader never comes back.
+        main: the column matters to most users.
+    """
 
-    @property
-    def title(self) -> str:
-        """The description of the fault."""
-        ...
-
-    @property
-    def main(self) -> bool:
-        """True if the column matters to most users."""
-        ...
+    name: str
+    title: str
+    cause: Callable[[Any], Coroutine[Any, Any, None]]
+    gone: bool = False
+    main: bool = True
 
 
 class Expected(NamedTuple):

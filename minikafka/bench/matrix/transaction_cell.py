@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from random import Random
-from typing import Any
 
-from minikafka.bench.matrix.table import CellOutcome, CellScenario
+from minikafka.bench.matrix.table import CellOutcome, CellScenario, Column
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.fetched_records import Isolation
@@ -23,7 +22,6 @@ from minikafka.sim.simulation import Simulation
 __all__ = [
     "TRANSACTION_FAULTS",
     "TRANSACTION_ROWS",
-    "TransactionFault",
     "TransactionRow",
     "transaction_scenario",
 ]
@@ -73,16 +71,6 @@ class TransactionRow:
         """Return the settings in short."""
         client = "producer of Kafka 4" if self.version else "older producer"
         return f"{client}, isolation.level={self.isolation}"
-
-
-@dataclass(frozen=True, slots=True)
-class TransactionFault:
-    """A fault of a transaction."""
-
-    name: str
-    title: str
-    cause: Callable[[Any], Coroutine[Any, Any, None]]
-    main: bool = True
 
 
 class _Bank:
@@ -219,25 +207,23 @@ async def _timed_out(bank: _Bank) -> None:
 
 
 TRANSACTION_FAULTS = (
-    TransactionFault(
+    Column(
         "commit-repeated",
         "A commit request arrives a second time, during the next transaction, which is aborted",
         _late_commit,
     ),
-    TransactionFault(
+    Column(
         "coordinator-killed",
         "The transaction coordinator is killed while a transaction ends",
         _coordinator_killed,
     ),
-    TransactionFault(
-        "producer-killed", "The producer is killed during a transaction", _producer_killed
-    ),
-    TransactionFault(
+    Column("producer-killed", "The producer is killed during a transaction", _producer_killed),
+    Column(
         "producer-replaced",
         "A second producer with the same `transactional.id` starts, and the first one goes on",
         _producer_replaced,
     ),
-    TransactionFault(
+    Column(
         "transaction-timeout",
         "The producer stands still for longer than `transaction.timeout.ms`, then goes on",
         _timed_out,
@@ -253,7 +239,7 @@ TRANSACTION_ROWS = (
 """All rows."""
 
 
-def transaction_scenario(row: TransactionRow, fault: TransactionFault) -> CellScenario:
+def transaction_scenario(row: TransactionRow, fault: Column) -> CellScenario:
     """Return how to run a cell."""
 
     async def scenario(simulation: Simulation) -> CellOutcome:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.bench.figures import Figures, Span, figures_of, percentile
-from minikafka.bench.send_log import TimedSend
+from minikafka.bench.loads import TimedSend
 from minikafka.bench.settings import Setting
 from minikafka.core.histories.history import History
 

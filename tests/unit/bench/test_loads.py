@@ -7,8 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka import Cluster
-from minikafka.bench.loads import Load
-from minikafka.bench.send_log import SendLog
+from minikafka.bench.loads import Load, SendLog
 
 
 @pytest.mark.client

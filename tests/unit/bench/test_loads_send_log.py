@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 
-from minikafka.bench.send_log import SendLog
+from minikafka.bench.loads import SendLog
 
 
 def test_values_are_unique_and_outcomes_are_kept() -> None:

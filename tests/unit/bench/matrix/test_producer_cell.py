@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.bench.matrix.producer_outcome import producer_outcome, record_story
+from minikafka.bench.matrix.producer_cell import producer_outcome, record_story
 from minikafka.core.histories.history import History
 
 PLACE = ("orders", 0)
