@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeAlias
 
-from minikafka.bench.bar_chart import bar_chart
 from minikafka.bench.bench_row import BenchRow
+from minikafka.bench.chart import bar_chart
 from minikafka.bench.loads import is_installed
 from minikafka.cli.bench_output import bench_progress, checked_file, show_rows, write_report
 from minikafka.cli.failures import CommandFailed, UsageFailed

@@ -120,7 +120,7 @@ def _reports(cells: Sequence[Cell], seeds: range) -> Iterator[tuple[int, int, Re
     if not cells or not seeds:
         return
     options = {"cells": [cell.key for cell in cells]}
-    job = Job("minikafka.bench.matrix.cell_run:run_numbered", options, imports=(CLIENTS,))
+    job = Job("minikafka.bench.matrix.all_tables:run_numbered", options, imports=(CLIENTS,))
     numbers = range(seeds.start * len(cells), seeds.stop * len(cells))
     try:
         with closing(run_seeds(job, numbers)) as reports:
