@@ -63,7 +63,6 @@ def runs() -> Iterator[Runs]:
     worker.close()
 
 
-@pytest.mark.time_limit(120)  # for the search: a replay takes less than a second
 @pytest.mark.parametrize("mutation", TRIALS)
 def test_trial_breaks_an_invariant_without_the_rule_and_none_with_it(
     mutation: str, runs: Runs

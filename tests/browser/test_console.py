@@ -11,7 +11,7 @@ import pytest
 from tests.browser.conftest import leave, load
 from tests.support.running_up import Up, running
 
-pytestmark = [pytest.mark.browser, pytest.mark.time_limit(120)]
+pytestmark = pytest.mark.browser
 
 SOON_MS = 2_000
 VIEWS = ("cluster", "records", "groups", "transactions", "requests", "history", "events")

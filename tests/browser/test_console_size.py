@@ -12,7 +12,7 @@ from tests.browser.conftest import leave, load
 from tests.browser.test_console import opened
 from tests.support.running_up import running
 
-pytestmark = [pytest.mark.browser, pytest.mark.time_limit(240)]
+pytestmark = pytest.mark.browser
 
 PARTITIONS = 1_000
 BUSY_MS_MAX = 200

@@ -10,7 +10,7 @@ import pytest
 
 from minikafka import sim
 
-pytestmark = [pytest.mark.browser, pytest.mark.time_limit(120)]
+pytestmark = pytest.mark.browser
 
 
 async def scenario(s: sim.Simulation) -> None:

@@ -12,7 +12,7 @@ import pytest
 from minikafka.cli import main
 
 pytest.importorskip("aiokafka", reason="aiokafka is not installed")
-pytestmark = [pytest.mark.client, pytest.mark.slow, pytest.mark.time_limit(60)]
+pytestmark = [pytest.mark.client, pytest.mark.slow]
 
 
 def rows(tmp_path: Path, command: str, *options: str) -> list[dict[str, Any]]:

@@ -19,7 +19,7 @@ from tests.house.tree import ROOT
 
 pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")
 
-pytestmark = [pytest.mark.client, pytest.mark.slow(apart=True), pytest.mark.time_limit(120)]
+pytestmark = [pytest.mark.client, pytest.mark.slow]
 
 PYTHON = (sys.executable, str(ROOT / "tests" / "support" / "program_with_mistake.py"))
 NODE = ROOT / "tests" / "clients" / "node" / "orders.mjs"

@@ -27,7 +27,6 @@ while True:
 
 pytestmark = [
     pytest.mark.client,
-    pytest.mark.time_limit(60),
     pytest.mark.kafka(brokers=3, topics={"orders": PARTITIONS}),
 ]
 

@@ -26,7 +26,6 @@ APP = Path(__file__).parents[1] / "support" / "consumer_app.py"
 
 pytestmark = [
     pytest.mark.client,
-    pytest.mark.time_limit(60),
     pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning"),
     pytest.mark.kafka(
         brokers=3,

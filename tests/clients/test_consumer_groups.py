@@ -39,7 +39,6 @@ ALL = frozenset(range(PARTITIONS))
 
 pytestmark = [
     pytest.mark.client,
-    pytest.mark.time_limit(60),
     pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning"),
     pytest.mark.kafka(brokers=3, topics={"orders": PARTITIONS}, config=QUICK),
     pytest.mark.skipif(

@@ -232,7 +232,6 @@ def copied_while_killing(kafka: Cluster, client: str, records: int, kills: int) 
     assert killed == kills
 
 
-@pytest.mark.time_limit(60)
 def test_output_is_the_input_once_though_a_broker_and_an_application_are_killed(
     client: str, kafka: Cluster
 ) -> None:
@@ -241,7 +240,6 @@ def test_output_is_the_input_once_though_a_broker_and_an_application_are_killed(
 
 
 @pytest.mark.nightly
-@pytest.mark.time_limit(400)
 def test_output_is_the_input_once_though_everything_is_killed_again_and_again(
     client: str, kafka: Cluster
 ) -> None:

@@ -26,7 +26,6 @@ RECORDS = 40
 
 pytestmark = [
     pytest.mark.client,
-    pytest.mark.time_limit(60),
     # Clients leave sockets behind when a broker dies; `join` collects them.
     pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning"),
     pytest.mark.kafka(brokers=3, topics={"orders": PARTITIONS}),

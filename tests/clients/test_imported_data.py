@@ -52,7 +52,7 @@ def without_open_transactions(found: Any) -> Any:
     return found
 
 
-@pytest.mark.slow(apart=True)  # the last voter that stops waits for a session timeout
+@pytest.mark.slow  # the last voter that stops waits for a session timeout
 @pytest.mark.parametrize(("count", "copy"), [(1, RUNNING), (3, CLEAN)])
 async def test_brokers_with_files_start_with_imported_topics(
     tmp_path: Path, count: int, copy: str

@@ -15,7 +15,7 @@ from tests.support.running_up import SOON, running
 SCRIPT = ROOT / "tests" / "clients" / "node" / "recovers.mjs"
 MODULES = ROOT / "build" / "node"
 
-pytestmark = [pytest.mark.client, pytest.mark.slow, pytest.mark.time_limit(180)]
+pytestmark = [pytest.mark.client, pytest.mark.slow]
 
 
 @pytest.fixture

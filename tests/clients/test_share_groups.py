@@ -33,7 +33,6 @@ FAILOVER = {
 
 pytestmark = [
     pytest.mark.client,
-    pytest.mark.time_limit(60),
     pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning"),
     pytest.mark.skipif(
         external_bootstrap() is not None,

@@ -13,7 +13,6 @@ from minikafka import Cluster
 
 pytestmark = [
     pytest.mark.client,
-    pytest.mark.time_limit(60),
     pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning"),
     pytest.mark.kafka(brokers=3, topics={"orders": 2}),
 ]

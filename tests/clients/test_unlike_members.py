@@ -28,7 +28,6 @@ ALL = {(number % PARTITIONS, number // PARTITIONS) for number in range(RECORDS)}
 pytestmark = [
     pytest.mark.client,
     pytest.mark.slow,
-    pytest.mark.time_limit(120),
     pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning"),
     pytest.mark.kafka(brokers=3, topics={"orders": PARTITIONS}),
 ]

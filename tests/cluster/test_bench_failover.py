@@ -22,7 +22,6 @@ QUICK = [PlannedFault(0.1, 0.3, 0.1)]
 pytestmark = [
     pytest.mark.client,
     pytest.mark.slow,
-    pytest.mark.time_limit(60),
     # kafka-python, on a broker that is down: a socket that it was about to connect.
     pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning"),
     pytest.mark.filterwarnings(r"ignore:(read|open)_text is deprecated:DeprecationWarning"),
@@ -88,7 +87,6 @@ def test_writes_go_on_without_leader_and_controller(
 
 
 @pytest.mark.nightly
-@pytest.mark.time_limit(90)
 @pytest.mark.parametrize("client", CLIENTS)
 @pytest.mark.parametrize("target", TARGETS)
 @pytest.mark.parametrize("fault", [fault for fault in FAULTS if fault != "alone"])
@@ -98,7 +96,6 @@ def test_whole_matrix_loses_nothing_and_goes_on(fault: str, target: str, client:
 
 
 @pytest.mark.nightly
-@pytest.mark.time_limit(120)
 @pytest.mark.parametrize("client", CLIENTS)
 @pytest.mark.parametrize("target", TARGETS)
 @pytest.mark.parametrize("fault", PROCESS_FAULTS)

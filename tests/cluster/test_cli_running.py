@@ -35,7 +35,6 @@ def running() -> Iterator[str]:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 def test_running_cluster_is_shown_broken_and_mended(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

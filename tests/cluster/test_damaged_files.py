@@ -26,7 +26,7 @@ from minikafka.core.records.batch import Batch, split_batches
 from tests.support.patience import until
 from tests.support.processes import HOST, BrokerProcess, free_ports
 
-pytestmark = [pytest.mark.nightly, pytest.mark.time_limit(120)]
+pytestmark = pytest.mark.nightly
 
 REPLICAS = (1, 2, 3)
 CONFIG = {

@@ -158,7 +158,6 @@ async def asked(drawn: list[tuple[Mapping[str, Any], str, str, dict[str, Any]]])
 
 @pytest.mark.slow
 @pytest.mark.filterwarnings("default:Generating overly large repr")
-@pytest.mark.time_limit(120)
 @settings(
     max_examples=12,
     # A cluster for each step of shrinking takes longer than reading the request that failed.

@@ -18,7 +18,7 @@ from hypothesis import HealthCheck, Phase, given, settings
 
 from tests.support.running_up import SOON, Up, running
 
-pytestmark = [pytest.mark.schemathesis, pytest.mark.time_limit(3_600)]
+pytestmark = [pytest.mark.schemathesis, pytest.mark.timeout(3_600)]
 
 CALLS = 10_000
 KNOWN = {"topic": "orders", "partition": 0, "broker": 2}

@@ -146,7 +146,6 @@ def in_sync(admin: AdminClient) -> list[set[int]]:
 
 @pytest.mark.client
 @pytest.mark.slow
-@pytest.mark.time_limit(40)
 def test_killed_controller_loses_nothing_and_comes_back(
     brokers: dict[int, BrokerProcess],
 ) -> None:

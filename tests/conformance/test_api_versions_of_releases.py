@@ -13,7 +13,7 @@ from tests.conformance.oracle import FAST_START
 from tests.conformance.raw_client import RawClient
 from tests.conformance.zookeeper_kafka import ZooKeeperKafka
 
-pytestmark = [pytest.mark.conformance, pytest.mark.time_limit(600)]
+pytestmark = pytest.mark.conformance
 
 PATCHES = {
     "2.8": "2.8.2",

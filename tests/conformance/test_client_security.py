@@ -24,7 +24,6 @@ from tests.support.writing_clients import CLIENTS, WritingClients
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(180),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 

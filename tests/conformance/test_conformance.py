@@ -12,7 +12,7 @@ from tests.conformance.tally import Tally
 __all__: list[str] = []
 
 CASES = all_cases()
-pytestmark = [pytest.mark.conformance, pytest.mark.time_limit(120)]
+pytestmark = pytest.mark.conformance
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -11,7 +11,6 @@ from tests.support.token_conversation import ANSWERS, CONFIG, USERS, conversatio
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(180),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 

@@ -13,7 +13,7 @@ __all__: list[str] = []
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(36_000),
+    pytest.mark.timeout(36_000),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 

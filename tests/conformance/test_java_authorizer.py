@@ -14,7 +14,6 @@ from tests.support.drawn_acls import World, answer, authorizer_of, draw_world
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(180),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 PROGRAM = Path(__file__).with_name("AuthorizerAnswers.java")

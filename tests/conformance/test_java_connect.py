@@ -15,7 +15,6 @@ from tests.support.patience import until
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(180),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 LINES = 600

@@ -12,7 +12,6 @@ from tests.conformance.kafka import missing_tools
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(120),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 

@@ -17,7 +17,6 @@ from tests.support.patience import until
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(120),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 PROGRAM = Path(__file__).with_name("ShareMember.java")

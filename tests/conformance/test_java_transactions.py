@@ -18,7 +18,7 @@ from tests.conformance.test_java_share_consumer import JVM
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(3_600),
+    pytest.mark.timeout(3_600),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 PROGRAM = Path(__file__).with_name("TransactionalCopier.java")

@@ -28,7 +28,6 @@ from tests.support.processes import HOST, free_ports
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(300),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 LITTLE_MEMORY = {"log.memory.max.bytes": 1000}

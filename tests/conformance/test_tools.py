@@ -19,7 +19,6 @@ __all__: list[str] = []
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(300),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 

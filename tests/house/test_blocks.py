@@ -21,8 +21,7 @@ def pages(root: Path) -> list[str]:
     return [name for name in manual if "```" in (root / name).read_text("utf-8")]
 
 
-@pytest.mark.slow(apart=True)
-@pytest.mark.time_limit(600)
+@pytest.mark.slow
 @pytest.mark.parametrize("page", pages(ROOT))
 def test_code_blocks_run(page: str, tmp_path: Path) -> None:
     """Each command and each program of a page does what the page shows."""
@@ -41,7 +40,6 @@ def test_nearly_every_block_is_run() -> None:
     assert len(found) <= NOT_RUN_MAX, "\n".join(found)
 
 
-@pytest.mark.time_limit(120)
 @pytest.mark.parametrize(
     ("text", "complaint"),
     [
@@ -73,7 +71,6 @@ def test_planted_wrong_block_is_found(text: str, complaint: str, tmp_path: Path)
     assert found.startswith(complaint)
 
 
-@pytest.mark.time_limit(120)
 def test_planted_wrong_program_is_found(tmp_path: Path) -> None:
     """A script and a test that fail are named by their lines on the page."""
     script, test = "assert 1 == 2", "def test_x():\n    assert 3 == 4"

@@ -8,12 +8,10 @@ import shutil
 import subprocess
 import tomllib
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from tests.house.tree import ROOT, packages
-from tests.support.shared_run import slow_first
 
 PYPROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))
 
@@ -76,70 +74,48 @@ def test_make_refuses_an_old_python(old: str, message: str, tmp_path: Path) -> N
     assert not (tmp_path / ".venv").exists()
 
 
-INI = """
-[pytest]
-addopts = -p no:minikafka -p no:xdist -p no:asyncio
-markers =
-    time_limit
-    conformance
-"""
-
-
 @pytest.fixture
 def project(pytester: pytest.Pytester) -> pytest.Pytester:
-    """An empty project with our conftest.py and markers."""
+    """An empty project with our conftest.py and our settings of pytest."""
     pytester.makeconftest((ROOT / "tests" / "conftest.py").read_text("utf-8"))
-    pytester.makeini(INI)
+    pytester.makepyprojecttoml((ROOT / "pyproject.toml").read_text("utf-8"))
     return pytester
 
 
-@pytest.mark.parametrize("kind", ["def", "async def"])
-def test_a_test_that_hangs_fails(project: pytest.Pytester, kind: str) -> None:
-    """A test that waits for too long fails with the reason, on a loop or not."""
-    conftest = project.path / "conftest.py"
-    text = conftest.read_text("utf-8")
-    assert "\nHANG_S = 600.0\n" in text
-    conftest.write_text(text.replace("\nHANG_S = 600.0\n", "\nHANG_S = 0.1\n"), "utf-8")
-    wait = (
-        "__import__('threading').Event().wait()"
-        if kind == "def"
-        else "await __import__('asyncio').Event().wait()"
-    )
+def test_a_test_that_hangs_fails(project: pytest.Pytester) -> None:
+    """It fails on an event loop or without one, in another process, and the run goes on."""
     project.makepyfile(
-        f"import pytest\n@pytest.mark.time_limit(0.1)\n{kind} test_x():\n    {wait}\n"
+        "import asyncio, threading, pytest\n"
+        "@pytest.mark.timeout(0.1, func_only=True)\n"
+        "def test_thread(): threading.Event().wait()\n"
+        "@pytest.mark.timeout(1, func_only=True)\n"
+        "async def test_loop(): await asyncio.Event().wait()\n"
+        "def test_after_them(): pass\n"
     )
-    result = project.runpytest_inprocess()
-    result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["*hangs for*"])
+    result = project.runpytest_subprocess(".", "-n", "1", "--order-seed=off")
+    assert (result.parseoutcomes()["failed"], result.parseoutcomes()["passed"]) == (2, 1)
+    result.stdout.fnmatch_lines(["timeout: 600.0s", "*Timeout*", "*Timeout*"])
 
 
-def test_a_test_that_computes_for_too_long_fails(project: pytest.Pytester) -> None:
-    """Its limit is processor time, which a busy machine does not use up."""
+def test_async_tests_run_on_the_loop_of_users(project: pytest.Pytester) -> None:
+    """An `async def` test needs no marker, and gets the event loop of asyncio."""
     project.makepyfile(
-        "import pytest\n@pytest.mark.time_limit(0.1)\ndef test_x():\n    while True: pass\n"
-    )
-    result = project.runpytest_inprocess()
-    result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["*computes for longer than 0.1 s*"])
-
-
-def test_async_tests_really_run(project: pytest.Pytester) -> None:
-    """An `async def` test is awaited with its fixtures: one passes, one fails."""
-    project.makepyfile(
-        "async def test_good(tmp_path):\n    assert tmp_path.is_dir()\n"
+        "import asyncio\nasync def test_good():\n"
+        "    assert type(asyncio.get_running_loop()).__module__.startswith('asyncio.')\n"
         "async def test_bad():\n    assert 1 == 2\n"
     )
-    project.runpytest_inprocess().assert_outcomes(passed=1, failed=1)
+    project.runpytest_inprocess(".").assert_outcomes(passed=1, failed=1)
 
 
-def test_a_task_left_behind_fails_its_test(project: pytest.Pytester) -> None:
-    """A task that nobody awaits is reported by the test that made it."""
+def test_a_task_left_behind_is_an_error_of_its_test(project: pytest.Pytester) -> None:
+    """The tasks of a fixture are no leftovers if the fixture ends them."""
     project.makepyfile(
-        "import asyncio\nasync def test_x():\n    task = asyncio.create_task(asyncio.sleep(9))\n"
+        "import asyncio\nasync def test_fixture(async_kafka): pass\n"
+        "async def test_task():\n    task = asyncio.create_task(asyncio.sleep(900))\n"
     )
-    result = project.runpytest_inprocess()
-    result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["*tasks left behind*"])
+    result = project.runpytest_inprocess(".")
+    result.assert_outcomes(passed=2, errors=1)
+    result.stdout.fnmatch_lines(["*teardown of test_task*", "*tasks left behind*sleep*"])
 
 
 def test_order_is_shuffled_by_its_seed(project: pytest.Pytester) -> None:
@@ -147,71 +123,8 @@ def test_order_is_shuffled_by_its_seed(project: pytest.Pytester) -> None:
     project.makepyfile("".join(f"def test_{i}(): pass\n" for i in range(9)))
 
     def order(seed: str) -> list[str]:
-        arguments = ["-v", f"--order-seed={seed}"]
-        lines = project.runpytest_inprocess(*arguments).outlines
+        lines = project.runpytest_inprocess(".", "-v", f"--order-seed={seed}").outlines
         return [line.split()[0] for line in lines if "PASSED" in line]
 
     assert order("1") == order("1") != order("2")
     assert order("off") == sorted(order("1"))
-
-
-@pytest.mark.parametrize(
-    ("arguments", "processes"),
-    [((), 8), (("--pdb",), 0), (("test_x.py",), 0), (("-n", "5"), 5), (("-n", "0"), 0)],
-)
-def test_run_of_everything_is_shared_and_no_other(
-    project: pytest.Pytester, arguments: tuple[str, ...], processes: int
-) -> None:
-    """A run with a file name or a debugger stays in one process; `-n` decides for all runs."""
-    project.makeini(f"{INI}testpaths = .\n")
-    project.makepyfile(test_x="def test_1(): pass\n")
-    config = project.parseconfig(*arguments)
-    conftest: Any = config.pluginmanager.get_plugin(str(project.path / "conftest.py"))
-    assert conftest.shared_by(config) == processes
-
-
-def test_slow_tests_come_first_and_those_apart_alone(project: pytest.Pytester) -> None:
-    """A module of slow tests at the end would let the other processes wait."""
-    mark = (
-        "import pytest\n@pytest.mark.slow{0}\ndef test_slow(): pass\ndef test_quick(): pass\n"
-    )
-    project.makepyfile(
-        test_a="def test_quick(): pass\n",
-        test_b=mark.format(""),
-        test_c=mark.format("(apart=True)"),
-    )
-    items, _ = project.inline_genitems("--order-seed=off")
-    assert [[item.nodeid for item in given] for given in slow_first(items)] == [
-        ["test_c.py::test_slow"],
-        ["test_b.py::test_slow", "test_b.py::test_quick"],
-        ["test_a.py::test_quick"],
-        ["test_c.py::test_quick"],
-    ]
-
-
-def test_shared_run_reports_every_test(
-    project: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Two modules run in two processes. A process that dies fails one test, and no other."""
-    monkeypatch.setenv("PYTHONPATH", str(ROOT))
-    meet = """
-import os, pathlib, signal, time
-def test_both_modules_run_at_once():
-    pathlib.Path("{0}").touch()
-    while not pathlib.Path("{1}").exists():
-        time.sleep(0.01)
-"""
-    project.makepyfile(
-        test_a=meet.format("a", "b")
-        + "def test_that_fails(): assert 1 == 2\n"
-        + "def test_that_dies(): os.kill(os.getpid(), signal.SIGKILL)\n"
-        + "def test_after_it(): pass\n",
-        test_b=meet.format("b", "a"),
-    )
-    result = project.runpytest_subprocess("--order-seed=off", "-n2")
-    result.assert_outcomes(passed=3, failed=2)
-    result.stdout.fnmatch_lines(
-        ["*assert 1 == 2*", "*the process ended in this test, with exit code -9*"]
-    )
-    result = project.runpytest_subprocess("--order-seed=off", "-n2", "--exitfirst")
-    result.assert_outcomes(passed=2, failed=1)

@@ -59,7 +59,6 @@ ALSO: dict[str, Found] = {
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(300)
 def test_mistakes_are_named() -> None:
     """The cause of each is found, and no other one but for repetitions after a fault."""
     enough = {f"{FAULTY}:{name}": mistake for name, mistake in MISTAKES.items()}
@@ -70,7 +69,6 @@ def test_mistakes_are_named() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(300)
 def test_correct_applications_lose_nothing() -> None:
     """With transactions they repeat nothing either."""
     names = ("commits_after", "commits_finished", "commits_own_partition", "waits_at_end")
@@ -81,7 +79,6 @@ def test_correct_applications_lose_nothing() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(300)
 def test_settings_of_the_result_topic_are_named() -> None:
     """The applications differ only in the topic that they create."""
     causes = {
@@ -153,7 +150,6 @@ async def app(scope, receive, send):
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 @pytest.mark.parametrize("name", ["main", "app"])
 def test_service_runs_as_it_is(
     name: str,

@@ -92,7 +92,6 @@ def _check(s: sim.Simulation, latest: Latest) -> int:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 @sim.test(seeds=2, brokers=3, config=CONFIG)
 async def test_newest_value_of_each_key_outlives_faults_and_compaction(
     s: sim.Simulation,

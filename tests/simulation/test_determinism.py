@@ -39,7 +39,6 @@ def elsewhere(monkeypatch: pytest.MonkeyPatch, seeds: range, seconds: float) -> 
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 def test_seeds_of_the_gate_have_one_hash_each(monkeypatch: pytest.MonkeyPatch) -> None:
     """Five trials, run twice in unlike processes: five hashes, each seen twice."""
     once = gate_hashes()
@@ -64,7 +63,7 @@ def test_run_where_it_is_called_is_that_of_a_worker() -> None:
 
 
 @pytest.mark.nightly
-@pytest.mark.time_limit(1_200)
+@pytest.mark.timeout(1_200)
 def test_hundred_seeds_have_a_hundred_hashes(monkeypatch: pytest.MonkeyPatch) -> None:
     """A hundred whole trials, run twice in unlike processes: a hundred hashes."""
     once = hashes(ALL_SEEDS, 60)

@@ -167,7 +167,6 @@ async def group_goes_on(s: sim.Simulation) -> Ledger:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 @sim.test(seeds=2, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
 async def test_group_outlives_coordinators_and_members(s: sim.Simulation) -> None:
     """Every record is read at least once, no partition has two owners, no offset goes back."""
@@ -230,7 +229,6 @@ def all_owned(ledger: Ledger, members: int) -> bool:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 @sim.test(seeds=1, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
 async def test_coordinator_dies_in_the_middle_of_a_rebalance(s: sim.Simulation) -> None:
     """Members that were joining join the next coordinator, and share all partitions."""
@@ -253,7 +251,6 @@ async def test_coordinator_dies_in_the_middle_of_a_rebalance(s: sim.Simulation) 
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 @sim.test(seeds=1, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
 async def test_coordinator_dies_in_the_middle_of_a_commit(s: sim.Simulation) -> None:
     """What was acknowledged stays so; what was on its way is committed again, or read again."""
@@ -272,7 +269,6 @@ async def test_coordinator_dies_in_the_middle_of_a_commit(s: sim.Simulation) -> 
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 def test_run_with_a_group_is_the_same_twice(monkeypatch: pytest.MonkeyPatch) -> None:
     """Member ids, assignments and commits come of the seed alone, in any process (D1)."""
     simulation = test_group_outlives_coordinators_and_members.simulation  # type: ignore[attr-defined]

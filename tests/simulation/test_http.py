@@ -53,7 +53,6 @@ async def scenario(s: Simulation) -> list[Any]:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 def test_api_of_a_simulated_cluster_answers_and_replays() -> None:
     """It is one more program there: same seed, same trace."""
     first, second = (run(scenario, seed=5, config=CONFIG, keep_trace=False) for _ in range(2))

@@ -42,7 +42,7 @@ def test_run_can_be_seen_again() -> None:
 
 
 @pytest.mark.nightly
-@pytest.mark.time_limit(7200)
+@pytest.mark.timeout(7200)
 def test_whole_matrix_follows_kafkas_rules() -> None:
     """Each outcome that must appear does, and no other, in 25 runs of each cell."""
     code = matrix(

@@ -56,7 +56,6 @@ async def scenario(s: Simulation) -> list[Any]:
     return found
 
 
-@pytest.mark.time_limit(60)
 def test_registry_survives_a_crash_and_a_pause_of_its_own() -> None:
     """Equal seeds give equal runs."""
     first, second = (run(scenario, seed=3, config=CONFIG, keep_trace=False) for _ in range(2))

@@ -73,7 +73,6 @@ async def kill_member(s: sim.Simulation, draws: Random) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 @sim.test(seeds=2, brokers=3, topics={"orders": 1}, config=CONFIG)
 async def test_nothing_acknowledged_comes_again(s: sim.Simulation) -> None:
     """All is delivered and acknowledged in the end; and nothing after that, whoever has died."""
@@ -133,7 +132,6 @@ async def read_letters(s: sim.Simulation, wanted: set[int], found: dict[int, int
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 @sim.test(
     seeds=2,
     brokers=3,

@@ -50,7 +50,6 @@ async def kill_member(s: sim.Simulation, draws: Random) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 @sim.test(seeds=2, brokers=3, topics={"lines": PARTITIONS}, config=CONFIG)
 async def test_each_task_runs_in_one_process(s: sim.Simulation) -> None:
     """At any time in one at most; after the last fault in exactly one."""

@@ -117,7 +117,6 @@ async def close_the_books(s: sim.Simulation) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 @sim.test(seeds=2, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
 async def test_each_transaction_is_seen_whole_or_not_at_all(s: sim.Simulation) -> None:
     """Once and in order, in all partitions or in none; and as its producer was told."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-import pytest
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
@@ -19,7 +18,6 @@ from minikafka.core.shares.share_partition import (
 )
 from minikafka.core.shares.state_batches import StateBatch, combine
 
-pytestmark = pytest.mark.time_limit(60)
 _LIMIT, _LOCK_MS = 3, 10
 _members = st.sampled_from(["a", "b", "c"])
 ACCEPT, RELEASE, REJECT = 1, 2, 3

@@ -175,7 +175,6 @@ def simulated(project: pytest.Pytester, *options: str) -> pytest.RunResult:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 def test_simulated_test_fails_with_one_message(project: pytest.Pytester) -> None:
     """The failure is the message and no traceback of the runner; it has the way back."""
     result = simulated(project)
@@ -193,7 +192,6 @@ def test_simulated_test_fails_with_one_message(project: pytest.Pytester) -> None
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 @pytest.mark.parametrize(
     ("options", "passes"),
     [

@@ -14,7 +14,6 @@ from tests.conformance.permissions.servers import apache_kafka, minikafka
 
 pytestmark = [
     pytest.mark.conformance,
-    pytest.mark.time_limit(120),
     pytest.mark.skipif(missing_tools() is not None, reason=f"{missing_tools()} is missing"),
 ]
 PINNED = pinned_codes()

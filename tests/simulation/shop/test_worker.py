@@ -12,7 +12,6 @@ TOPICS = {"orders": 1, "invoices": 1, "progress": 1}
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 @sim.test(seeds=3, brokers=3, topics=TOPICS)
 async def test_every_order_has_an_invoice(s: sim.Simulation) -> None:
     """However often the worker dies, no order goes without an invoice."""
@@ -26,7 +25,6 @@ async def worker_that_remembers_first(s: sim.Simulation) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 def test_worker_that_remembers_first_is_found_and_replayed() -> None:
     """Noting an order as done before it is loses it: some seed shows it, twice the same."""
     with pytest.raises(SimTestFailed) as caught:

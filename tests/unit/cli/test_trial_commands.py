@@ -31,7 +31,6 @@ def quick(monkeypatch: pytest.MonkeyPatch) -> pytest.MonkeyPatch:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 def test_trial_without_violation_is_one_line(capsys: pytest.CaptureFixture[str]) -> None:
     """A trial of one virtual second succeeds and prints one line."""
     assert main(["trial", "--seed", "7", "--seconds", "1", "--profile", "calm"]) == 0
@@ -42,7 +41,6 @@ def test_trial_without_violation_is_one_line(capsys: pytest.CaptureFixture[str])
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 def test_planted_bug_is_told_with_how_to_have_it_again(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -60,7 +58,6 @@ def test_planted_bug_is_told_with_how_to_have_it_again(
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 def test_timeline_comes_on_request(capsys: pytest.CaptureFixture[str]) -> None:
     """It replaces the line that offers it."""
     arguments = ["--seed", "7", "--seconds", "5", "--mutate", "M16", "--timeline", "20"]
@@ -71,7 +68,6 @@ def test_timeline_comes_on_request(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 @pytest.mark.parametrize(
     ("option", "said"),
     [
@@ -226,7 +222,6 @@ def test_written_test_is_text_and_not_json(capsys: pytest.CaptureFixture[str]) -
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(60)
 def test_violation_is_written_as_a_test(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gc
+import inspect
 import sys
 from collections.abc import Callable, Generator, Iterator
 
@@ -29,7 +30,10 @@ def buried() -> Iterator[None]:
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, object]:
     """Run it once more without each rule that it shows."""
     result = yield
-    arguments = {name: pyfuncitem.funcargs[name] for name in pyfuncitem._fixtureinfo.argnames}
+    names = inspect.signature(pyfuncitem.obj).parameters
+    arguments = {
+        name: pyfuncitem.funcargs[name] for name in names if name in pyfuncitem.funcargs
+    }
     if not arguments.get("broken", True):
         return result  # the case beside the others in which nothing is wrong
     for rule in rules_shown(pyfuncitem.originalname):

@@ -88,7 +88,7 @@ in_both_worlds = pytest.mark.parametrize(
         pytest.param(
             in_many_simulations,
             id="simulated-often",
-            marks=[pytest.mark.nightly, pytest.mark.time_limit(60)],
+            marks=pytest.mark.nightly,
         ),
     ],
 )

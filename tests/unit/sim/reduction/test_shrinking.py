@@ -17,7 +17,7 @@ from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.testing import SimTestFailed
 from tests.support import sim_scenarios
 
-pytestmark = [pytest.mark.slow, pytest.mark.time_limit(60)]
+pytestmark = pytest.mark.slow
 
 
 def report(job: Job, seed: int) -> Report:
@@ -77,7 +77,7 @@ def test_failure_that_does_not_come_from_faults_is_told() -> None:
 
 
 @pytest.mark.nightly
-@pytest.mark.time_limit(1_200)
+@pytest.mark.timeout(1_200)
 def test_hundreds_of_faults_shrink_to_five(tmp_path: Path) -> None:
     """Of 238 faults, the test keeps the few that matter, in a short file that fails alike."""
     file = tmp_path / "test_written.py"

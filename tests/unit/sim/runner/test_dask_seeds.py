@@ -114,7 +114,6 @@ def test_scheduler_that_does_not_answer_is_named(capsys: pytest.CaptureFixture[s
 
 
 @pytest.mark.slow
-@pytest.mark.time_limit(120)
 def test_program_runs_there(scheduler: str, capsys: pytest.CaptureFixture[str]) -> None:
     """A worker starts the cluster and the processes of each run."""
     program = [
