@@ -23,7 +23,7 @@ up: $(VENV)/.installed
 ## The gate
 
 test: $(VENV)/.installed-test
-	$(PY) -m pytest $(T) $(ARGS)
+	$(PY) -m pytest $(or $(T),-n 6) $(ARGS)
 
 check: $(VENV)/.installed-dev
 	$(PY) -m ruff check .
@@ -36,7 +36,7 @@ check: $(VENV)/.installed-dev
 ## Beside the gate
 
 conformance: $(VENV)/.installed-test
-	$(PY) -m pytest $(or $(T),tests/conformance) -m conformance -o faulthandler_timeout=900 $(ARGS)
+	$(PY) -m pytest $(or $(T),tests/conformance) -m conformance -o faulthandler_timeout=0 $(ARGS)
 
 kafka: $(VENV)/.installed-test
 	@exec $(PY) -m tests.conformance.kafka $(ARGS)

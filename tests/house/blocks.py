@@ -54,15 +54,6 @@ NOT_RUN = ("needs Docker", "needs Java")
 PAGE_SECONDS = 300
 """Ends a page that hangs; no load of the machine makes one so slow."""
 
-CONFTEST = """\
-import asyncio
-
-from tests.support.fair_loop import FairLoop
-
-asyncio.events.new_event_loop = FairLoop
-"""
-"""As in the project's own tests, a busy machine does not expire a broker's session."""
-
 FENCE = re.compile(r"^```(\w*)[ ]*(.*)\n((?:.*\n)*?)^```$", re.MULTILINE)
 FILE_NAME = re.compile(r"[Ss]ave this as `(\w+\.py)`.*\n\s*$")
 PORTS = [8080, *range(9092, 9101), *range(9192, 9199), 19100]
@@ -167,7 +158,6 @@ def broken_blocks(page: Path, folder: Path) -> list[str]:
             (folder / path.name).symlink_to(path)
     (folder / ".venv").unlink(missing_ok=True)
     (folder / ".venv").symlink_to(sys.prefix)
-    (folder / "conftest.py").write_text(CONFTEST, "utf-8")
     ports = _consecutive_ports(len(PORTS))
     moved = {str(port): str(ports[number]) for number, port in enumerate(PORTS)}
     shell = [block for block in found if block.language in ("console", "sh")]
