@@ -14,14 +14,48 @@ from msgspec import Meta, Struct
 
 from minikafka.broker.requests.protocol_names import did_you_mean
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.fault_names import FAULTS, OF_SIMULATION
 from minikafka.check.placeholders import check_placeholders
 from minikafka.check.user_files import read_text
 from minikafka.core.base.config import config_text
 from minikafka.core.base.config_names import unknown_configs
 from minikafka.system import command_line, split_command
 
-__all__ = ["PARTITIONS", "RECORDS_MAX", "TOPIC", "CheckOptions", "read_options"]
+__all__ = [
+    "FAULTS",
+    "OF_SIMULATION",
+    "PARTITIONS",
+    "RECORDS_MAX",
+    "TOPIC",
+    "CheckOptions",
+    "read_options",
+]
+
+FAULTS: Mapping[str, str] = {
+    "kill": "a kill",
+    "stop": "SIGTERM",
+    "lose-response": "a lost response",
+    "refuse": "a refused result",
+    "http-503": "a receiver that answers 503",
+    "second-instance": "another member of the group",
+    "pause": "a pause past the session",
+    "power-loss": "a leader that loses power",
+    "rolling-restart": "a rolling restart",
+    "abort-input": "aborted input",
+    "bad-record": "a record that cannot be parsed",
+}
+"""The words for each fault in a verdict."""
+
+OF_SIMULATION = (
+    "kill",
+    "stop",
+    "lose-response",
+    "refuse",
+    "second-instance",
+    "power-loss",
+    "abort-input",
+)
+"""The faults that exist for a simulated application, too."""
+
 
 PARTITIONS = 3
 """Partitions of an input topic for which the user gives no number."""

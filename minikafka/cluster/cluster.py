@@ -30,6 +30,7 @@ from minikafka.cluster.importing.importer import IMPORT_CONFIG, Importer, Import
 from minikafka.cluster.links import ClusterNetwork
 from minikafka.cluster.listeners.cluster_listeners import listeners_of
 from minikafka.cluster.node import Node
+from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.registry_beside import RegistryBeside
 from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.restoring import Snapshots
@@ -37,7 +38,6 @@ from minikafka.cluster.security.security_plan import SecurityPlan
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.timing.seed_and_clock import fresh_seed
 from minikafka.cluster.timing.sooner import sooner
-from minikafka.cluster.visible import ClusterReader
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments, one_of
 from minikafka.core.base.config import NEWEST_RELEASE
@@ -52,6 +52,7 @@ if TYPE_CHECKING:
     from minikafka.broker.requests.request_log import RequestLog
     from minikafka.cluster.client import Client
     from minikafka.cluster.client.values import Headers
+    from minikafka.cluster.overview import Overview
     from minikafka.cluster.partition_state import Record
 
 __all__ = ["AsyncCluster"]
@@ -154,14 +155,13 @@ class AsyncCluster:
 
     def _add_parts(self, brokers: Brokers) -> None:
         self._nodes, self._view, self._traffic = brokers.nodes, brokers.view, brokers.traffic
-        self._reader = ClusterReader(brokers)
-        self._waits = waits = Waits(brokers, self._reader.overview)
+        self._waits = waits = Waits(brokers, self.overview)
         self._faults = RequestFaults(
             self._traffic, brokers.seeds, self._view, lambda: brokers.ids
         )
         self._voters = VoterAdmin(brokers)
         parts = (
-            self._reader,
+            self._view,
             waits,
             self._faults,
             self._voters,
@@ -405,6 +405,12 @@ class AsyncCluster:
         """The voters with their disks, from the broker with the newest metadata."""
         return self._voters.voter_set
 
+    def overview(self) -> Overview:
+        """Return the current state of all brokers, topics, partitions and replicas."""
+        from minikafka.cluster.overview import overview
+
+        return overview(self._brokers)
+
     def client(self, *, client_id: str = CLIENT_ID) -> Client:
         """Return a client that sends one request for each call and never retries.
 
@@ -467,14 +473,13 @@ class AsyncCluster:
     delete_topic = of_part(Topics.delete_topic)
     reassign = of_part(Topics.reassign)
     compact = of_part(Topics.compact)
-    leader = of_part(ClusterReader.leader)
-    controller = of_part(ClusterReader.controller)
-    isr = of_part(ClusterReader.isr)
-    describe = of_part(ClusterReader.describe)
-    records = of_part(ClusterReader.records)
-    log_bytes = of_part(ClusterReader.log_bytes)
-    overview = of_part(ClusterReader.overview)
-    status = of_part(ClusterReader.status)
+    leader = of_part(checks_arguments(ClusterView.leader))
+    controller = of_part(ClusterView.controller)
+    isr = of_part(checks_arguments(ClusterView.isr))
+    describe = of_part(checks_arguments(ClusterView.describe))
+    records = of_part(checks_arguments(ClusterView.records))
+    log_bytes = of_part(checks_arguments(ClusterView.log_bytes))
+    status = of_part(ClusterView.status)
     group = of_part(Waits.group)
     groups = of_part(Waits.groups)
     summary = of_part(Waits.summary)

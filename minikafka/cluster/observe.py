@@ -19,7 +19,12 @@ from minikafka.core.quorum.voters import VoterSet
 
 if TYPE_CHECKING:
     from minikafka.cluster.fetched_records import Isolation
-    from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
+    from minikafka.cluster.partition_state import (
+        MaybeNone,
+        PartitionState,
+        Record,
+        ReplicaState,
+    )
 
 __all__ = ["ClusterView", "unknown_topic"]
 
@@ -101,17 +106,31 @@ class ClusterView:
             raise unknown_topic(topic, image)
         return list(range(len(found.partitions)))
 
-    def leader(self, topic: str, partition: int) -> int | None:
-        """Return the id of the partition's leader, or None if it has no leader."""
+    def leader(self, topic: str, partition: int) -> int | MaybeNone:
+        """Return the id of the partition's leader, or None if it has no leader.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION; BROKER_NOT_AVAILABLE if no broker is running.
+        """
         leader = self.partition_image(topic, partition).leader
         return None if leader == NO_LEADER else leader
 
     def isr(self, topic: str, partition: int) -> frozenset[int]:
-        """Return the ids of the in-sync replicas, as the controller recorded them."""
+        """Return the ids of the in-sync replicas, as the controller recorded them.
+
+        A crashed broker stays among them until the controller removes it.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION; BROKER_NOT_AVAILABLE if no broker is running.
+        """
         return frozenset(self.partition_image(topic, partition).isr)
 
     def describe(self, topic: str, partition: int) -> PartitionState:
-        """Return the state of a partition and of its running replicas."""
+        """Return leader, epochs, replicas and ISR of a partition, and each replica's offsets.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION; BROKER_NOT_AVAILABLE if no broker is running.
+        """
         from minikafka.cluster.replica_reading import partition_state
 
         image = self.partition_image(topic, partition)
@@ -133,15 +152,19 @@ class ClusterView:
         *,
         isolation: Isolation = "read_committed",
     ) -> list[Record]:
-        """Return the records that a consumer gets from the beginning, by partition and offset.
+        """Return the committed records of a topic, ordered by partition and offset.
 
-        They come from the leader's log, up to its high watermark. `read_committed` ends before
-        the first open transaction and leaves out aborted ones (KIP-98).
+        These are the records that a consumer gets from the beginning of the log.
+
+        Args:
+            topic: name of the topic.
+            partition: number of the only partition to read; the default is all partitions.
+            isolation: "read_committed" leaves out aborted and open transactions;
+                "read_uncommitted" includes them.
 
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE if a partition has no
                 running leader.
-            ValueError: the isolation level does not exist.
         """
         from minikafka.cluster.fetched_records import consumer_records, read_isolation
         from minikafka.cluster.replica_reading import readable_batches
@@ -199,7 +222,8 @@ class ClusterView:
         """Return all bytes of one replica's log, for example to compare replicas.
 
         Raises:
-            KafkaError: BROKER_NOT_AVAILABLE, REPLICA_NOT_AVAILABLE.
+            KafkaError: BROKER_NOT_AVAILABLE if the broker is not running; REPLICA_NOT_AVAILABLE if
+                it has no replica of the partition.
         """
         if broker_id not in self.nodes:
             raise KafkaError(
@@ -213,7 +237,7 @@ class ClusterView:
             )
         return log.all_bytes()
 
-    def controller(self) -> int | None:
+    def controller(self) -> int | MaybeNone:
         """Return the id of the controller, or None if there is none.
 
         A former controller may not have seen the election yet; the one with the newest epoch
@@ -246,7 +270,7 @@ class ClusterView:
         return None if newest is None else newest.voter_set
 
     def status(self) -> str:
-        """Return the cluster's state as text, as in the message of a failed `wait_until`."""
+        """Return the cluster's state as text, a line for each broker and partition."""
         if not self.nodes:
             return "no broker is running"
         image = self.image()

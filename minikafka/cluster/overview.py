@@ -7,10 +7,11 @@ org.apache.kafka.clients.admin.Admin.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
+from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.cluster.replica_reading import partition_state
@@ -92,29 +93,15 @@ class Overview:
     timestamp_ms: int
 
 
-def overview(
-    view: ClusterView,
-    cluster_id: str,
-    brokers: Iterable[int],
-    timestamp_ms: int,
-    *,
-    with_topics: bool = True,
-) -> Overview:
+def overview(brokers: Brokers, *, with_topics: bool = True) -> Overview:
     """Return the current state of the cluster."""
-    return at_once(
-        overview_steps(view, cluster_id, brokers, timestamp_ms, with_topics=with_topics)
-    )
+    return at_once(overview_steps(brokers, with_topics=with_topics))
 
 
-def overview_steps(
-    view: ClusterView,
-    cluster_id: str,
-    brokers: Iterable[int],
-    timestamp_ms: int,
-    *,
-    with_topics: bool = True,
-) -> Steps[Overview]:
+def overview_steps(brokers: Brokers, *, with_topics: bool = True) -> Steps[Overview]:
     """Return the cluster's state in steps; each step reads its partitions when it runs."""
+    view = brokers.view
+    timestamp_ms = brokers.hosting.clock.wall_ms() if brokers.is_started else 0
     image = view.image() if view.nodes else None
     names = sorted(image.topics) if image is not None and with_topics else ()
     topics = {}
@@ -122,10 +109,10 @@ def overview_steps(
         assert image is not None
         topics[name] = yield from _topic(view, image, name)
     return Overview(
-        cluster_id=cluster_id,
+        cluster_id=brokers.cluster_id,
         controller=view.controller(),
         metadata_offset=-1 if image is None else image.offset,
-        brokers=tuple(_broker(view, image, broker) for broker in sorted(brokers)),
+        brokers=tuple(_broker(view, image, broker) for broker in sorted(brokers.ids)),
         topics=topics,
         timestamp_ms=timestamp_ms,
     )

@@ -12,7 +12,7 @@ from typing import Any
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.overview import Overview
+from minikafka.cluster.overview import Overview, overview
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape, build_request, to_ms
@@ -76,7 +76,7 @@ async def groups_of(
     async def query(broker: int) -> list[dict[str, Any]]:
         return [_group(each) for each in cluster.groups(broker, members=members)]
 
-    found, unanswered = await _ask_each(cluster._reader.overview_without_topics(), query)
+    found, unanswered = await _ask_each(overview(cluster._brokers, with_topics=False), query)
     return sorted(found, key=lambda group: str(group["group_id"])), unanswered
 
 
@@ -127,7 +127,7 @@ async def transactions_of(cluster: AsyncCluster) -> tuple[list[dict[str, Any]], 
     async def query(broker: int) -> list[dict[str, Any]]:
         return await _transactions_at(cluster, broker)
 
-    found, unanswered = await _ask_each(cluster._reader.overview_without_topics(), query)
+    found, unanswered = await _ask_each(overview(cluster._brokers, with_topics=False), query)
     return sorted(found, key=lambda each: str(each["transactional_id"])), unanswered
 
 

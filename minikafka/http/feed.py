@@ -19,7 +19,7 @@ from typing import TypeVar
 from msgspec import to_builtins
 
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.overview import Overview
+from minikafka.cluster.overview import Overview, overview, overview_steps
 from minikafka.core.base.steps import Steps
 from minikafka.faults import Endpoint, Fault, LinkFault
 from minikafka.http.changes import Event, change_steps, moved
@@ -107,7 +107,7 @@ class Feed:
         self._listeners: list[Listener] = []
         self._listeners_max = listeners_max
         self._task: asyncio.Task[None] | None = None
-        self._latest = cluster._reader.overview_without_topics()
+        self._latest = overview(cluster._brokers, with_topics=False)
         self._looking = asyncio.Lock()
         cluster.on_fault.append(self._fault)
         self._past: deque[Event] = deque(maxlen=PAST_EVENTS_MAX)
@@ -158,7 +158,9 @@ class Feed:
         if isinstance(fault, LinkFault):
             kind = fault.name if fault.name in _OWN_EVENTS else "fault"
             data = {**to_builtins(fault), "name": fault.name, "text": str(fault)}
-            self._tell(_at(self._cluster._reader.overview_without_topics(), Event(kind, data)))
+            self._tell(
+                _at(overview(self._cluster._brokers, with_topics=False), Event(kind, data))
+            )
 
     async def close(self) -> None:
         """Disconnect all listeners and stop polling; may be called again."""
@@ -186,7 +188,7 @@ class Feed:
     async def _look(self) -> Overview:
         """Send the changes since the last poll; return the previous state."""
         async with self._looking:
-            before, now = self._latest, await _in_turns(self._cluster._reader.overview_steps())
+            before, now = self._latest, await _in_turns(overview_steps(self._cluster._brokers))
             for event in await _in_turns(change_steps(before, now)):
                 self._tell(_at(now, event))
             self._latest = now

@@ -6,7 +6,12 @@ import asyncio
 from typing import Any
 
 from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, unknown_broker
-from minikafka.cluster.overview import Overview, TopicState, partition_states
+from minikafka.cluster.overview import (
+    Overview,
+    TopicState,
+    overview,
+    partition_states,
+)
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.coordinator_queries import groups_of, transactions_of
@@ -110,7 +115,9 @@ async def get_metrics(call: Call) -> tuple[str, list[bytes]]:
     """Return the content type and the text for Prometheus, in parts."""
     found, _ = await groups_of(call.cluster, members=False)
     cluster = call.cluster
-    metrics = Metrics(cluster._reader.overview_without_topics(), found, call.server.answered)
+    metrics = Metrics(
+        overview(cluster._brokers, with_topics=False), found, call.server.answered
+    )
     for broker, node in sorted(cluster._view.nodes.items()):
         quotas = node.broker.quotas
         for rate in () if quotas is None else quotas.rates(node.broker.clock.monotonic_ms()):

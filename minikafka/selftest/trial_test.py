@@ -11,7 +11,7 @@ from minikafka.selftest.profiles import APPLIED, LEDGER
 from minikafka.selftest.trial import drawn_trial
 from minikafka.selftest.trial_clients import run_clients
 from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind
-from minikafka.sim.reduction.shrunk_run import shrunk_text
+from minikafka.sim.reduction.shrinking import shrunk_text
 from minikafka.sim.reduction.written_test import Edit, WrittenTest
 from minikafka.sim.runner.job import Job, Report
 

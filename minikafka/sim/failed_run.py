@@ -10,8 +10,8 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.record_parser import decode_records
-from minikafka.sim.engine.printable_text import printable
 from minikafka.sim.engine.sim_errors import SimError
+from minikafka.sim.engine.trace import printable
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.simulation import Simulation

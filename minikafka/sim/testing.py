@@ -17,7 +17,7 @@ from typing import Any, SupportsIndex
 
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.sim.engine.printable_text import printable
+from minikafka.sim.engine.trace import printable
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.replay import Replay, replay
 from minikafka.sim.runner.seed_runner import run_seeds
@@ -143,7 +143,7 @@ class SimTest:
             return ""
         if seconds is None:
             return "\n\nFor only the faults that it needs, add --sim-shrink."
-        from minikafka.sim.reduction.shrunk_run import shrunk_scenario
+        from minikafka.sim.reduction.shrinking import shrunk_scenario
 
         found = shrunk_scenario(
             job, failed, self.scenario, self.options, seconds=seconds, write_to=write_to

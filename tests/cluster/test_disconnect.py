@@ -10,7 +10,7 @@ import pytest
 from minikafka import AsyncCluster, sim
 from minikafka.cli import main
 from minikafka.http.server import HttpServer
-from minikafka.sim.stories.step_words import step_words
+from minikafka.sim.stories.story import step_words
 
 
 async def connected(cluster, client, broker=1):

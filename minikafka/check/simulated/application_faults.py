@@ -15,7 +15,7 @@ from aiokafka import AIOKafkaConsumer
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.check.application_run import RunStep, StepKind
-from minikafka.check.fault_names import FAULTS
+from minikafka.check.check_options import FAULTS
 from minikafka.check.simulated.application_process import ApplicationProcess
 from minikafka.check.simulated.client_calls import ClientCalls, Membership
 from minikafka.check.simulated.lost_leader import lose_last_replica, lose_leader

@@ -21,8 +21,7 @@ from msgspec import Struct
 from minikafka.broker.apis.dispatch import as_object
 from minikafka.check.application_run import Habits
 from minikafka.check.baseline import Baseline
-from minikafka.check.check_options import CheckOptions
-from minikafka.check.fault_names import FAULTS
+from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.findings import RunOutcome
 from minikafka.check.input_records import CheckInput, record_names
 from minikafka.check.observed_run import ObservedRun

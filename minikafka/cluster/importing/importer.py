@@ -59,13 +59,16 @@ class Importer:
         Raises:
             ImportRefused: a log is damaged, or it has an old message format.
         """
-        from minikafka.cluster.importing.imported_disks import imported_image, imported_storages
+        from minikafka.cluster.importing.imported_disks import (
+            imported_image,
+            imported_storages,
+            imported_topics,
+        )
         from minikafka.cluster.importing.imported_logs import (
             abort_open_transactions,
             load_log,
             newest_copies,
         )
-        from minikafka.cluster.importing.imported_topics import imported_topics
         from minikafka.cluster.restored_metadata import metadata_checkpoint, store_metadata
 
         hosting = cluster.hosting

@@ -12,13 +12,12 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from minikafka.cluster.importing.import_refused import ImportRefused, reading_files
-from minikafka.cluster.importing.imported_disks import imported_image
+from minikafka.cluster.importing.imported_disks import imported_image, imported_topics
 from minikafka.cluster.importing.imported_logs import (
     abort_open_transactions,
     load_log,
     newest_copies,
 )
-from minikafka.cluster.importing.imported_topics import imported_topics
 from minikafka.cluster.importing.partition_directories import find_partitions
 from minikafka.cluster.restored_metadata import metadata_checkpoint, store_metadata
 from minikafka.core.base.config import BrokerConfig

@@ -10,9 +10,7 @@ import hashlib
 from struct import Struct
 from typing import NamedTuple
 
-from minikafka.sim.engine.printable_text import printable
-
-__all__ = ["Trace", "TraceEvent", "first_difference"]
+__all__ = ["Trace", "TraceEvent", "first_difference", "printable"]
 
 _HEAD = Struct(">QI")
 
@@ -78,3 +76,17 @@ def first_difference(
         if left != right:
             return index, left, right
     return None
+
+
+def printable(text: str) -> str:
+    r"""Return the text with Python's escapes for what is neither printable, newline nor tab.
+
+    A message may have the bytes of a record. A terminal would execute its control characters,
+    Python refuses a NUL in source, and UTF-8 cannot encode a lone surrogate.
+
+    >>> printable("a\x00\x1b[2J\udc80ä\n")
+    'a\\x00\\x1b[2J\\udc80ä\n'
+    """
+    return "".join(
+        each if each.isprintable() or each in "\n\t" else repr(each)[1:-1] for each in text
+    )

@@ -10,10 +10,9 @@ from importlib.resources import files
 from typing import Any
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
-from minikafka.sim.engine.printable_text import printable
+from minikafka.sim.engine.trace import printable
 from minikafka.sim.stories.cluster_recorder import ClusterStep
-from minikafka.sim.stories.step_words import step_words
-from minikafka.sim.stories.story import lost_record
+from minikafka.sim.stories.story import lost_record, step_words
 
 __all__ = ["run_picture"]
 

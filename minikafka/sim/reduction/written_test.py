@@ -9,7 +9,7 @@ from typing import Any, TypeAlias
 
 from msgspec import structs
 
-from minikafka.sim.engine.printable_text import printable
+from minikafka.sim.engine.trace import printable
 from minikafka.sim.reduction.python_source import (
     WIDTH,
     SourceCall,

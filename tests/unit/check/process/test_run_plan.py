@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from minikafka.check.application_run import Habits
 from minikafka.check.baseline import Baseline
-from minikafka.check.check_options import CheckOptions
-from minikafka.check.fault_names import FAULTS
+from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.input_records import input_of
 from minikafka.check.process.run_plan import FaultChoice, ProgramFault
 from minikafka.check.results import LOGS, RECEIVER
