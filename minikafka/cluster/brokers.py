@@ -19,7 +19,7 @@ from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.timing.loop_watch import LoopWatch
 from minikafka.cluster.timing.seed_and_clock import wall_ms
-from minikafka.cluster.waits.waiting import Changes
+from minikafka.cluster.waiting import Changes
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import BrokerConfig

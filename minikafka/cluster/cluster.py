@@ -34,7 +34,7 @@ from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.registry_beside import RegistryBeside
 from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.restoring import Snapshots
-from minikafka.cluster.security.security_plan import SecurityPlan
+from minikafka.cluster.security_plan import SecurityPlan
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.timing.seed_and_clock import fresh_seed
 from minikafka.cluster.timing.sooner import sooner

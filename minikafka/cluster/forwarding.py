@@ -11,7 +11,7 @@ from functools import wraps
 from typing import Any, Concatenate, ParamSpec, TypeVar, overload
 
 from minikafka.cluster.loop_thread import LoopThread
-from minikafka.cluster.waits.waiting import waited_in_loop
+from minikafka.cluster.waiting import waited_in_loop
 from minikafka.core.base.arguments import is_async
 
 __all__ = ["Blocking", "blocking", "of_part"]

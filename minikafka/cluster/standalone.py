@@ -41,7 +41,7 @@ from minikafka.core.quorum.voters import static_voters
 from minikafka.core.wire.releases import get_release
 
 if TYPE_CHECKING:
-    from minikafka.cluster.security.broker_links import LinkOpener
+    from minikafka.cluster.broker_links import LinkOpener
     from minikafka.cluster.security.client_settings import ClientAccess
     from minikafka.cluster.security.cluster_security import ClusterSecurity
     from minikafka.cluster.security.run_certificates import SharedCertificates
@@ -167,7 +167,7 @@ class StandaloneSecurity:
             raise
 
     def _secure(self, options: StandaloneOptions, link: ClientListener | None) -> None:
-        from minikafka.cluster.security.broker_links import LinkOpener
+        from minikafka.cluster.broker_links import LinkOpener
         from minikafka.cluster.security.cluster_security import ClusterSecurity
         from minikafka.cluster.security.run_certificates import SharedCertificates
 

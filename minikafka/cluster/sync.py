@@ -21,8 +21,8 @@ from minikafka.cluster.links import ClusterNetwork
 from minikafka.cluster.loop_thread import LoopThread
 from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.timing.cluster_clock import ClusterClock
+from minikafka.cluster.waiting import Attempts, waited_in_loop
 from minikafka.cluster.waits.conditions import holds
-from minikafka.cluster.waits.waiting import Attempts, waited_in_loop
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.faults import Fault

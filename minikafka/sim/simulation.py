@@ -16,8 +16,8 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.cluster_config import first_id
 from minikafka.cluster.fetched_records import Isolation
 from minikafka.cluster.partition_state import Record
+from minikafka.cluster.waiting import Attempts
 from minikafka.cluster.waits.conditions import holds
-from minikafka.cluster.waits.waiting import Attempts
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput

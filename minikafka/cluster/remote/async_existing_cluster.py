@@ -7,8 +7,8 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
+from minikafka.cluster.waiting import Attempts
 from minikafka.cluster.waits.conditions import holds
-from minikafka.cluster.waits.waiting import Attempts
 from minikafka.core.base.arguments import checks_arguments
 
 __all__ = ["AsyncExistingCluster"]

@@ -28,6 +28,7 @@ from minikafka.cluster.security.client_settings import (
 )
 from minikafka.cluster.sync import Cluster
 from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.cluster.waiting import Attempts, Look, waited_in_loop
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
@@ -37,7 +38,6 @@ from minikafka.cluster.waits.conditions import (
 )
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.summary import summary
-from minikafka.cluster.waits.waiting import Attempts, Look, waited_in_loop
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import config_text

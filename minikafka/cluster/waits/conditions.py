@@ -10,7 +10,7 @@ import inspect
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Protocol
 
-from minikafka.cluster.waits.waiting import Look
+from minikafka.cluster.waiting import Look
 
 if TYPE_CHECKING:
     from minikafka.cluster.partition_state import PartitionState

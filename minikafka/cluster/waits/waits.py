@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.waiting import Countdown, Look
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
@@ -14,7 +15,6 @@ from minikafka.cluster.waits.conditions import (
     holds,
     topic_has_records,
 )
-from minikafka.cluster.waits.waiting import Countdown, Look
 from minikafka.core.base.arguments import checks_arguments
 
 if TYPE_CHECKING:

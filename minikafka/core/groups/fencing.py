@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.groups.consumer.group_migration import (
+from minikafka.core.groups.group_migration import (
     classic_records,
     classic_resumes,
     may_downgrade,

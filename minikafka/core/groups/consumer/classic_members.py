@@ -14,13 +14,6 @@ from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.consumer.consumer_change import Change, static_member
-from minikafka.core.groups.consumer.group_migration import (
-    classic_records,
-    classic_resumes,
-    may_downgrade,
-    named,
-    with_names,
-)
 from minikafka.core.groups.embedded_protocol import (
     Subscription,
     assignment_bytes,
@@ -36,6 +29,13 @@ from minikafka.core.groups.group_commands import (
     LeavingMember,
     SyncAnswer,
     SyncGroup,
+)
+from minikafka.core.groups.group_migration import (
+    classic_records,
+    classic_resumes,
+    may_downgrade,
+    named,
+    with_names,
 )
 from minikafka.core.groups.records.consumer_group_records import ClassicMemberMetadata
 from minikafka.core.groups.records.group_records import GroupRecord

@@ -15,7 +15,6 @@ from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.assignable_topics import Partitions
 from minikafka.core.groups.consumer.consumer_change import Change, static_member
-from minikafka.core.groups.consumer.group_migration import upgrade
 from minikafka.core.groups.fencing import expect_session, fence_members, resume
 from minikafka.core.groups.group_commands import (
     JOIN_EPOCH,
@@ -24,6 +23,7 @@ from minikafka.core.groups.group_commands import (
     ConsumerHeartbeat,
     ConsumerHeartbeatAnswer,
 )
+from minikafka.core.groups.group_migration import upgrade
 from minikafka.core.groups.records.group_records import GroupMetadata, GroupRecord
 from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember

@@ -106,7 +106,7 @@ class SecurityPlan:
         """Return how brokers open connections to each other; None is plaintext."""
         if self._security is None or self._security.link is None:
             return None
-        from minikafka.cluster.security.broker_links import LinkOpener
+        from minikafka.cluster.broker_links import LinkOpener
 
         return LinkOpener(self._security).stream
 

@@ -8,8 +8,8 @@ from collections.abc import Callable
 import pytest
 
 from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.cluster.waiting import Changes, waited_in_loop
 from minikafka.cluster.waits.conditions import holds
-from minikafka.cluster.waits.waiting import Changes, waited_in_loop
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
 
