@@ -16,11 +16,11 @@ if TYPE_CHECKING:
     from minikafka.broker.requests.fault_rule import FaultRule
     from minikafka.check.checking import run_check
     from minikafka.cluster.client import Client, FetchResult, ProduceResult
-    from minikafka.cluster.client.sync_client import SyncClient
     from minikafka.cluster.cluster import AsyncCluster
     from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
     from minikafka.cluster.restoring import ClusterSnapshot
     from minikafka.cluster.sync import Cluster
+    from minikafka.cluster.sync_client import SyncClient
     from minikafka.core.base.config import ConfigError
     from minikafka.core.base.config_keys import ConfigWarning
     from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -64,7 +64,7 @@ _HOMES = {
     "ProduceResult": "minikafka.cluster.client",
     "Record": "minikafka.cluster.partition_state",
     "ReplicaState": "minikafka.cluster.partition_state",
-    "SyncClient": "minikafka.cluster.client.sync_client",
+    "SyncClient": "minikafka.cluster.sync_client",
     "run_check": "minikafka.check.checking",
 }
 """The module that defines each public name."""

@@ -18,13 +18,13 @@ from minikafka.cluster.client import (
     ProduceResult,
     ProducerIdResult,
 )
-from minikafka.cluster.client.sync_client import SyncClient
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.links import ClusterNetwork
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
 from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.sync import Cluster, SyncBroker
+from minikafka.cluster.sync_client import SyncClient
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.core.base.errors import KafkaError
 from minikafka.sim.checks import (

@@ -29,7 +29,7 @@ from minikafka.faults import Fault
 
 if TYPE_CHECKING:
     from minikafka.broker.requests.request_log import RequestLog
-    from minikafka.cluster.client.sync_client import SyncClient
+    from minikafka.cluster.sync_client import SyncClient
 
 __all__ = ["Cluster", "SyncBroker", "SyncClock", "SyncNetwork", "parts_of"]
 
@@ -187,7 +187,7 @@ class Cluster(Blocking):
 
     def client(self, *, client_id: str = CLIENT_ID) -> SyncClient:
         """Return a client that sends one request for each call and never retries."""
-        from minikafka.cluster.client.sync_client import SyncClient
+        from minikafka.cluster.sync_client import SyncClient
 
         client = self._thread.call(self._cluster.client, client_id=client_id)
         return SyncClient(client, self._thread)

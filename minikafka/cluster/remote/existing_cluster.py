@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any, NoReturn, Self
 
 from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
-from minikafka.cluster.client.sync_client import SyncClient
 from minikafka.cluster.client.values import Headers
 from minikafka.cluster.fetched_records import Isolation
 from minikafka.cluster.loop_thread import LoopThread
@@ -27,6 +26,7 @@ from minikafka.cluster.security.client_settings import (
     client_settings,
 )
 from minikafka.cluster.sync import Cluster
+from minikafka.cluster.sync_client import SyncClient
 from minikafka.cluster.timing.seed_and_clock import wall_ms
 from minikafka.cluster.waiting import Attempts, Look, waited_in_loop
 from minikafka.cluster.waits.conditions import (
