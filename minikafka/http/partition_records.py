@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Sequence
 from typing import Any, TypeVar
 
-from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, HttpError
+from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, UNAVAILABLE, HttpError
 from minikafka.cluster.client import ProduceResult
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.routes import Call
 from minikafka.http.structs import NewRecordBody
+from minikafka.schema_registry.errors import RegistryError
+from minikafka.schema_registry.schema_topic import SCHEMAS_TOPIC
 
 __all__ = ["append_records", "init_producer", "read_records"]
 
@@ -67,22 +69,40 @@ async def read_records(call: Call) -> dict[str, Any]:
             max_bytes=given["max_bytes"],
         ),
     )
+    records = [
+        {
+            "offset": record.offset,
+            "timestamp_ms": record.timestamp_ms,
+            "key": record.key,
+            "value": record.value,
+            "headers": [{"key": key, "value": value} for key, value in record.headers],
+        }
+        for record in result.records
+    ]
+    if given["decode"]:
+        await _add_decoded(call, records)
     return {
-        "records": [
-            {
-                "offset": record.offset,
-                "timestamp_ms": record.timestamp_ms,
-                "key": record.key,
-                "value": record.value,
-                "headers": [{"key": key, "value": value} for key, value in record.headers],
-            }
-            for record in result.records
-        ],
+        "records": records,
         "next_offset": result.next_offset,
         "high_watermark": result.high_watermark,
         "last_stable_offset": result.last_stable_offset,
         "log_start_offset": result.log_start_offset,
     }
+
+
+async def _add_decoded(call: Call, records: list[dict[str, Any]]) -> None:
+    places = [(record, name) for record in records for name in ("key", "value")]
+    parts = [record[name] for record, name in places]
+    found: Sequence[object] = [None] * len(parts)
+    has_ids = any(each and each[0] == 0 for each in parts)
+    if has_ids and SCHEMAS_TOPIC in call.cluster.overview().topics:
+        try:
+            found = await call.server.decoder.decoded(parts)
+        except RegistryError as error:
+            message = f"{error.message}; fetch without decode=true"
+            raise HttpError(UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, message) from error
+    for (record, name), decoded in zip(places, found, strict=True):
+        record[f"decoded_{name}"] = decoded
 
 
 async def init_producer(call: Call) -> dict[str, Any]:

@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Annotated, Any, Literal, TypeAlias
+from typing import TYPE_CHECKING, Annotated, Any, Literal, TypeAlias
 from urllib.parse import unquote
 
 from msgspec import Meta
@@ -22,6 +22,9 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.http.feed import Feed
 from minikafka.http.fields import checked_text
 from minikafka.http.structs import Fields, Id, Positive, about
+
+if TYPE_CHECKING:
+    from minikafka.schema_registry.record_decoding import RecordDecoder
 
 __all__ = ["Call", "Kind", "Route", "ServerState", "find_route", "read_parameters"]
 
@@ -176,6 +179,13 @@ class ServerState:
     answered: dict[tuple[str, int], int] = field(default_factory=dict)
     snapshots: dict[int, ClusterSnapshot] = field(default_factory=dict)
     snapshot_count: int = 0
+
+    @cached_property
+    def decoder(self) -> RecordDecoder:
+        """Decodes records with their schemas. Its modules are loaded at the first use."""
+        from minikafka.schema_registry.record_decoding import RecordDecoder
+
+        return RecordDecoder(self.cluster)
 
 
 @dataclass(frozen=True)

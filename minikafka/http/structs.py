@@ -20,6 +20,7 @@ __all__ = [
     "BrokerBody",
     "BrokersBody",
     "ClusterBody",
+    "DecodedBody",
     "DoneBody",
     "ErrorBody",
     "ErrorDetail",
@@ -441,6 +442,16 @@ class AppendedBody(Fields):
     log_start_offset: Int64
 
 
+class DecodedBody(Fields):
+    """A key or a value that begins with the id of a registered schema."""
+
+    schema_id: Id
+    json: Annotated[str | None, about("The data as a JSON text, unless it has an error.")] = (
+        None
+    )
+    error: str | None = None
+
+
 class RecordBody(Fields):
     """A stored record."""
 
@@ -449,6 +460,8 @@ class RecordBody(Fields):
     key: Blob | None
     value: Blob | None
     headers: list[HeaderBody]
+    decoded_key: Annotated[DecodedBody | None, about("Only with decode=true.")] = None
+    decoded_value: Annotated[DecodedBody | None, about("Only with decode=true.")] = None
 
 
 class FetchedBody(Fields):
@@ -473,6 +486,7 @@ class FetchQuery(Fields):
         about("Limit for the response; the first batch may be larger."),
     ] = 1 << 20
     isolation: Literal["read_uncommitted", "read_committed"] = "read_uncommitted"
+    decode: Annotated[bool, about("Decode keys and values with their schemas.")] = False
 
 
 class ProducerBody(Fields):

@@ -33,7 +33,7 @@ from minikafka.schema_registry.routes import RegistryCall, route_of
 from minikafka.schema_registry.schema_limits import pausing
 from minikafka.schema_registry.schema_topic import SchemaCluster, SchemaTopic
 
-__all__ = ["SchemaRegistryServer"]
+__all__ = ["PausingThread", "SchemaRegistryServer"]
 
 CONTENT_TYPE = "application/vnd.schemaregistry.v1+json"
 _PRODUCED = (CONTENT_TYPE, "application/vnd.schemaregistry+json", "application/json")
@@ -180,7 +180,7 @@ class _Api:
         self._admission, self._token, self._users = admission, token, users
         self._writing = asyncio.Lock()
         self._commands = RegistryCommands(topic.state)
-        self._worker = _Worker()
+        self._worker = PausingThread()
 
     def close(self) -> None:
         """End the thread."""
@@ -249,7 +249,7 @@ class _Api:
             return decision.result
 
 
-class _Worker:
+class PausingThread:
     """Runs functions in one thread. The loop of a simulation runs them itself."""
 
     def __init__(self) -> None:

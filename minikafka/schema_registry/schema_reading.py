@@ -64,8 +64,7 @@ class SchemaReader:
             RegistryError: the schema is not valid, or a reference is missing.
         """
         parser = _parser(schema.schema_type)
-        references: dict[str, str] = {}
-        self._add_texts(schema, references, set(), 1)
+        references = self.referenced_texts(schema)
         size = sum(map(len, references.values()))
         if size > REFERENCED_BYTES_MAX:
             raise RegistryError(
@@ -147,6 +146,12 @@ class SchemaReader:
         parsed = self.parse(schema)
         with limited_work(schema):
             return sha256(parsed.comparable_text.encode()).digest()
+
+    def referenced_texts(self, schema: StoredSchema) -> dict[str, str]:
+        """Return the texts of all schemas that one refers to, by their names."""
+        found: dict[str, str] = {}
+        self._add_texts(schema, found, set(), 1)
+        return found
 
     def _add_texts(
         self, schema: StoredSchema, found: dict[str, str], seen: set[str], depth: int

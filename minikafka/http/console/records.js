@@ -130,7 +130,7 @@ export class Records {
     const turn = this.#turn;
     const isolation = byId("committed").checked ? "read_committed" : "read_uncommitted";
     const ask = (from) => {
-      const query = new URLSearchParams({ offset: from, isolation, max_bytes: FETCH_BYTES, max_wait_ms: 0 });
+      const query = new URLSearchParams({ offset: from, isolation, max_bytes: FETCH_BYTES, max_wait_ms: 0, decode: true });
       return api.get(`${this.#path()}?${query}`);
     };
     let got;
@@ -219,8 +219,8 @@ function makeRecord(record) {
   const summary = h("summary", { class: "record" },
     h("span", {}, count(record.offset)),
     h("span", { class: "when" }, moment(record.timestamp_ms)),
-    bytes(record.key),
-    bytes(record.value, "value"));
+    bytes(record.decoded_key?.json ?? record.key),
+    bytes(record.decoded_value?.json ?? record.value, "value"));
   const details = h("details", { "data-offset": record.offset }, summary);
   details.addEventListener("toggle", () => {
     if (details.childElementCount === 1) details.append(makeWhole(record));
@@ -237,12 +237,17 @@ function bytes(value, name = "") {
 function makeWhole(record) {
   const parts = [];
   const add = (about, text) => parts.push(h("p", { class: "about" }, about), h("pre", {}, text));
-  if (record.key !== null) add("Key", plain(record.key));
-  add("Value", record.value === null ? "null" : readable(record.value));
+  if (record.key !== null) add(titled("Key", record.decoded_key), plain(record.decoded_key?.json ?? record.key));
+  add(titled("Value", record.decoded_value), record.value === null ? "null" : readable(record.decoded_value?.json ?? record.value));
   for (const header of record.headers) {
     add(`Header ${header.key}`, header.value === null ? "null" : plain(header.value));
   }
   return h("div", { class: "whole" }, ...parts);
+}
+
+function titled(name, decoded) {
+  if (decoded === null) return name;
+  return `${name} with schema ${decoded.schema_id}${decoded.error ? `: ${decoded.error}` : ""}`;
 }
 
 function plain(value) {
@@ -252,6 +257,7 @@ function plain(value) {
 /** Return the text of a value; JSON is indented. */
 function readable(value) {
   if (typeof value !== "string" || !/^\s*[[{]/.test(value)) return plain(value);
+  if (/\d{16}/.test(value)) return value; // JavaScript would round such a number
   try {
     return JSON.stringify(JSON.parse(value), null, 2);
   } catch {

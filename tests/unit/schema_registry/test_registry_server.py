@@ -11,7 +11,7 @@ import pytest
 
 from minikafka import AsyncCluster
 from minikafka.broker.net.http.guard import Limits
-from minikafka.schema_registry.registry_server import SchemaRegistryServer, _Worker
+from minikafka.schema_registry.registry_server import PausingThread, SchemaRegistryServer
 from minikafka.schema_registry.schema_limits import counting_steps, spend
 
 
@@ -99,7 +99,7 @@ async def test_topic_that_lost_its_first_records_is_read_from_its_start():
 
 async def test_loop_runs_during_long_work_and_can_cancel_it():
     """The work ends only by its cancellation, so the loop must have had turns."""
-    worker, loop, started = _Worker(), asyncio.get_running_loop(), asyncio.Event()
+    worker, loop, started = PausingThread(), asyncio.get_running_loop(), asyncio.Event()
 
     def endless():
         for number in itertools.count():

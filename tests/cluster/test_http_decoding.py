@@ -1,0 +1,112 @@
+"""The HTTP API decodes the records of Confluent's serializers."""
+
+import json
+
+import pytest
+
+from minikafka import Cluster
+from minikafka.http.fields import checked
+from minikafka.http.server import HttpServer
+from minikafka.http.structs import FetchedBody
+from tests.clients.test_schema_registry import avro, context, json_schema, protobuf, registry
+from tests.cluster.test_http_synchronous import ask
+
+pytestmark = pytest.mark.client
+
+ITEM = {
+    "type": "record",
+    "name": "Item",
+    "fields": [{"name": "next", "type": ["null", "Item"]}],
+}
+FIELDS = {
+    "flag": ("boolean", True),
+    "count": ("long", -(2**63)),
+    "price": ("double", 2.5),
+    "weight": ("float", 0.5),
+    "name": ("string", "é"),
+    "size": ({"type": "enum", "name": "Size", "symbols": ["S", "L"]}, "L"),
+    "tags": ({"type": "map", "values": {"type": "array", "items": "int"}}, {"a": [1, 300]}),
+    "item": ("Item", {"next": {"next": None}}),
+    "code": ({"type": "fixed", "name": "Code", "size": 1}, "\xff"),
+    "raw": ("bytes", "\xff\0"),
+}
+
+
+@pytest.fixture(scope="module")
+def served():
+    """Return a cluster, a client of its registry, and the address of its API."""
+    with (
+        Cluster(1, schema_registry=True) as kafka,
+        HttpServer(kafka) as server,
+        registry.SchemaRegistryClient({"url": kafka.schema_registry_url}) as client,
+    ):
+        yield kafka, client, server.url
+
+
+def shown(served, topic, records):
+    """Write records, and return them as the API decodes them."""
+    kafka, _, url = served
+    kafka.create_topic(topic)
+    kafka.client().produce(topic, 0, records)
+    found = ask(f"{url}/v1/topics/{topic}/partitions/0/records?offset=0&decode=true")
+    checked(found, FetchedBody, "the response")
+    return found["records"]
+
+
+def test_avro_of_each_type_is_decoded(served):
+    """The schema has a reference, and the key is decoded, too."""
+    client = served[1]
+    client.register_schema("item", registry.Schema(json.dumps(ITEM), "AVRO"))
+    fields = [{"name": name, "type": kind} for name, (kind, _) in FIELDS.items()]
+    text = json.dumps({"type": "record", "name": "Order", "fields": fields})
+    schema = registry.Schema(text, "AVRO", [registry.SchemaReference("Item", "item", 1)])
+    value = {name: each for name, (_, each) in FIELDS.items()}
+    binary = {name: value[name].encode("latin-1") for name in ("code", "raw")}
+    data = avro.AvroSerializer(client, schema)({**value, **binary}, context("avro"))
+    key = json_schema.JSONSerializer('{"type":"array"}', client)([1], context("keys"))
+    (record,) = shown(served, "avro", [(key, data)])
+    assert json.loads(record["decoded_value"]["json"]) == value
+    assert record["decoded_key"]["json"] == "[1]"
+
+
+def test_protobuf_is_decoded_with_its_imports_and_its_path(served):
+    """One message has imports, and the other one is nested."""
+    from google.protobuf.api_pb2 import Api
+    from google.protobuf.descriptor_pb2 import DescriptorProto
+
+    values = (Api(source_context={"file_name": "a"}), DescriptorProto.ReservedRange(start=7))
+    records = [
+        protobuf.ProtobufSerializer(type(each), served[1], {})(each, context(f"proto{number}"))
+        for number, each in enumerate(values)
+    ]
+    found = [each["decoded_value"]["json"] for each in shown(served, "proto", records)]
+    assert found == ['{"source_context":{"file_name":"a"}}', '{"start":7}']
+
+
+def test_data_that_does_not_fit_has_an_error(served, monkeypatch):
+    """Other data has no decoded form, and no data takes unlimited work."""
+    monkeypatch.setattr("minikafka.schema_registry.schema_limits.STEPS_MAX", 100_000)
+
+    def framed(subject, schema, data):
+        number = served[1].register_schema(subject, registry.Schema(json.dumps(schema), "AVRO"))
+        return b"\0" + number.to_bytes(4) + data
+
+    cases = {
+        framed("text", "string", b"\x08a"): "ends too early",
+        framed("text", "string", b"\x02ab"): "bytes after its end",
+        framed("item", ITEM, b"\x04"): "the index 2",
+        framed("item", ITEM, b"\x02" * 5_000): "nested too deeply",
+        framed("nulls", {"type": "array", "items": "null"}, b"\xfe" * 8 + b"\1"): "too many",
+    }
+    records = shown(served, "wrong", [b"plain", b"\0\0\0\xff\xffa", *cases])
+    assert [each["decoded_value"] for each in records[:2]] == [None, None]
+    for record, problem in zip(records[2:], cases.values(), strict=True):
+        assert problem in record["decoded_value"]["error"]
+
+
+def test_cluster_without_schemas_gets_no_topic_for_them():
+    """The console always asks for decoded records."""
+    with Cluster(1) as kafka, HttpServer(kafka) as server:
+        (record,) = shown((kafka, None, server.url), "plain", [b"\0\0\0\0\1a"])
+        assert record["decoded_value"] is None
+        assert [each["name"] for each in ask(f"{server.url}/v1/topics")["topics"]] == ["plain"]
