@@ -181,6 +181,7 @@ def test_records_are_produced_read_and_followed(
     page.fill("#headers", "trace=abc")
     page.click("#produce [type=submit]")
     page.wait_for_selector("#produced:text('offset 0')")
+    page.wait_for_selector("#read-about:text-is('1 record · offset 0')")
     page.click("#records details summary")
     for text in ("k-1", '"total": 7', "Header trace", "abc"):
         page.wait_for_selector(f"#records .whole >> text={text}")
@@ -193,6 +194,7 @@ def test_records_are_produced_read_and_followed(
     page.press("#headers", "Control+Enter")
     page.wait_for_selector("#produced:text('offset 2')")
     page.wait_for_selector('#records [data-offset="2"] .none')
+    page.wait_for_selector("#read-about:text('offsets 0 to 2')")
 
 
 def test_text_of_others_is_text(page: Any, up: Up) -> None:

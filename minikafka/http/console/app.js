@@ -72,12 +72,15 @@ function paint() {
 
 function drawCounts() {
   const now = model.summary();
+  // The table hides internal topics by default, so each count names their part.
+  const internal = model.summary({ onlyInternal: true });
+  const partitions = (name) => count(now[name]) + (internal[name] > 0 ? ` (${count(internal[name])} internal)` : "");
   const all = [
     ["Controller", model.controller ?? "none", model.controller === null ? "bad" : "plain", "medium"],
     ["Brokers", `${now.up}/${now.brokers} up`, now.up < now.brokers ? "warn" : "plain", ""],
-    ["Partitions", count(now.partitions), "plain", "wide"],
-    ["Under-replicated", count(now.underReplicated), now.underReplicated > 0 ? "warn" : "plain", "medium"],
-    ["Leaderless", count(now.leaderless), now.leaderless > 0 ? "bad" : "plain", "medium"],
+    ["Partitions", partitions("partitions"), "plain", "wide"],
+    ["Under-replicated", partitions("underReplicated"), now.underReplicated > 0 ? "warn" : "plain", "medium"],
+    ["Leaderless", partitions("leaderless"), now.leaderless > 0 ? "bad" : "plain", "medium"],
     ["Records", rate(model.rate()) || "0/s", "plain", "wide"],
   ];
   keyed(byId("counts"), all.map((each) => [each[0], each]), ([name, , , when]) =>

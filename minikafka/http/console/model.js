@@ -93,8 +93,8 @@ export class Model {
   }
 
   /** Return counts of brokers and partitions. */
-  summary() {
-    const all = this.partitions();
+  summary({ onlyInternal = false } = {}) {
+    const all = this.partitions().filter((each) => !onlyInternal || this.isInternal(each.topic));
     const brokers = [...this.brokers.values()];
     return {
       brokers: brokers.length,

@@ -206,7 +206,7 @@ export class Partitions {
     const said = [
       counted(topic.partitions.length, "partition"),
       counted(topic.partitions[0]?.replicas.length ?? 0, "replica"),
-      `${count(records)} records`,
+      counted(records, "record"),
     ];
     if (short > 0) said.push(`${count(short)} under-replicated`);
     if (perSecond > 0) said.push(rate(perSecond));

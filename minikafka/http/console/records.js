@@ -154,7 +154,9 @@ export class Records {
   }
 
   #draw(got) {
-    const start = `offsets ${count(got.log_start_offset)} to ${count(got.high_watermark)}`;
+    const [first, last] = [got.log_start_offset, got.high_watermark - 1];
+    const held = first === last ? `offset ${count(first)}` : `offsets ${count(first)} to ${count(last)}`;
+    const start = first > last ? `next offset ${count(got.high_watermark)}` : held;
     const open = got.last_stable_offset < got.high_watermark ? `, last stable offset ${count(got.last_stable_offset)}` : "";
     setText(byId("read-about"), `${counted(this.#shown.length, "record")} · ${start}${open}`);
     setAttribute(byId("read-about"), "class", "about");

@@ -107,3 +107,13 @@ def test_model_follows_what_the_feed_tells() -> None:
     assert after(events, "[model.controller, model.leads(1)]") == [2, 1]
     gone = [(each.kind, {"time_ms": 1, **each.data}) for each in changes(now, before)]
     assert after([*events, *gone], "model.topicNames()") == []
+
+
+def test_partitions_of_internal_topics_are_counted_separately() -> None:
+    """The page hides them, so it names their part of each count."""
+    own = HELLO[1]["partitions"][0]
+    hidden = {**own, "topic": "__consumer_offsets", "isr": [1]}
+    events = [("hello", {**HELLO[1], "partitions": [own, hidden]})]
+    counts = "[false, true].map((onlyInternal) => model.summary({ onlyInternal }))"
+    found = [(each["partitions"], each["underReplicated"]) for each in after(events, counts)]
+    assert found == [(2, 1), (1, 1)]
