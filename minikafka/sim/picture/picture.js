@@ -308,7 +308,7 @@ export class Picture {
     drawing.replaceChildren(svg);
     if (this.live) all.setAttribute("aria-pressed", String(this.#following));
     const place = partitions[partition] ?? "The cluster";
-    way.textContent = offset < 0 ? `${place} has no record yet` : `The record ${place}@${offset}`;
+    way.textContent = offset < 0 ? `${place} has no record ${this.live ? "from after this page was opened" : "yet"}` : `The record ${place}@${offset}`;
     story.replaceChildren(...this.#story(found, partition).map((step) => this.#item(step)));
   }
 
