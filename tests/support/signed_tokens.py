@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import json
 import time
-from base64 import urlsafe_b64encode
 
+import jwt
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from tests.conformance.raw_client import ConnectionClosedError, RawClient
@@ -19,27 +19,19 @@ EXPECTED = {
 """The configs that fit the tokens."""
 
 
-def _coded(data: bytes) -> str:
-    return urlsafe_b64encode(data).decode().rstrip("=")
-
-
 class Provider:
     """Has one key with the id `kid`."""
 
     def __init__(self, kid: str = "one") -> None:
         self._key, self._kid = Ed25519PrivateKey.generate(), kid
-        x = _coded(self._key.public_key().public_bytes_raw())
-        self.key_set = json.dumps(
-            {"keys": [{"kty": "OKP", "crv": "Ed25519", "kid": kid, "x": x}]}
-        )
+        key = jwt.algorithms.OKPAlgorithm.to_jwk(self._key.public_key(), as_dict=True)
+        self.key_set = json.dumps({"keys": [key | {"kid": kid}]})
 
     def token(self, **changed: object) -> str:
         """Return a token of the user `shop` that is valid for a day."""
         now = int(time.time())
         claims = {"sub": "shop", "aud": "kafka", "iss": "idp", "iat": now, "exp": now + 86_400}
-        parts = ({"alg": "EdDSA", "kid": self._kid}, claims | changed)
-        signed = ".".join(_coded(json.dumps(each).encode()) for each in parts)
-        return f"{signed}.{_coded(self._key.sign(signed.encode()))}"
+        return jwt.encode(claims | changed, self._key, "EdDSA", {"kid": self._kid})
 
 
 def _accepts(servers: str, mechanism: str, message: str) -> bool:

@@ -1,8 +1,10 @@
-"""The optional dependency of this package."""
+"""The optional dependencies of this package."""
 
 from __future__ import annotations
 
-__all__ = ["MissingExtra", "require_cryptography"]
+from importlib import import_module
+
+__all__ = ["MissingExtra", "require_cryptography", "require_jwt"]
 
 
 class MissingExtra(ImportError):
@@ -10,14 +12,21 @@ class MissingExtra(ImportError):
 
 
 def require_cryptography(purpose: str) -> None:
-    """Check that the package `cryptography` can be imported.
+    """Raise MissingExtra if the package `cryptography` is not installed."""
+    _require(purpose, "cryptography", "cryptography")
 
-    Raises:
-        MissingExtra: it is not installed.
-    """
+
+def require_jwt() -> None:
+    """Raise MissingExtra if a package for signed tokens is not installed."""
+    require_cryptography("a signed OAuth token")
+    # Another distribution also has a package `jwt`, but not this module.
+    _require("a signed OAuth token", "PyJWT", "jwt.api_jwk")
+
+
+def _require(purpose: str, package: str, module: str) -> None:
     try:
-        import cryptography  # noqa: F401
+        import_module(module)
     except ImportError as error:
         raise MissingExtra(
-            f"{purpose} needs the package cryptography: pip install 'minikafka[security]'"
+            f"{purpose} needs the package {package}: pip install 'minikafka[security]'"
         ) from error

@@ -1,5 +1,7 @@
 """Checks signatures with a key set of an OAuth provider (RFC 7517, RFC 7518, RFC 8037).
 
+PyJWT reads the keys and verifies the signatures. This module chooses the key, because PyJWT's
+choice differs from Kafka's: it needs a `kid`, and binds a key to one algorithm.
 Counterpart: VerificationJwkSelector of jose4j, which Kafka uses.
 """
 
@@ -8,10 +10,10 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from types import MappingProxyType
-from typing import Any, TypeAlias
+from typing import Any
 
 from minikafka.core.base.config import ConfigError
-from minikafka.core.security.extra import require_cryptography
+from minikafka.core.security.extra import require_jwt
 from minikafka.core.security.sasl.bearer_tokens import (
     SignatureCheck,
     TokenRejected,
@@ -19,34 +21,26 @@ from minikafka.core.security.sasl.bearer_tokens import (
     decoded,
 )
 
-require_cryptography("a signed OAuth token")
+require_jwt()
 
-from cryptography.exceptions import InvalidSignature  # noqa: E402 - see the line above
-from cryptography.hazmat.primitives import hashes  # noqa: E402
-from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa  # noqa: E402
-from cryptography.hazmat.primitives.asymmetric.ed448 import Ed448PublicKey  # noqa: E402
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey  # noqa: E402
-from cryptography.hazmat.primitives.asymmetric.utils import (  # noqa: E402
-    encode_dss_signature,
-)
+import jwt  # noqa: E402 - see the line above
+from jwt.utils import base64url_encode  # noqa: E402
 
 __all__ = ["signature_check"]
 
-_Key: TypeAlias = (
-    rsa.RSAPublicKey | ec.EllipticCurvePublicKey | Ed25519PublicKey | Ed448PublicKey
-)
-
-_HASHES: Mapping[str, hashes.HashAlgorithm] = MappingProxyType(
-    {"256": hashes.SHA256(), "384": hashes.SHA384(), "512": hashes.SHA512()}
-)
-_CURVES: Mapping[str, tuple[ec.EllipticCurve, str]] = MappingProxyType(
+_ALGORITHMS: Mapping[str, tuple[str, ...]] = MappingProxyType(
     {
-        "P-256": (ec.SECP256R1(), "ES256"),
-        "P-384": (ec.SECP384R1(), "ES384"),
-        "P-521": (ec.SECP521R1(), "ES512"),
+        "RSA": ("RS256", "RS384", "RS512", "PS256", "PS384", "PS512"),
+        "P-256": ("ES256",),
+        "P-384": ("ES384",),
+        "P-521": ("ES512",),
+        "Ed25519": ("EdDSA",),
+        "Ed448": ("EdDSA",),
     }
 )
-_OF_RSA = tuple(kind + bits for kind in ("RS", "PS") for bits in _HASHES)
+"""The algorithms of RSA keys, and of the keys on each curve."""
+
+_PUBLIC_FIELDS = ("kty", "crv", "n", "e", "x", "y")
 _RSA_BITS_MIN = 2048
 _NAMES_OF_KEYS = ("kid", "x5t", "x5t#S256")
 
@@ -81,10 +75,8 @@ def signature_check(key_set: bytes | str) -> SignatureCheck:
             fitting = [each for each in fitting if each[0].get("alg") in (None, algorithm)]
         if not fitting:
             raise UnknownKey("the token is signed with an unknown key or algorithm")
-        try:
-            _verify(fitting[0][1], str(algorithm), signed, signature)
-        except (InvalidSignature, ValueError) as error:
-            raise TokenRejected("the signature of the token is wrong") from error
+        if not _is_valid(fitting[0][1], str(algorithm), signed, signature):
+            raise TokenRejected("the signature of the token is wrong")
 
     return check
 
@@ -97,46 +89,31 @@ def _is_named(fields: Mapping[str, Any], header: Mapping[str, Any]) -> bool:
     )
 
 
-def _verify(key: _Key, algorithm: str, signed: bytes, signature: bytes) -> None:
-    if isinstance(key, rsa.RSAPublicKey):
-        digest = _HASHES[algorithm[2:]]
-        pss = padding.PSS(padding.MGF1(digest), digest.digest_size)
-        key.verify(
-            signature, signed, pss if algorithm[0] == "P" else padding.PKCS1v15(), digest
-        )
-    elif isinstance(key, ec.EllipticCurvePublicKey):
-        half = len(signature) // 2
-        numbers = (int.from_bytes(signature[:half]), int.from_bytes(signature[half:]))
-        key.verify(encode_dss_signature(*numbers), signed, ec.ECDSA(_HASHES[algorithm[2:]]))
-    else:
-        key.verify(signature, signed)
+def _is_valid(key: Any, algorithm: str, signed: bytes, signature: bytes) -> bool:
+    if algorithm.startswith("ES"):
+        # jose4j accepts the two numbers without their leading zeros; PyJWT does not.
+        size, half = (key.key_size + 7) // 8, len(signature) // 2
+        signature = signature[:half].rjust(size, b"\0") + signature[half:].rjust(size, b"\0")
+    return jwt.get_algorithm_by_name(algorithm).verify(signed, key, signature)
 
 
-def _usable(fields: Any) -> tuple[_Key, tuple[str, ...]] | None:
+def _usable(fields: Any) -> tuple[Any, tuple[str, ...]] | None:
     """Return a key for signatures and its algorithms; None for other keys (RFC 7517, 5)."""
     try:
-        is_for_signatures = fields.get("use") in (None, "sig")
         operations = fields.get("key_ops")
-        if is_for_signatures and (operations is None or "verify" in operations):
-            return _public_key(fields)
-    except (ValueError, KeyError, TypeError, AttributeError, OverflowError):
+        may_verify = operations is None or "verify" in operations
+        if fields.get("use") not in (None, "sig") or not may_verify:
+            return None
+        is_rsa = fields["kty"] == "RSA"
+        algorithms = _ALGORITHMS["RSA" if is_rsa else fields["crv"]]
+        public = {name: fields[name] for name in _PUBLIC_FIELDS if name in fields}
+        if fields["kty"] == "EC":
+            # jose4j accepts a coordinate with more or fewer leading zeros; PyJWT does not.
+            size = (int(fields["crv"].removeprefix("P-")) + 7) // 8
+            for name in ("x", "y"):
+                number = int.from_bytes(decoded(fields[name]))
+                public[name] = base64url_encode(number.to_bytes(size)).decode()
+        key = jwt.PyJWK(public, algorithms[0]).key
+    except (jwt.PyJWTError, ValueError, KeyError, TypeError, AttributeError, OverflowError):
         return None
-    return None
-
-
-def _public_key(fields: Mapping[str, str]) -> tuple[_Key, tuple[str, ...]] | None:
-    def number(name: str) -> int:
-        return int.from_bytes(decoded(fields[name]))
-
-    if fields["kty"] == "RSA":
-        key = rsa.RSAPublicNumbers(number("e"), number("n")).public_key()
-        return (key, _OF_RSA) if key.key_size >= _RSA_BITS_MIN else None
-    if fields["kty"] == "EC":
-        curve, algorithm = _CURVES[fields["crv"]]
-        point = ec.EllipticCurvePublicNumbers(number("x"), number("y"), curve)
-        return point.public_key(), (algorithm,)
-    if (fields["kty"], fields["crv"]) == ("OKP", "Ed25519"):
-        return Ed25519PublicKey.from_public_bytes(decoded(fields["x"])), ("EdDSA",)
-    if (fields["kty"], fields["crv"]) == ("OKP", "Ed448"):
-        return Ed448PublicKey.from_public_bytes(decoded(fields["x"])), ("EdDSA",)
-    return None
+    return None if is_rsa and key.key_size < _RSA_BITS_MIN else (key, algorithms)
