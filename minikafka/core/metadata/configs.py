@@ -7,6 +7,7 @@ KIP-339.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
@@ -137,10 +138,7 @@ def preprocess(
         may_change_brokers: False if the client has no permission to do so.
     """
     resources = list(resources)
-    counts: dict[tuple[int, str], int] = {}
-    for resource in resources:
-        key = (resource.resource_type, resource.name)
-        counts[key] = counts.get(key, 0) + 1
+    counts = Counter((resource.resource_type, resource.name) for resource in resources)
     refusals: list[ConfigRefusal | None] = []
     for resource in resources:
         if counts[resource.resource_type, resource.name] > 1:

@@ -5,6 +5,8 @@ Counterpart: kafka.server.ControllerApis.deleteTopics; KIP-516.
 
 from __future__ import annotations
 
+from collections import Counter
+
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID, TopicId
@@ -31,9 +33,7 @@ def delete_topics(
     """
     if not image.static_config.delete_topic_enable:
         raise KafkaError(ErrorCode.TOPIC_DELETION_DISABLED, "Topic deletion is disabled.")
-    counts: dict[TopicRef, int] = {}
-    for ref in command.topics:
-        counts[ref] = counts.get(ref, 0) + 1
+    counts = Counter(command.topics)
     by_id: dict[TopicId, TopicRef] = {}
     results: dict[TopicRef, DeletedTopic] = {}
     # Ids first: if a name refers to the same topic, the name gets the error.

@@ -9,6 +9,7 @@ KIP-195, KIP-516, KIP-525.
 from __future__ import annotations
 
 import uuid
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from msgspec import Struct
@@ -69,7 +70,7 @@ def create_topics(
     Raises:
         KafkaError: POLICY_VIOLATION, the request is for too many partitions.
     """
-    counts = _counts(topic.name for topic in command.topics)
+    counts = Counter(topic.name for topic in command.topics)
     default = image.static_config.num_partitions
     _check_total(
         (
@@ -276,7 +277,7 @@ def create_partitions(
     Raises:
         KafkaError: POLICY_VIOLATION, the request is for too many partitions.
     """
-    counts = _counts(topic.name for topic in command.topics)
+    counts = Counter(topic.name for topic in command.topics)
     _check_total(
         (
             topic.count - len(image.topics[topic.name].partitions)
@@ -344,10 +345,3 @@ def _check_total(partitions: Iterable[int], message: str) -> None:
     """Reject a request as a whole; a typing error could otherwise take all memory."""
     if sum(max(0, count) for count in partitions) > PARTITIONS_PER_REQUEST_MAX:
         raise KafkaError(ErrorCode.POLICY_VIOLATION, message)
-
-
-def _counts(names: Iterable[str]) -> dict[str, int]:
-    counts: dict[str, int] = {}
-    for name in names:
-        counts[name] = counts.get(name, 0) + 1
-    return counts

@@ -91,18 +91,7 @@ def request_class(api_key: int, version: int) -> EntityClass:
     Raises:
         UnsupportedVersion: there is no such schema.
     """
-    _load_kio()
-    from kio.index import KioIndexError, load_request_schema
-
-    other = _own_message(api_key, version, is_request=True)
-    if other is not None:
-        return other
-    try:
-        return load_request_schema(api_key, version)
-    except KioIndexError as error:
-        raise UnsupportedVersion(
-            f"no request schema for {api_key} version {version}"
-        ) from error
+    return _message_class(api_key, version, is_request=True)
 
 
 @lru_cache(maxsize=512)
@@ -112,27 +101,27 @@ def response_class(api_key: int, version: int) -> EntityClass:
     Raises:
         UnsupportedVersion: there is no such schema.
     """
+    return _message_class(api_key, version, is_request=False)
+
+
+def _message_class(api_key: int, version: int, *, is_request: bool) -> EntityClass:
+    """Return our own class of a message that kio lacks, otherwise kio's."""
     _load_kio()
-    from kio.index import KioIndexError, load_response_schema
+    from kio.index import KioIndexError, load_request_schema, load_response_schema
 
-    other = _own_message(api_key, version, is_request=False)
-    if other is not None:
-        return other
-    try:
-        return load_response_schema(api_key, version)
-    except KioIndexError as error:
-        raise UnsupportedVersion(
-            f"no response schema for {api_key} version {version}"
-        ) from error
-
-
-def _own_message(api_key: int, version: int, *, is_request: bool) -> EntityClass | None:
-    """Return the class of a message that kio lacks, or None."""
     from minikafka.core.wire.earlier import earlier_message
     from minikafka.core.wire.later import later_message
 
-    later = later_message(api_key, version, is_request)
-    return later or earlier_message(api_key, version, is_request)
+    kind = "request" if is_request else "response"
+    load = load_request_schema if is_request else load_response_schema
+    try:
+        return (
+            later_message(api_key, version, is_request)
+            or earlier_message(api_key, version, is_request)
+            or load(api_key, version)
+        )
+    except KioIndexError as error:
+        raise UnsupportedVersion(f"no {kind} schema for {api_key} version {version}") from error
 
 
 @lru_cache(maxsize=2048)
