@@ -11,6 +11,8 @@ from functools import wraps
 from types import FunctionType
 from typing import Any, TypeVar
 
+from minikafka.core.base.words import listed
+
 __all__ = ["checks_arguments", "is_async", "one_of"]
 
 C = TypeVar("C", bound=Callable[..., Any])
@@ -32,8 +34,7 @@ def one_of(name: str, given: object, options: Sequence[S]) -> S:
     for option in options:
         if isinstance(given, str) and _plain(given) == _plain(option):
             return option
-    *first, last = map(repr, options)
-    raise ValueError(f"{name} must be {', '.join(first)} or {last}, not {given!r}")
+    raise ValueError(f"{name} must be {listed(map(repr, options), 'or')}, not {given!r}")
 
 
 def is_async(function: Callable[..., Any]) -> bool:

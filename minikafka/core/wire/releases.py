@@ -16,6 +16,7 @@ from functools import cache
 from msgspec import Struct
 
 from minikafka.core.base.config import NEWEST_RELEASE
+from minikafka.core.base.words import listed
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 __all__ = ["RELEASES", "FeatureRange", "Release", "get_release", "release_name"]
@@ -179,8 +180,7 @@ def release_name(version: str | float) -> str:
     """
     found = re.fullmatch(r"v?([0-9]+\.[0-9]+)(\.[0-9]+)?", str(version).strip())
     if found is None or found[1] not in RELEASES:
-        *others, last = RELEASES
-        raise ValueError(f"version must be {', '.join(others)} or {last}, not {version!r}")
+        raise ValueError(f"version must be {listed(RELEASES, 'or')}, not {version!r}")
     return found[1]
 
 
