@@ -25,7 +25,7 @@ from minikafka.broker.memory_limit import MemoryLimit
 from minikafka.broker.net.network import Network
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Purgatory
-from minikafka.broker.quorum.metadata_publisher import MetadataPublisher
+from minikafka.broker.quorum.applied_metadata import MetadataPublisher
 from minikafka.broker.quorum.quorum_driver import QuorumDriver, open_quorum_machine
 from minikafka.broker.replicas.fetcher_manager import FetcherManager
 from minikafka.broker.replicas.isr_changes import IsrChanges
@@ -290,7 +290,7 @@ class Broker:
         """Decides what users may do; None if every user may do everything."""
         if not self.config.explicit.get("authorizer.class.name"):
             return None
-        from minikafka.core.security.acl_index import AclIndex
+        from minikafka.core.security.acl import AclIndex
         from minikafka.core.security.standard_authorizer import configured_authorizer
 
         no_acls = AclIndex()

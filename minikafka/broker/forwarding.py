@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.broker.forwarded_client import ForwardedClient
+from minikafka.broker.context import ForwardedClient
 from minikafka.broker.net.channel import Channel, ChannelClosed
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.wire.answers import has_error
+from minikafka.core.wire.message_fields import has_error
 from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["forward"]

@@ -9,10 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, cast
 
-from minikafka.broker.coordinators.connected_members import ConnectedMembers
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.coordinators.group_observer import GroupObserver
-from minikafka.broker.coordinators.internal_topic_requests import InternalTopicRequests
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
@@ -32,9 +30,73 @@ if TYPE_CHECKING:
     from minikafka.core.groups.group_commands import ConsumerHeartbeat
     from minikafka.core.groups.group_coordinator import GroupCoordinator  # noqa: F401 - in the base class
 
-__all__ = ["OFFSETS_TOPIC", "GroupCoordinatorRegistry", "GroupTopics"]
+__all__ = [
+    "OFFSETS_TOPIC",
+    "ConnectedMembers",
+    "GroupCoordinatorRegistry",
+    "GroupTopics",
+    "InternalTopicRequests",
+]
 
 OFFSETS_TOPIC = "__consumer_offsets"
+
+
+MEMBERS_MAX = 10_000
+"""A connection can outlive its members, so the oldest entries are dropped at this number."""
+
+
+class InternalTopicRequests:
+    """The topics for streams groups that the controller is creating, or has refused.
+
+    Counterpart: the error cache of DefaultAutoTopicCreationManager. KIP-1071.
+
+    Attributes:
+        requested: the names of topics whose creation has not ended.
+        refused: for each refused topic the reason, and the time after which to request it again.
+    """
+
+    def __init__(self) -> None:
+        self.requested: dict[str, None] = {}
+        self.refused: dict[str, tuple[str, int]] = {}
+
+    def failures(self, now_ms: int) -> dict[str, str]:
+        """Return the reasons that are not outdated, by topic."""
+        self.refused = {
+            name: refusal for name, refusal in self.refused.items() if refusal[1] > now_ms
+        }
+        return {name: reason for name, (reason, _) in self.refused.items()}
+
+
+class ConnectedMembers:
+    """Group id and member id of each member, with the connection of its last request.
+
+    Only `cluster.clock.advance` needs them: a connected client would have sent heartbeats in the
+    time that is skipped.
+    """
+
+    def __init__(self) -> None:
+        self._connections: dict[tuple[str, str], int] = {}
+
+    def note(self, group_id: str, member_id: str, connection_id: int) -> None:
+        """Store the connection of a request; a call within the process has none."""
+        if member_id and connection_id:
+            known = self._connections
+            known.pop((group_id, member_id), None)
+            known[group_id, member_id] = connection_id
+            if len(known) > MEMBERS_MAX:
+                del known[next(iter(known))]
+
+    def on_disconnect(self, connection_id: int) -> None:
+        """Forget the members of a closed connection."""
+        for member in [m for m, number in self._connections.items() if number == connection_id]:
+            del self._connections[member]
+
+    def clear(self) -> None:
+        """Forget all members, so that the next advance ends the sessions of paused clients."""
+        self._connections.clear()
+
+    def __contains__(self, member: object) -> bool:
+        return member in self._connections
 
 
 class GroupTopics:

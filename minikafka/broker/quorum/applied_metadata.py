@@ -1,4 +1,4 @@
-"""Applies the committed part of the metadata log, and writes snapshots of the result.
+"""Applies the committed part of the metadata log, publishes the result, and writes snapshots.
 
 Counterparts: MetadataLoader, SnapshotGenerator, KafkaMetadataLog.maybeClean. KIP-500, KIP-630,
 KIP-876.
@@ -25,7 +25,13 @@ from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId, snapshot_bytes, snapshot_payloads
 from minikafka.core.records.record_parser import DecodedRecord
 
-__all__ = ["LARGE_CHANGE", "PARTITIONS_AT_ONCE", "AppliedMetadata", "SnapshotKeeper"]
+__all__ = [
+    "LARGE_CHANGE",
+    "PARTITIONS_AT_ONCE",
+    "AppliedMetadata",
+    "MetadataPublisher",
+    "SnapshotKeeper",
+]
 
 PARTITIONS_AT_ONCE = 50
 """How many partitions change their roles in one turn of the event loop, in a large change."""
@@ -216,3 +222,47 @@ class SnapshotKeeper:
         # Only whole segments can be deleted, so the snapshot starts a new one.
         machine.log.roll()
         self._on_written(snapshot, image)
+
+
+class MetadataPublisher:
+    """Publishes the whole image when it contains the registration, and then each change.
+
+    A broker that restarts first replays old metadata, in which it may still be a leader. If it
+    took these roles, it could lead in an epoch that is over, with a disk that has lost records.
+    By the time of the registration, the controller has removed the former incarnation from every
+    ISR with other members. Counterpart: initialCatchUpFuture of BrokerServer. KIP-631.
+
+    Args:
+        apply: takes an image and its changes.
+        broker_epoch: returns the epoch of the registration, which is its offset in the metadata
+            log; -1 before there is one.
+
+    Attributes:
+        begun: True after the first image was published.
+    """
+
+    def __init__(
+        self,
+        apply: Callable[[MetadataImage, MetadataDelta], None],
+        broker_epoch: Callable[[], int],
+    ) -> None:
+        self._apply = apply
+        self._broker_epoch = broker_epoch
+        self.begun = False
+
+    def publish(self, image: MetadataImage, delta: MetadataDelta) -> None:
+        """Publish a change, or ignore it before the registration."""
+        if self.begun:
+            self._apply(image, delta)
+        else:
+            self.maybe_begin(image)
+
+    def maybe_begin(self, image: MetadataImage) -> None:
+        """Start publishing if `image` contains the registration.
+
+        The record and the response of the registration may come in either order; call this
+        method on both.
+        """
+        if not self.begun and 0 <= self._broker_epoch() < image.offset:
+            self.begun = True
+            self._apply(image, image.everything())

@@ -51,9 +51,9 @@ from minikafka.core.quorum.effects import (
     LeaderLost,
     SnapshotInstalled,
 )
+from minikafka.core.quorum.election import VoteAnswer, VoteRequest
 from minikafka.core.quorum.epochs import Timing
 from minikafka.core.quorum.machine import QuorumMachine
-from minikafka.core.quorum.messages import VoteAnswer, VoteRequest
 from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore
 from minikafka.core.quorum.state_store import QuorumStateStore
 from minikafka.core.quorum.voters import VoterSet

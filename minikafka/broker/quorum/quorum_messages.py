@@ -11,9 +11,9 @@ from typing import Any
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER, ZERO_ID, BrokerId
+from minikafka.core.quorum.election import LogEnd, VoteAnswer, VoteRequest
 from minikafka.core.quorum.epochs import EpochKeeper
 from minikafka.core.quorum.leading import ReplicaKey
-from minikafka.core.quorum.messages import LogEnd, VoteAnswer, VoteRequest
 from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import Voter
 from minikafka.core.wire.shapes import Shape, build_request, optional

@@ -1,4 +1,4 @@
-"""Validates changes of dynamic configs, and returns their records.
+"""Validates changes of dynamic configs, and returns their records and their effects on partitions.
 
 `broker_configs` has the checks for brokers. Counterpart: kafka.server.ConfigAdminManager,
 ControllerConfigurationValidator, org.apache.kafka.controller.ConfigurationControlManager;
@@ -8,7 +8,7 @@ KIP-339.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from minikafka.core.base.config import (
@@ -31,7 +31,7 @@ from minikafka.core.metadata.controller_commands import (
     OpType,
     ResourceResult,
 )
-from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image import MetadataImage, TopicImage
 from minikafka.core.metadata.image_parts import (
     BROKER_LOGGER_RESOURCE,
     BROKER_RESOURCE,
@@ -39,7 +39,12 @@ from minikafka.core.metadata.image_parts import (
     GROUP_RESOURCE,
     TOPIC_RESOURCE,
 )
-from minikafka.core.metadata.metadata_records import ConfigChanged, MetadataRecord
+from minikafka.core.metadata.leadership import change_partition, min_isr
+from minikafka.core.metadata.metadata_records import (
+    ConfigChanged,
+    MetadataRecord,
+    PartitionChanged,
+)
 from minikafka.core.metadata.names import check_topic_name
 
 __all__ = [
@@ -47,6 +52,7 @@ __all__ = [
     "alter_configs",
     "bootstrap_configs",
     "check_topic_configs",
+    "config_effects",
     "elr_configs",
     "preprocess",
 ]
@@ -333,3 +339,57 @@ def _check_form(
 
 def _bad_request(message: str) -> ConfigRefusal:
     return ConfigRefusal(ErrorCode.INVALID_REQUEST, message)
+
+
+_WITH_EFFECTS = ("min.insync.replicas", "unclean.leader.election.enable")
+
+
+def config_effects(
+    image: MetadataImage, records: Sequence[MetadataRecord]
+) -> list[PartitionChanged]:
+    """Return the partition changes that follow from config changes.
+
+    If min.insync.replicas decreases so that an ISR is large enough, the eligible leader replicas
+    are cleared. If unclean.leader.election.enable becomes true, partitions without a leader get
+    one. These records belong to the batch of the config change. Counterpart:
+    ReplicationControlManager.getPartitionElrUpdatesForConfigChanges; KIP-966.
+
+    DIVERGENCE(unclean-election-at-once): Kafka elects at the next run of a timer of 5 minutes.
+
+    Args:
+        image: the state before `records`.
+        records: of one decision; only `ConfigChanged` has effects here.
+    """
+    if not any(
+        isinstance(each, ConfigChanged) and each.name in _WITH_EFFECTS for each in records
+    ):
+        return []
+    after, _ = image.apply(records, image.offset + len(records))
+    changes = []
+    for name, topic in sorted(after.topics.items()):
+        if name in image.topics and after.topic_config(name) != image.topic_config(name):
+            changes += _topic_effects(after, name, topic)
+    return changes
+
+
+def _topic_effects(
+    image: MetadataImage, name: str, topic: TopicImage
+) -> list[PartitionChanged]:
+    changes = []
+    allowed = image.topic_config(name).unclean_leader_election_enable
+    for number, partition in enumerate(topic.partitions):
+        unclean = allowed and not partition.has_leader
+        if not partition.elr and not unclean:
+            continue
+        record = change_partition(
+            topic.topic_id,
+            number,
+            partition,
+            partition.isr,
+            image.is_active,
+            min_isr=min_isr(image, name),
+            unclean=unclean,
+        )
+        if record is not None:
+            changes.append(record)
+    return changes

@@ -31,13 +31,14 @@ from minikafka.core.metadata import (
     elections,
 )
 from minikafka.core.metadata.alter_partition import check_broker_epoch
-from minikafka.core.metadata.config_effects import config_effects
+from minikafka.core.metadata.configs import config_effects
 from minikafka.core.metadata.controller_commands import (
     AllocateProducerIds,
     AlterConfigs,
     AlterPartition,
     BrokerHeartbeat,
     BrokerRegistration,
+    Charge,
     CreatePartitions,
     CreateTopics,
     DeletedTopic,
@@ -51,6 +52,7 @@ from minikafka.core.metadata.controller_commands import (
     ProducerIdBlock,
     RegisterBroker,
     ResourceResult,
+    no_charge,
 )
 from minikafka.core.metadata.elections import ElectionCounts, ElectionTimer
 from minikafka.core.metadata.image import MetadataImage
@@ -72,7 +74,6 @@ from minikafka.core.metadata.metadata_records import (
     ProducerIdsAllocated,
     listener_records,
 )
-from minikafka.core.metadata.partition_charge import Charge, no_charge
 
 if TYPE_CHECKING:
     from minikafka.core.metadata.reassignment import AlterReassignments, MovedPartition

@@ -8,7 +8,9 @@ classes that QuorumController takes.
 from __future__ import annotations
 
 import uuid
+from collections.abc import Callable
 from enum import IntEnum
+from typing import TypeAlias
 
 from msgspec import Struct
 
@@ -22,6 +24,7 @@ __all__ = [
     "AlterPartition",
     "BrokerHeartbeat",
     "BrokerRegistration",
+    "Charge",
     "ConfigEntry",
     "ConfigOp",
     "ConfigResource",
@@ -45,6 +48,7 @@ __all__ = [
     "RegisterBroker",
     "ResourceResult",
     "TopicRef",
+    "no_charge",
 ]
 
 
@@ -330,3 +334,11 @@ class ProducerIdBlock(Struct, frozen=True):
 
     first: ProducerId
     count: int
+
+
+Charge: TypeAlias = Callable[[int], None]
+"""Counts created or deleted partitions; raises KafkaError above the client's quota (KIP-599)."""
+
+
+def no_charge(count: int) -> None:
+    """Allow any number: the client has no quota."""

@@ -10,10 +10,15 @@ from collections import Counter
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID, TopicId
-from minikafka.core.metadata.controller_commands import DeletedTopic, DeleteTopics, TopicRef
+from minikafka.core.metadata.controller_commands import (
+    Charge,
+    DeletedTopic,
+    DeleteTopics,
+    TopicRef,
+    no_charge,
+)
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_records import TopicRemoved
-from minikafka.core.metadata.partition_charge import Charge, no_charge
 
 __all__ = ["delete_topics"]
 

@@ -35,7 +35,7 @@ from minikafka.core.wire.releases import get_release
 
 if TYPE_CHECKING:
     # Loaded with the first ACL.
-    from minikafka.core.security.acl_index import AclIndex
+    from minikafka.core.security.acl import AclIndex
 
 __all__ = [
     "BROKER_RESOURCE",

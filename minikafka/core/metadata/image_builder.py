@@ -52,8 +52,7 @@ from minikafka.core.metadata.metadata_records import (
 )
 
 if TYPE_CHECKING:
-    from minikafka.core.security.acl import Acl
-    from minikafka.core.security.acl_index import AclIndex
+    from minikafka.core.security.acl import Acl, AclIndex
 
 __all__ = ["ImageBuilder"]
 
@@ -123,7 +122,7 @@ class ImageBuilder:
                     topic.name, topic.topic_id, tuple(topic.partitions)
                 )
         if self._acls_changed:
-            from minikafka.core.security.acl_index import AclIndex
+            from minikafka.core.security.acl import AclIndex
 
             self.acls = (self.acls or AclIndex()).changed(self._acls_changed) or None
         return MetadataDelta(

@@ -20,12 +20,14 @@ from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, TopicId
 from minikafka.core.metadata.assignments import bad_assignment, check_replicas
 from minikafka.core.metadata.configs import check_topic_configs
 from minikafka.core.metadata.controller_commands import (
+    Charge,
     CreatePartitions,
     CreateTopics,
     NewPartitions,
     NewPartitionsResult,
     NewTopic,
     NewTopicResult,
+    no_charge,
 )
 from minikafka.core.metadata.describe import effective_topic_configs
 from minikafka.core.metadata.image import MetadataImage
@@ -38,7 +40,6 @@ from minikafka.core.metadata.metadata_records import (
     TopicCreated,
 )
 from minikafka.core.metadata.names import check_topic_name, collision_key
-from minikafka.core.metadata.partition_charge import Charge, no_charge
 from minikafka.core.metadata.placement import Generator, place
 
 __all__ = ["PARTITIONS_PER_REQUEST_MAX", "create_partitions", "create_topics"]

@@ -11,7 +11,7 @@ from typing import TypeAlias
 from msgspec import Struct
 
 from minikafka.core.base.ids import BrokerId, Offset
-from minikafka.core.quorum.messages import VoteRequest
+from minikafka.core.quorum.election import VoteRequest
 from minikafka.core.quorum.snapshots import SnapshotId
 
 __all__ = [

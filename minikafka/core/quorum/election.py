@@ -1,4 +1,4 @@
-"""Decides whether a voter grants its vote, and counts votes.
+"""Votes: their requests and answers, whether a voter grants one, and their count.
 
 Pure. Counterparts: EpochState.canGrantVote and its implementations, CandidateState,
 ProspectiveState. KIP-595; KIP-996 for pre-votes.
@@ -13,15 +13,48 @@ Rules of this file
 
 from __future__ import annotations
 
+import uuid
 from collections.abc import Sequence
+from typing import NamedTuple
 
-from minikafka.core.base.ids import NO_LEADER, BrokerId
+from msgspec import Struct
+
+from minikafka.core.base.ids import NO_LEADER, ZERO_ID, BrokerId, Offset
 from minikafka.core.quorum.commit import majority_count
-from minikafka.core.quorum.messages import LogEnd, VoteRequest
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.state_store import ElectionState
 
-__all__ = ["Ballot", "is_up_to_date", "may_grant"]
+__all__ = ["Ballot", "LogEnd", "VoteAnswer", "VoteRequest", "is_up_to_date", "may_grant"]
+
+
+class LogEnd(NamedTuple):
+    """The end of a log. If `a >= b`, the log of `a` is at least as complete as that of `b`."""
+
+    epoch: int  # of its last batch, -1 of an empty log
+    offset: Offset
+
+
+class VoteRequest(Struct, frozen=True):
+    """A request for a vote; with `pre_vote`, only asks whether the vote would be granted.
+
+    Args:
+        epoch: of the election; for a pre-vote, the candidate's current epoch.
+        log_end: of the candidate.
+    """
+
+    epoch: int
+    candidate_id: BrokerId
+    log_end: LogEnd
+    pre_vote: bool = False
+    candidate_directory_id: uuid.UUID = ZERO_ID
+
+
+class VoteAnswer(Struct, frozen=True):
+    """The answer to a vote request, with the voter's epoch and known leader."""
+
+    epoch: int
+    leader_id: BrokerId
+    granted: bool
 
 
 def is_up_to_date(candidate: LogEnd, own: LogEnd) -> bool:

@@ -16,10 +16,9 @@ from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.quorum.effects import Effect, LeaderFound, LeaderLost
-from minikafka.core.quorum.election import Ballot
+from minikafka.core.quorum.election import Ballot, LogEnd
 from minikafka.core.quorum.leading import Leadership
 from minikafka.core.quorum.lineage import last_epoch
-from minikafka.core.quorum.messages import LogEnd
 from minikafka.core.quorum.roles import LEADER_UNKNOWN, Cause, Role, next_role
 from minikafka.core.quorum.snapshots import SnapshotStore
 from minikafka.core.quorum.state_store import ElectionState, QuorumStateStore

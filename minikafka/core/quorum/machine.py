@@ -35,9 +35,8 @@ from minikafka.core.quorum.effects import (
     SendBeginEpoch,
     SendVote,
 )
-from minikafka.core.quorum.election import Ballot, may_grant
+from minikafka.core.quorum.election import Ballot, VoteAnswer, VoteRequest, may_grant
 from minikafka.core.quorum.leading import Leadership
-from minikafka.core.quorum.messages import VoteAnswer, VoteRequest
 from minikafka.core.quorum.roles import Cause, Role
 from minikafka.core.quorum.state_store import ElectionState
 from minikafka.core.records.batch import Batch

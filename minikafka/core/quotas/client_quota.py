@@ -1,22 +1,84 @@
-"""Measures one kind of use, such as produced bytes, for each client that has a limit.
+"""One quota, such as that of produced bytes: finds the limit of a client, and measures its use.
 
 Pure: time is an argument. Counterparts: ClientQuotaManager and ControllerMutationQuotaManager in
-org.apache.kafka.server.quota.
+org.apache.kafka.server.quota. KIP-13, KIP-55, KIP-546.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Generic, TypeVar
+from typing import Generic, TypeAlias, TypeVar
 
 from minikafka.core.metadata.image_parts import QuotaEntity
-from minikafka.core.quotas.meters import Meter, Meters
-from minikafka.core.quotas.quota_limits import QuotaLimits, Sharing
-from minikafka.core.quotas.quota_rate import QuotaRate, QuotaWindow, TokenBucket
+from minikafka.core.quotas.quota_rate import Meter, Meters, QuotaRate, QuotaWindow, TokenBucket
 
-__all__ = ["BucketQuota", "ClientQuota", "RateQuota"]
+__all__ = ["BucketQuota", "ClientQuota", "QuotaLimits", "RateQuota", "Sharing"]
 
 M = TypeVar("M", bound=Meter)
+
+
+Sharing: TypeAlias = tuple[str, str]
+"""User and client id of the requests that share a limit; "" for any."""
+
+
+class QuotaLimits:
+    """The limits of one quota.
+
+    Args:
+        limits: by entity.
+    """
+
+    def __init__(self, limits: Mapping[QuotaEntity, float]) -> None:
+        self._limits = limits
+        self._kinds = {
+            (entity.user is not None, entity.client_id is not None) for entity in limits
+        }
+
+    def __bool__(self) -> bool:
+        return bool(self._limits)
+
+    def find(self, user: str, client_id: str) -> tuple[Sharing, float] | None:
+        """Return the `Sharing` and the limit of a client; None if it has no limit."""
+        shared_user, shared_id = sharing = self._sharing(user, client_id)
+        if shared_user and shared_id:
+            found = self._first(
+                (shared_user, shared_id), (shared_user, ""), ("", shared_id), ("", "")
+            )
+        elif shared_user:
+            found = self._first((shared_user, None), ("", None))
+        elif shared_id:
+            found = self._first((None, shared_id), (None, ""))
+        else:
+            # As in Kafka, the default for client ids does not apply to a client without an id.
+            found = None
+        return None if found is None else (sharing, found)
+
+    def _sharing(self, user: str, client_id: str) -> Sharing:
+        """Return the user and the client id whose requests count against the same limit."""
+        if self._kinds <= {(False, True)}:
+            return "", client_id
+        if self._kinds == {(True, False)}:
+            return user, ""
+        if self._kinds == {(True, True)}:
+            return user, client_id
+        for entity, sharing in (
+            ((user, client_id), (user, client_id)),
+            ((user, ""), (user, client_id)),
+            ((user, None), (user, "")),
+            (("", client_id), (user, client_id)),
+            (("", ""), (user, client_id)),
+            (("", None), (user, "")),
+        ):
+            if QuotaEntity(*entity) in self._limits:
+                return sharing
+        return "", client_id
+
+    def _first(self, *entities: tuple[str | None, str | None]) -> float | None:
+        for entity in entities:
+            limit = self._limits.get(QuotaEntity(*entity))
+            if limit is not None:
+                return limit
+        return None
 
 
 class ClientQuota(Generic[M]):

@@ -19,8 +19,7 @@ from collections.abc import Callable, Mapping
 
 from msgspec import Struct
 
-from minikafka.core.quotas.meters import Meters
-from minikafka.core.quotas.quota_rate import QuotaRate, QuotaWindow
+from minikafka.core.quotas.quota_rate import Meters, QuotaRate, QuotaWindow
 
 __all__ = ["ConnectionLimits", "ConnectionQuotas", "ConnectionVerdict"]
 

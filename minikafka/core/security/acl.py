@@ -1,17 +1,29 @@
-"""One ACL, and filters for ACLs.
+"""ACLs, filters for them, and the ACLs of a cluster by resource.
 
-Counterpart: org.apache.kafka.metadata.authorizer.StandardAcl,
-org.apache.kafka.common.acl.AclBindingFilter; KIP-290.
+An authorizer looks up the few ACLs that apply to a resource, so its time does not depend on the
+number of ACLs. Counterparts: StandardAcl, AclBindingFilter, AclCache; KIP-290.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from enum import IntEnum
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
+
+from msgspec import Struct
 
 from minikafka.core.security.authorization import Operation, ResourceType
 
-__all__ = ["EVERYONE", "WILDCARD", "Acl", "AclFilter", "PatternType", "Permission"]
+__all__ = [
+    "EVERYONE",
+    "WILDCARD",
+    "Acl",
+    "AclFilter",
+    "AclIndex",
+    "PatternType",
+    "Permission",
+    "UserAcls",
+]
 
 WILDCARD = "*"
 """Matches every host, and every resource name if the pattern is literal."""
@@ -90,3 +102,82 @@ class AclFilter(NamedTuple):
         if acl.pattern_type == PatternType.PREFIXED:
             return name.startswith(acl.resource_name)
         return acl.resource_name == WILDCARD
+
+
+UserAcls: TypeAlias = Mapping[str, Mapping[Acl, None]]
+"""The ACLs of one pattern by principal. The inner mapping is used as an ordered set."""
+
+
+class AclIndex(Struct, frozen=True):
+    """An immutable set of ACLs: by type of resource and pattern, by name, and by principal."""
+
+    patterns: Mapping[tuple[int, int], Mapping[str, UserAcls]] = {}
+
+    def __bool__(self) -> bool:
+        return bool(self.patterns)
+
+    def __iter__(self) -> Iterator[Acl]:
+        for names in self.patterns.values():
+            for users in names.values():
+                for acls in users.values():
+                    yield from acls
+
+    def __contains__(self, acl: Acl) -> bool:
+        names = self.patterns.get((acl.resource_type, acl.pattern_type), {})
+        return acl in names.get(acl.resource_name, {}).get(acl.principal, {})
+
+    def changed(self, changes: Mapping[Acl, bool]) -> AclIndex:
+        """Return the set after changes.
+
+        Args:
+            changes: True for each ACL to add, and False for each one to remove. An added ACL is
+                not in the set yet, and a removed one is.
+        """
+        patterns = dict(self.patterns)
+        copied: dict[tuple[int, int], dict[str, UserAcls]] = {}
+        for acl, present in changes.items():
+            key = (acl.resource_type, acl.pattern_type)
+            names = copied.get(key)
+            if names is None:
+                names = copied[key] = patterns[key] = dict(patterns.get(key, {}))
+            users = dict(names.get(acl.resource_name, {}))
+            acls = dict(users.get(acl.principal, {}))
+            if present:
+                acls[acl] = None
+            else:
+                del acls[acl]
+            _set_or_drop(users, acl.principal, acls)
+            _set_or_drop(names, acl.resource_name, users)
+        return AclIndex({key: names for key, names in patterns.items() if names})
+
+    def of_resource(self, resource_type: int, name: str) -> list[UserAcls]:
+        """Return the ACLs that apply to a resource."""
+        found = []
+        literal = self.patterns.get((resource_type, PatternType.LITERAL))
+        if literal:
+            if name in literal:
+                found.append(literal[name])
+            # As in Kafka, wildcard ACLs are skipped if the name itself begins with `*`.
+            if WILDCARD in literal and not name.startswith(WILDCARD):
+                found.append(literal[WILDCARD])
+        prefixed = self.patterns.get((resource_type, PatternType.PREFIXED))
+        if prefixed:
+            for length in range(1, len(name) + 1):
+                users = prefixed.get(name[:length])
+                if users:
+                    found.append(users)
+        return found
+
+    def of_type(self, resource_type: int) -> Iterator[Acl]:
+        """Return the ACLs of all resources of a type."""
+        for pattern_type in (PatternType.LITERAL, PatternType.PREFIXED):
+            for users in self.patterns.get((resource_type, pattern_type), {}).values():
+                for acls in users.values():
+                    yield from acls
+
+
+def _set_or_drop(parent: dict[str, Mapping], key: str, child: Mapping) -> None:  # type: ignore[type-arg]
+    if child:
+        parent[key] = child
+    else:
+        parent.pop(key, None)

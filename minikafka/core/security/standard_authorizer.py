@@ -13,8 +13,14 @@ from types import MappingProxyType
 
 from minikafka.core.base.config_authorizer import AuthorizerConfig, authorizer_config
 from minikafka.core.base.principal import Principal
-from minikafka.core.security.acl import EVERYONE, WILDCARD, Acl, PatternType, Permission
-from minikafka.core.security.acl_index import AclIndex
+from minikafka.core.security.acl import (
+    EVERYONE,
+    WILDCARD,
+    Acl,
+    AclIndex,
+    PatternType,
+    Permission,
+)
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.security.host_patterns import host_matches, java_address
 

@@ -17,15 +17,16 @@ from minikafka.core.base.ids import ProducerId
 from minikafka.core.transactions.metadata import (
     EPOCH_MAX,
     NO_PRODUCER_ID,
+    PREPARED,
     V2,
     TransactionMetadata,
+    TransactionState,
 )
 from minikafka.core.transactions.transaction_commands import (
     EndTransaction,
     ProducerIdentity,
     ProducerIdNeeded,
 )
-from minikafka.core.transactions.transaction_states import PREPARED, TransactionState
 
 __all__ = ["end_transaction"]
 

@@ -10,7 +10,9 @@ from minikafka.core.base.ids import ProducerId
 from minikafka.core.transactions.metadata import (
     EPOCH_MAX,
     NO_PRODUCER_EPOCH,
+    PREPARED,
     TransactionMetadata,
+    TransactionState,
     epoch_is_exhausted,
 )
 from minikafka.core.transactions.transaction_commands import (
@@ -18,7 +20,6 @@ from minikafka.core.transactions.transaction_commands import (
     ProducerIdentity,
     ProducerIdNeeded,
 )
-from minikafka.core.transactions.transaction_states import PREPARED, TransactionState
 
 __all__ = ["check_form", "initialize"]
 

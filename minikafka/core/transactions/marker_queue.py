@@ -15,8 +15,7 @@ from msgspec import Struct
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER, BrokerId, ProducerId, TopicPartition
-from minikafka.core.transactions.metadata import TransactionMetadata
-from minikafka.core.transactions.transaction_states import TransactionState
+from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 
 __all__ = ["MarkerOutcome", "MarkersOwed", "by_leader", "outcome_of"]
 

@@ -29,7 +29,12 @@ from minikafka.core.base.ids import ProducerId, TopicPartition
 from minikafka.core.transactions.ending import end_transaction
 from minikafka.core.transactions.initializing import check_form, initialize
 from minikafka.core.transactions.marker_queue import MarkersOwed
-from minikafka.core.transactions.metadata import TransactionMetadata
+from minikafka.core.transactions.metadata import (
+    ENDED,
+    PREPARED,
+    TransactionMetadata,
+    TransactionState,
+)
 from minikafka.core.transactions.transaction_commands import (
     AddPartitions,
     EndTransaction,
@@ -40,7 +45,6 @@ from minikafka.core.transactions.transaction_commands import (
     TransactionLimits,
 )
 from minikafka.core.transactions.transaction_records import TransactionRecord
-from minikafka.core.transactions.transaction_states import ENDED, PREPARED, TransactionState
 
 __all__ = ["TransactionCoordinator"]
 

@@ -14,8 +14,11 @@ from msgspec import Struct
 
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.transactions.metadata import NO_PRODUCER_ID, TransactionMetadata
-from minikafka.core.transactions.transaction_states import TransactionState
+from minikafka.core.transactions.metadata import (
+    NO_PRODUCER_ID,
+    TransactionMetadata,
+    TransactionState,
+)
 from minikafka.core.wire.framing import FrameError
 from minikafka.core.wire.primitives import (
     INT16,

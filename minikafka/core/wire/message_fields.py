@@ -1,4 +1,4 @@
-"""Reads the fields of any message, and copies it with changes.
+"""Reads and changes the fields of any message, such as error codes and the throttle time.
 
 Most messages are kio's dataclasses. Those of Produce and Fetch are structs of msgspec, which are
 quicker to define and to create.
@@ -6,14 +6,19 @@ quicker to define and to create.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from datetime import timedelta
 from typing import Any, TypeVar
 
 from msgspec import Struct, structs
 
-__all__ = ["changed", "field_names"]
+from minikafka.core.base.errors import ErrorCode
+
+__all__ = ["changed", "field_names", "has_error", "throttle_ms_of", "with_throttle_ms"]
 
 M = TypeVar("M")
+
+_MILLISECOND = timedelta(milliseconds=1)
 
 
 def field_names(kind: Any) -> Iterable[str]:
@@ -29,3 +34,35 @@ def changed(message: M, **fields: object) -> M:
     from dataclasses import replace
 
     return replace(message, **fields)  # type: ignore[type-var]
+
+
+def has_error(entity: Any, code: ErrorCode) -> bool:
+    """Return True if a response, or any struct in it, has this error code."""
+    if isinstance(entity, tuple):
+        return any(has_error(item, code) for item in entity)
+    names = field_names(type(entity))
+    if not names:
+        return False
+    found = getattr(entity, "error_code", None)
+    if found is not None and int(getattr(found, "value", found)) == code:
+        return True
+    return any(has_error(getattr(entity, name), code) for name in names)
+
+
+def throttle_ms_of(response: Any) -> int:
+    """Return the throttle time of a response, an object or a shape; 0 without one."""
+    if isinstance(response, Mapping):
+        return int(response.get("throttle_time", 0))
+    throttle_ms = getattr(response, "throttle_time_ms", None)
+    if throttle_ms is None:
+        return int(getattr(response, "throttle_time", timedelta(0)) / _MILLISECOND)
+    return int(throttle_ms)
+
+
+def with_throttle_ms(response: Any, throttle_ms: int) -> Any:
+    """Return the response with another throttle time, if its version has a field for it."""
+    if hasattr(response, "throttle_time_ms"):
+        return changed(response, throttle_time_ms=throttle_ms)
+    if hasattr(response, "throttle_time"):
+        return changed(response, throttle_time=timedelta(milliseconds=throttle_ms))
+    return response

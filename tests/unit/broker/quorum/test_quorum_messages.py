@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, quorum_response, vote_answer
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.quorum.messages import VoteAnswer
+from minikafka.core.quorum.election import VoteAnswer
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.versions import ApiKey
 

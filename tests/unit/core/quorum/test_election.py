@@ -6,8 +6,7 @@ import random
 
 import pytest
 
-from minikafka.core.quorum.election import may_grant
-from minikafka.core.quorum.messages import LogEnd, VoteRequest
+from minikafka.core.quorum.election import LogEnd, VoteRequest, may_grant
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.state_store import ElectionState
 from tests.support.quorum_explorer import misfortune, upheaval

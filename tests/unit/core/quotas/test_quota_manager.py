@@ -5,9 +5,8 @@ from __future__ import annotations
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.quotas.client_quota import RateQuota
-from minikafka.core.quotas.meters import METERS_MIN
 from minikafka.core.quotas.quota_manager import ClientRate, QuotaManager
-from minikafka.core.quotas.quota_rate import QuotaWindow
+from minikafka.core.quotas.quota_rate import METERS_MIN, QuotaWindow
 
 ANN = QuotaEntity("ann")
 

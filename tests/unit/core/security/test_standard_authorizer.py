@@ -7,8 +7,7 @@ import random
 import pytest
 
 from minikafka.core.base.principal import Principal
-from minikafka.core.security.acl import Acl, PatternType, Permission
-from minikafka.core.security.acl_index import AclIndex
+from minikafka.core.security.acl import Acl, AclIndex, PatternType, Permission
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.security.standard_authorizer import configured_authorizer
 from tests.support.drawn_acls import CONFIG, answer, authorizer_of, draw_world, plain_answer

@@ -7,13 +7,16 @@ import pytest
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.ending import end_transaction
-from minikafka.core.transactions.metadata import EPOCH_MAX, TransactionMetadata
+from minikafka.core.transactions.metadata import (
+    EPOCH_MAX,
+    TransactionMetadata,
+    TransactionState,
+)
 from minikafka.core.transactions.transaction_commands import (
     EndTransaction,
     ProducerIdentity,
     ProducerIdNeeded,
 )
-from minikafka.core.transactions.transaction_states import TransactionState
 
 S = TransactionState
 FENCED, INVALID = ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_TXN_STATE

@@ -7,13 +7,17 @@ from msgspec.structs import replace
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.transactions.initializing import initialize
-from minikafka.core.transactions.metadata import EPOCH_MAX, TransactionMetadata
+from minikafka.core.transactions.metadata import (
+    EPOCH_MAX,
+    PREPARED,
+    TransactionMetadata,
+    TransactionState,
+)
 from minikafka.core.transactions.transaction_commands import (
     InitProducerId,
     ProducerIdentity,
     ProducerIdNeeded,
 )
-from minikafka.core.transactions.transaction_states import PREPARED, TransactionState
 
 KNOWN = TransactionMetadata(7, 1_000, producer_epoch=5, last_producer_epoch=4)
 EXHAUSTED = replace(KNOWN, producer_epoch=EPOCH_MAX - 1, last_producer_epoch=EPOCH_MAX - 2)

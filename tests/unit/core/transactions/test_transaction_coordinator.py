@@ -5,14 +5,17 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.transactions.metadata import EPOCH_MAX, TransactionMetadata
+from minikafka.core.transactions.metadata import (
+    EPOCH_MAX,
+    TransactionMetadata,
+    TransactionState,
+)
 from minikafka.core.transactions.transaction_commands import (
     AddPartitions,
     InitProducerId,
     ProducerIdentity,
 )
 from minikafka.core.transactions.transaction_records import TransactionRecord
-from minikafka.core.transactions.transaction_states import TransactionState
 from tests.unit.core.transactions.desk import ID, P0, P1, Desk, refusal
 
 S = TransactionState

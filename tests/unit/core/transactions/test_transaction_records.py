@@ -7,13 +7,12 @@ from msgspec.structs import replace
 
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.transactions.metadata import TransactionMetadata
+from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 from minikafka.core.transactions.transaction_records import (
     TransactionRecord,
     decode_transaction,
     encode_transaction,
 )
-from minikafka.core.transactions.transaction_states import TransactionState
 
 KEY = "000000056d792d6964"
 EMPTY = TransactionMetadata(7, 60_000, producer_epoch=2, last_update_timestamp_ms=1_000)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.broker.coordinators.connected_members import MEMBERS_MAX, ConnectedMembers
+from minikafka.broker.coordinators.group_registry import MEMBERS_MAX, ConnectedMembers
 
 
 def test_closed_connection_takes_all_its_members_along() -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER
-from minikafka.core.metadata.config_effects import config_effects
+from minikafka.core.metadata.configs import config_effects
 from minikafka.core.metadata.controller_commands import (
     AlterConfigs,
     ConfigOp,

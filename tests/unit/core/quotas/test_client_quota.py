@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.metadata.image_parts import QuotaEntity
-from minikafka.core.quotas.quota_limits import QuotaLimits
+from minikafka.core.quotas.client_quota import QuotaLimits
 
 EVERY = {
     QuotaEntity("ann", "web"): 1.0,

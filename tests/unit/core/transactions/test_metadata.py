@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import BrokerBug
-from minikafka.core.transactions.transaction_states import (
+from minikafka.core.transactions.metadata import (
     ENDED,
     PREPARED,
     PREVIOUS,
