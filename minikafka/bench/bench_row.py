@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-__all__ = ["BenchRow", "common_settings", "counted"]
+__all__ = ["BenchRow", "common_settings"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,12 +37,3 @@ def common_settings(rows: Sequence[BenchRow]) -> dict[str, str]:
         for name, value in first.items()
         if all(row.setting[name] == value for row in rows)
     }
-
-
-def counted(count: int, noun: str) -> str:
-    """Return a number with its noun.
-
-    >>> counted(1, "record"), counted(1234, "record")
-    ('1 record', '1,234 records')
-    """
-    return f"{count:,} {noun}{'' if count == 1 else 's'}"

@@ -11,11 +11,12 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NoReturn
 
-from minikafka.bench.bench_row import BenchRow, counted
+from minikafka.bench.bench_row import BenchRow
 from minikafka.bench.commit_app import Strategy, strategy_text
 from minikafka.bench.commit_runs import CommitRuns
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
 from minikafka.cluster.sync import Cluster
+from minikafka.core.base.words import counted
 
 __all__ = ["commit_frequency_rows"]
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from minikafka.bench.bench_row import BenchRow, counted
+from minikafka.bench.bench_row import BenchRow
 from minikafka.bench.figures import Figures
 from minikafka.bench.settings import Setting
+from minikafka.core.base.words import counted
 
 __all__ = ["failover_row", "fault_text"]
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from minikafka.bench.bench_row import BenchRow, counted
+from minikafka.bench.bench_row import BenchRow
 from minikafka.bench.load_run import TOPIC, LoadRun
 from minikafka.bench.settings import acks_text
+from minikafka.core.base.words import counted
 
 __all__ = ["RESTARTS", "rolling_restart_rows"]
 

@@ -14,7 +14,6 @@ from minikafka.check.application_run import Habits
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.findings import counted, listed
 from minikafka.check.input_records import record_names
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.result_fields import (
@@ -26,6 +25,7 @@ from minikafka.check.result_fields import (
     last_results,
 )
 from minikafka.check.results import COMMAND, LOGS, RECEIVER, AppResult, is_own_topic
+from minikafka.core.base.words import counted, listed
 
 __all__ = ["SHARED_STATE", "baseline_of", "refuse_old_results"]
 

@@ -9,15 +9,14 @@ from msgspec import Struct, to_builtins
 from msgspec.structs import replace
 
 from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.core.base.words import counted
 
 __all__ = [
     "Finding",
     "RunOutcome",
     "TriedCure",
-    "counted",
     "finding_text",
     "findings_summary",
-    "listed",
     "merged_findings",
 ]
 
@@ -122,17 +121,6 @@ def findings_summary(findings: Sequence[Finding]) -> str:
             seeds = len({seed for each in same for seed in each.seeds})
             parts.append(f"{records} {word} in {counted(seeds, 'run')}")
     return ", ".join(parts)
-
-
-def counted(count: int, noun: str) -> str:
-    """Return e.g. `1 run` or `2 runs`."""
-    return f"{count} {noun}{'' if count == 1 else 's'}"
-
-
-def listed(words: Iterable[str]) -> str:
-    """Return e.g. `a, b and c`."""
-    *others, last = list(words) or [""]
-    return f"{', '.join(others)} and {last}" if others else last
 
 
 def finding_text(finding: Finding, again: str) -> str:

@@ -7,14 +7,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.findings import (
-    Finding,
-    counted,
-    finding_text,
-    findings_summary,
-    listed,
-    merged_findings,
-)
+from minikafka.check.findings import Finding, finding_text, findings_summary, merged_findings
+from minikafka.core.base.words import counted, listed
 
 __all__ = ["ApplicationFailed", "Verdict", "verdict_of"]
 

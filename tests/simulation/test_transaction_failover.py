@@ -12,9 +12,8 @@ from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPI
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.records.transaction_markers import decode_marker
-from minikafka.core.transactions.metadata import V2
+from minikafka.core.transactions.metadata import V2, TransactionState
 from minikafka.core.transactions.transaction_records import decode_transaction
-from minikafka.core.transactions.transaction_states import TransactionState
 from minikafka.selftest.workloads.transaction_ledger import committed_values
 from minikafka.sim.clients.own_producer import OwnProducer
 from minikafka.sim.rules.invariants import Replica, Transacted

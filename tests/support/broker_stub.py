@@ -42,11 +42,11 @@ from minikafka.core.metadata.controller_commands import (
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_records import MetadataRecord
-from minikafka.core.quorum.messages import VoteAnswer, VoteRequest
+from minikafka.core.quorum.election import VoteAnswer, VoteRequest
 from minikafka.core.quorum.voters import Voter, VoterSet
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.core.security.acl_index import AclIndex
+from minikafka.core.security.acl import AclIndex
 from minikafka.core.security.session import OPEN_SESSION
 from minikafka.core.security.standard_authorizer import configured_authorizer
 from minikafka.core.wire.codec import (

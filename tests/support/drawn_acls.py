@@ -11,8 +11,7 @@ from ipaddress import ip_address, ip_network
 from typing import NamedTuple
 
 from minikafka.core.base.principal import Principal
-from minikafka.core.security.acl import Acl, PatternType, Permission
-from minikafka.core.security.acl_index import AclIndex
+from minikafka.core.security.acl import Acl, AclIndex, PatternType, Permission
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.security.standard_authorizer import (
     StandardAuthorizer,

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from minikafka.bench.bench_row import counted
 from minikafka.bench.matrix.all_tables import Cell, cell_of
 from minikafka.bench.matrix.table import LETTERS
+from minikafka.core.base.words import counted, listed
 from minikafka.sim.runner.job import Report
 
 __all__ = [
@@ -140,7 +140,7 @@ def sentence(result: CellResult) -> str:
         f"{PHRASES[letter]} (in {result.counts[letter]} of {_runs(result.runs)})"
         for letter in result.letters
     ]
-    return f"{begin} {_listed(shown)}."
+    return f"{begin} {listed(shown)}."
 
 
 def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
@@ -161,7 +161,7 @@ def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
         if letter in counts
     ]
     lines.append(
-        f"Result: {_listed(found) if found else 'all records are there, once, in order'}"
+        f"Result: {listed(found) if found else 'all records are there, once, in order'}"
     )
     reason = cell.table.reason(cell.row, cell.column.name)
     return [*lines, f"Why: {reason}"] if "L" in counts and reason else lines
@@ -169,7 +169,3 @@ def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
 
 def _runs(count: int) -> str:
     return counted(count, "run")
-
-
-def _listed(items: Sequence[str]) -> str:
-    return " and ".join(filter(None, (", ".join(items[:-1]), items[-1])))

@@ -31,9 +31,8 @@ from minikafka.broker.requests.response_errors import (
 )
 from minikafka.core.base.deferred import Deferred, mapped
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.wire.message_fields import changed
+from minikafka.core.wire.message_fields import changed, with_throttle_ms
 from minikafka.core.wire.shapes import build_response
-from minikafka.core.wire.throttle_time import with_throttle_ms
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:

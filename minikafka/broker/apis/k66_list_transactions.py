@@ -25,7 +25,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.re2 import RegexError, compile_regex
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.transactions.transaction_states import TransactionState
+from minikafka.core.transactions.metadata import TransactionState
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 

@@ -10,9 +10,9 @@ from msgspec import Struct
 from minikafka import system
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import FAULTS, CheckOptions
-from minikafka.check.findings import listed
 from minikafka.check.input_records import CheckInput, record_names
 from minikafka.check.results import RECEIVER
+from minikafka.core.base.words import listed
 
 __all__ = ["FaultChoice", "ProgramFault", "RunPlan"]
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.findings import listed
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.run_surroundings import ADDRESS, Surroundings
+from minikafka.core.base.words import listed
 
 __all__ = ["crashed", "not_started"]
 

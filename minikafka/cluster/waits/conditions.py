@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Protocol
 
 from minikafka.cluster.waiting import Look
+from minikafka.core.base.words import counted
 
 if TYPE_CHECKING:
     from minikafka.cluster.partition_state import PartitionState
@@ -76,9 +77,9 @@ def group_has_members(cluster: Observed, name: str, members: int) -> Look:
             return None
         if group.state == "Dead":
             return f"there is no group {name!r}"
-        wanted = _counted(members, "member")
+        wanted = counted(members, "member")
         return (
-            f"group {name!r} has {_counted(len(group.members), 'member')} and is {group.state}, "
+            f"group {name!r} has {counted(len(group.members), 'member')} and is {group.state}, "
             f"expected {wanted} and Stable"
         )
 
@@ -117,7 +118,7 @@ def topic_has_records(cluster: Observed, topic: str, count: int) -> Look:
         found = cluster.record_count(topic)
         if found >= count:
             return None
-        return f"topic {topic!r} has {_counted(found, 'record')}, expected {count}"
+        return f"topic {topic!r} has {counted(found, 'record')}, expected {count:,}"
 
     return look
 
@@ -137,10 +138,6 @@ def all_in_sync(cluster: Observed, topic: str | None) -> Look:
         return f"not all replicas are in sync: {_listed(behind)}" if behind else None
 
     return look
-
-
-def _counted(count: int, thing: str) -> str:
-    return f"{count} {thing}" if count == 1 else f"{count} {thing}s"
 
 
 def _listed(items: list[str]) -> str:

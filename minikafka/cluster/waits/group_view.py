@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.words import counted
 from minikafka.core.groups.embedded_protocol import read_assignment
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
@@ -113,9 +114,8 @@ class Group:
         return self.state == "Stable"
 
     def __str__(self) -> str:
-        count = len(self.members)
-        counted = f"{count} member" if count == 1 else f"{count} members"
-        return f"group {self.name}: {self.state}, {counted}, lag {self.lag}"
+        members = counted(len(self.members), "member")
+        return f"group {self.name}: {self.state}, {members}, lag {self.lag}"
 
 
 class GroupSource(Protocol):

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Sequence
 from minikafka.cluster.overview import Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group
+from minikafka.core.base.words import counted
 
 __all__ = ["LINES_MAX", "shortened", "summary"]
 
@@ -78,7 +79,7 @@ def _topic(topic: TopicState, count: CountRecords) -> list[str]:
     if left:
         numbers = {each.partition for each in shown}
         others = sum(found or 0 for number, found in records.items() if number not in numbers)
-        lines.append(f"{topic.name}: {left} more partitions with {_records(others)}")
+        lines.append(f"{topic.name}: {left} more partitions with {counted(others, 'record')}")
     return lines
 
 
@@ -97,11 +98,7 @@ def _partition(state: PartitionState, records: int | None) -> str:
     line = f"{state.topic}-{state.partition}: leader={leader} isr={isr}"
     if missing:
         line += f" (not in sync: {','.join(missing)})"
-    return f"{line}, {'records unknown' if records is None else _records(records)}"
-
-
-def _records(count: int) -> str:
-    return "1 record" if count == 1 else f"{count} records"
+    return f"{line}, {'records unknown' if records is None else counted(records, 'record')}"
 
 
 def _group(group: Group) -> list[str]:

@@ -12,7 +12,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
-from minikafka.core.transactions.transaction_states import PREPARED
+from minikafka.core.transactions.metadata import PREPARED
 from minikafka.selftest.faults.group import (
     cut_until_deposed,
     drawn_host,

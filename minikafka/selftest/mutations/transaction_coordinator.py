@@ -17,8 +17,11 @@ def accepts_late_ends() -> list[Patch]:
 
 
 def _times_out_without_fencing() -> list[Patch]:
-    from minikafka.core.transactions.metadata import NO_PRODUCER_ID, TransactionMetadata
-    from minikafka.core.transactions.transaction_states import TransactionState
+    from minikafka.core.transactions.metadata import (
+        NO_PRODUCER_ID,
+        TransactionMetadata,
+        TransactionState,
+    )
 
     def fenced(self: Any, version: int, timestamp_ms: int) -> Any:
         state = TransactionState.PREPARE_ABORT
@@ -96,7 +99,7 @@ def _completes_before_all_is_written() -> list[Patch]:
 def _begins_beside_another() -> list[Patch]:
     from minikafka.core.transactions import transaction_coordinator
     from minikafka.core.transactions.initializing import initialize as real
-    from minikafka.core.transactions.transaction_states import TransactionState
+    from minikafka.core.transactions.metadata import TransactionState
 
     def initialize(known: Any, command: Any, new_producer_id: Any, **options: Any) -> Any:
         if known is not None and known.state is TransactionState.ONGOING:
@@ -110,8 +113,8 @@ def _begins_before_all_is_marked() -> list[Patch]:
     from msgspec.structs import replace
 
     from minikafka.core.transactions import metadata
+    from minikafka.core.transactions.metadata import PREPARED, TransactionState
     from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
-    from minikafka.core.transactions.transaction_states import PREPARED, TransactionState
 
     real = TransactionCoordinator.add_partitions
 
@@ -133,8 +136,8 @@ def _begins_before_all_is_marked() -> list[Patch]:
 
 
 def _counts_epochs_that_are_not_written() -> list[Patch]:
+    from minikafka.core.transactions.metadata import TransactionState
     from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
-    from minikafka.core.transactions.transaction_states import TransactionState
 
     real = TransactionCoordinator.init_producer_id
 

@@ -60,8 +60,7 @@ def _expires_producers_in_transactions() -> list[Patch]:
 
 
 def _counts_only_the_first_use() -> list[Patch]:
-    from minikafka.core.transactions.metadata import TransactionMetadata
-    from minikafka.core.transactions.transaction_states import TransactionState
+    from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 
     real = TransactionMetadata._transit
 

@@ -11,12 +11,11 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId, TopicPartition
 from minikafka.core.records.record_parser import decode_records
-from minikafka.core.transactions.metadata import TransactionMetadata
+from minikafka.core.transactions.metadata import PREPARED, TransactionMetadata, TransactionState
 from minikafka.core.transactions.transaction_records import (
     TransactionRecord,
     decode_transaction,
 )
-from minikafka.core.transactions.transaction_states import PREPARED, TransactionState
 
 if TYPE_CHECKING:
     from minikafka.core.log.partition_log import PartitionLog

@@ -11,8 +11,7 @@ from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.transaction_markers import decode_marker
-from minikafka.core.transactions.metadata import TransactionMetadata
-from minikafka.core.transactions.transaction_states import PREPARED, TransactionState
+from minikafka.core.transactions.metadata import PREPARED, TransactionMetadata, TransactionState
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.model.transaction_model import Decided

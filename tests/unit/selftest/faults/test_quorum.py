@@ -7,7 +7,7 @@ from typing import Any, cast
 
 import pytest
 
-from minikafka.core.quorum.messages import LogEnd
+from minikafka.core.quorum.election import LogEnd
 from minikafka.core.quorum.voters import Voter, VoterSet
 from minikafka.selftest.faults.quorum import no_node_can_lead
 

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.quorum.election import LogEnd, VoteRequest
 from minikafka.core.quorum.machine import QuorumMachine
-from minikafka.core.quorum.messages import LogEnd, VoteRequest
 from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore, snapshot_bytes
 from minikafka.core.quorum.state_store import ElectionState
 from minikafka.core.quorum.voters import static_voters

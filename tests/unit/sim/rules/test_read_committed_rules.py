@@ -7,8 +7,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.log.txn_index import NEVER
 from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
-from minikafka.core.transactions.metadata import TransactionMetadata
-from minikafka.core.transactions.transaction_states import TransactionState
+from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 from minikafka.sim.model.transaction_model import Decided
 from minikafka.sim.rules.read_committed_rules import scanned
 from minikafka.sim.simulation import Simulation

@@ -12,8 +12,7 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
-from minikafka.core.transactions.metadata import TransactionMetadata
-from minikafka.core.transactions.transaction_states import TransactionState
+from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.model.transaction_model import Decided
