@@ -103,15 +103,3 @@ def test_keys_in_a_simulation() -> None:
 
     result = sim.run(scenario, seed=0, brokers=1)
     assert result.error is None, result.text()
-
-
-def test_existing_cluster_connects_again() -> None:
-    """A lost connection fails one request, and is not used for the next one."""
-    with Cluster(2) as own, ExistingCluster(own.bootstrap_servers, pytest.fail) as existing:
-        existing.create_topic("orders", replication_factor=1)
-        own.reassign("orders", 0, [2])
-        existing.wait_until(lambda: existing.produce("orders", "tea"))
-        own.lose_response("Produce")
-        with pytest.raises(ConnectionError, match="closed the connection"):
-            existing.produce("orders", "milk")
-        assert existing.produce("orders", "bread")[0].offset == 2

@@ -2,7 +2,7 @@
 
 Each call sends one batch to each partition and retries after a temporary error. There is no
 producer id, so a retry can write a batch twice, as in Kafka with enable.idempotence=false.
-Counterpart: the Java KafkaProducer.
+Counterpart: the Java KafkaProducer; KIP-480 (records without a key stick together).
 """
 
 from __future__ import annotations

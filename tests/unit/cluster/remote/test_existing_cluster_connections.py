@@ -1,0 +1,20 @@
+"""The connections of an `ExistingCluster`."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka import Cluster
+from minikafka.cluster.remote.existing_cluster import ExistingCluster
+
+
+def test_existing_cluster_connects_again() -> None:
+    """A lost connection fails one request, and is not used for the next one."""
+    with Cluster(2) as own, ExistingCluster(own.bootstrap_servers, pytest.fail) as existing:
+        existing.create_topic("orders", replication_factor=1)
+        own.reassign("orders", 0, [2])
+        existing.wait_until(lambda: existing.produce("orders", "tea"))
+        own.lose_response("Produce")
+        with pytest.raises(ConnectionError, match="closed the connection"):
+            existing.produce("orders", "milk")
+        assert existing.produce("orders", "bread")[0].offset == 2
