@@ -247,9 +247,7 @@ def run(
         simulation.random_faults = random_faults
         made.append(FailedRun(simulation, _recorder(simulation) if keep_trace else None))
         await _start(simulation, topics or {}, replication_factor)
-        value = await _begun(scenario, simulation)
-        await simulation.end()
-        return value
+        return await _to_its_end(scenario, simulation)
 
     with _planted(mutate):
         outcome = simulate(
@@ -261,6 +259,13 @@ def run(
             on_error=lambda: made[0].look() if made else None,
         )
     return Result(outcome, made[0].simulation, made[0]) if made else Result(outcome, None)
+
+
+async def _to_its_end(scenario: Scenario, simulation: Simulation) -> Any:
+    """Return the value of the scenario, after the simulation has ended."""
+    value = await _begun(scenario, simulation)
+    await simulation.end()
+    return value
 
 
 def _planted(bug: str | None) -> AbstractContextManager[None]:

@@ -196,14 +196,12 @@ def test(
         replication_factor: for `topics`; the default is 3, or all brokers if there are fewer.
         time_limit: virtual seconds after which a run fails; None for no limit.
         mutate: name of a planted bug (docs/mutations.md), to see whether the test finds it.
-        random_faults: if False, `Simulation.chaos` causes no faults. It waits until its end
-            and repairs what the scenario has broken.
+        random_faults: False if `Simulation.chaos` only waits, and repairs what the scenario breaks.
 
     Raises:
         TypeError: an argument has the wrong type.
         ValueError: there is no seed to run.
     """
-
     chosen = _chosen_seeds(seeds)
 
     def decorate(scenario: Scenario) -> Callable[[], None]:
