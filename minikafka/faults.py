@@ -27,6 +27,8 @@ __all__ = [
     "DeleteTopic",
     "Disconnect",
     "DiskFault",
+    "DropIdle",
+    "Ending",
     "Endpoint",
     "Exit",
     "FailNext",
@@ -64,6 +66,9 @@ Endpoint: TypeAlias = int | str
 CrashMode: TypeAlias = Literal["kill", "power"]
 """`kill`: the process ends, its kernel closes the connections, and written data stays. `power`:
 peers receive nothing more, and the disk loses data that was not flushed."""
+
+Ending: TypeAlias = Literal["close", "reset", "silent"]
+"""How a connection ends. A silent one stays open and carries nothing more."""
 
 _NAMED_MAX = 3
 
@@ -345,13 +350,13 @@ class Disconnect(LinkFault, frozen=True):
     Args:
         client: the client's id.
         broker: id of a broker; the default is all brokers.
-        how: "close" ends them in order, and "reset" as a firewall does.
+        how: "close" ends them in order, "reset" with an error, and "silent" without a word.
     """
 
     name = "disconnect"
     client: str
     broker: int | None = None
-    how: Literal["close", "reset"] = "close"
+    how: Ending = "close"
 
     @property
     def endpoints(self) -> tuple[Endpoint, ...]:
@@ -360,8 +365,22 @@ class Disconnect(LinkFault, frozen=True):
 
     def __str__(self) -> str:
         to = "" if self.broker is None else f" to broker {self.broker}"
-        how = "closed" if self.how == "close" else "reset"
+        how = {"close": "closed", "reset": "reset", "silent": "dropped silently"}[self.how]
         return f"the connections of {self.client}{to} were {how}"
+
+
+class DropIdle(LinkFault, frozen=True):
+    """Drop idle connections of clients silently, as a load balancer or NAT does.
+
+    Args:
+        after: seconds without data.
+    """
+
+    name = "drop_idle"
+    after: float
+
+    def __str__(self) -> str:
+        return f"the network began to drop connections that are idle for {_seconds(self.after)}"
 
 
 class Heal(LinkFault, frozen=True):

@@ -251,6 +251,7 @@ NETWORK = (
     "set_link",
     "reconnect",
     "disconnect",
+    "drop_idle",
     "reset",
     "refuse",
     "is_cut",

@@ -55,7 +55,9 @@ def _parameter(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
         argument = typer.Argument(
             metavar=field.name.upper(), help=text, min=0 if is_broker else None
         )
-        annotation: Any = Annotated[int if is_broker else str, argument]
+        annotation: Any = Annotated[
+            int if is_broker else float if field.type is float else str, argument
+        ]
         return Parameter(field.name, Parameter.KEYWORD_ONLY, annotation=annotation)
     shown, metavar = field.type, None
     if get_origin(shown) is Literal:

@@ -3,11 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from typing import Literal, TypeAlias
+from typing import TypeAlias, get_args
 
 from minikafka.cluster.brokers import Brokers
 from minikafka.core.base.arguments import checks_arguments, one_of
-from minikafka.faults import Disconnect, Endpoint, Heal, NetworkPartition, SetLink
+from minikafka.faults import (
+    Disconnect,
+    DropIdle,
+    Ending,
+    Endpoint,
+    Heal,
+    NetworkPartition,
+    SetLink,
+)
 
 __all__ = ["ClusterNetwork", "Endpoints", "UnknownEndpoint"]
 
@@ -74,22 +82,37 @@ class ClusterNetwork:
         fault = SetLink(*self._ends(a, b), latency, loss, bandwidth, oneway)
         self._brokers.hosting.change_links(fault)
 
-    def disconnect(
-        self, client: str, broker: int | None = None, how: Literal["close", "reset"] = "close"
-    ) -> None:
+    def disconnect(self, client: str, broker: int | None = None, how: Ending = "close") -> None:
         """End the open connections of a client, as a load balancer does. New ones work.
 
         Args:
             client: the client id of a client that has sent a request.
             broker: id of a broker; the default is all brokers.
-            how: with "close" the client reads the end of the stream; with "reset", an error.
+            how: with "close" the client reads the end of the stream; with "reset", an error. With
+                "silent" the connection stays open and carries nothing, so only a timeout ends it.
 
         Raises:
             ValueError: the client or the broker does not exist.
         """
-        fault = Disconnect(client, broker, one_of("how", how, ("close", "reset")))
+        fault = Disconnect(client, broker, one_of("how", how, get_args(Ending)))
         self._check(fault.endpoints)
         self._brokers.hosting.change_links(fault)
+
+    def drop_idle(self, after: float) -> None:
+        """Drop the connections of clients that are idle, as a load balancer or NAT does.
+
+        Neither side notices: such a connection stays open and carries nothing more. `heal` ends
+        the rule, and does not bring a connection back.
+
+        Args:
+            after: seconds without data in either direction.
+
+        Raises:
+            ValueError: the time is not above 0.
+        """
+        if after <= 0:
+            raise ValueError(f"after must be above 0 seconds, not {after}")
+        self._brokers.hosting.change_links(DropIdle(after))
 
     def heal(self) -> None:
         """Repair all links: no cuts and no delays."""

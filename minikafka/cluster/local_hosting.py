@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 
 from msgspec import Struct
 
+from minikafka.broker.net.connection import Connection
 from minikafka.broker.net.movable_timers import MovableTimers
 from minikafka.broker.net.network import Network
 from minikafka.cluster.hosting import Directories, Place, memory_bytes
@@ -24,6 +25,7 @@ from minikafka.faults import (
     Crash,
     CrashMode,
     Disconnect,
+    DropIdle,
     Endpoint,
     Fault,
     Heal,
@@ -38,6 +40,8 @@ from minikafka.faults import (
 )
 
 __all__ = ["Disks", "LocalHosting"]
+
+_ENDINGS = {"close": Connection.close, "reset": Connection.abort, "silent": Connection.silence}
 
 
 class Disks(Struct, frozen=True):
@@ -155,6 +159,8 @@ class LocalHosting:
                         links.set_link(one, other, latency=latency, oneway=oneway)
             case Disconnect():
                 self._disconnect(fault)
+            case DropIdle(after):
+                links.drop_idle_s = after
             case Heal():
                 links.heal()
             case _:
@@ -169,7 +175,7 @@ class LocalHosting:
             for server in node.client_servers if fault.broker in (None, broker) else ():
                 for connection in tuple(server.connections):
                     if connection.client_id == fault.client:
-                        (connection.close if fault.how == "close" else connection.abort)()
+                        _ENDINGS[fault.how](connection)
 
     def cuts(self) -> Sequence[tuple[Endpoint, ...]]:
         """Return sender and receiver of each link that is cut."""

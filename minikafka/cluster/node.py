@@ -15,6 +15,7 @@ from minikafka.broker.apis.dispatch import Dispatcher
 from minikafka.broker.broker import Broker
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.net.connection import Connection, FrameHandler, Slot
+from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_server import Server
 from minikafka.broker.requests.client_traffic import ClientTraffic
 from minikafka.cluster.hosting import Place
@@ -161,7 +162,12 @@ class Node:
         return server
 
     def _made(self, listener: str, connection: Connection) -> None:
-        """Apply the limits for connections, if there are any."""
+        """Watch whether the connection is idle, and apply the limits for connections."""
+        network, idle_max_ms = self._place.network, self.config.connections_max_idle_ms
+        # DIVERGENCE(idle-connections): connections of other brokers are not watched.
+        connection.idle = IdleWatch(
+            network.time, idle_max_ms, network.links, connection.expire, connection.silence
+        )
         if self._gate is None and _limits_connections(self.broker.image):
             from minikafka.cluster.listeners.connection_gate import ConnectionGate
 

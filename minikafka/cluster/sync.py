@@ -40,6 +40,7 @@ class SyncNetwork(Blocking):
     partition = blocking(ClusterNetwork.partition)
     set_link = blocking(ClusterNetwork.set_link)
     disconnect = blocking(ClusterNetwork.disconnect)
+    drop_idle = blocking(ClusterNetwork.drop_idle)
     heal = blocking(ClusterNetwork.heal)
 
 

@@ -46,6 +46,7 @@ _BOUNDED: Mapping[Any, Any] = {
         list[Id | _Client], Meta(min_length=1, max_length=BROKERS_MAX)
     ],
     str: _Client,
+    float: _Amount,
     int | None: Id | None,
     float | None: _Amount | None,
     float | tuple[float, float] | None: _Amount | None,

@@ -74,6 +74,84 @@ async def test_from_the_command_line_over_http(capsys):
         assert "no client with the id 'shopp'" in capsys.readouterr().err
 
 
+async def is_silent(streams):
+    """Return True if a request gets neither a response nor an error. Load cannot make it False."""
+    try:
+        await asyncio.wait_for(outcome(streams, "shop"), 0.3)
+    except TimeoutError:
+        return True
+    finally:
+        streams[1].close()
+    return False
+
+
+async def passes(cluster, seconds):
+    """Wait on the time of the brokers, which stops while the machine is busy."""
+    with pytest.raises(TimeoutError):
+        await cluster.wait_until(lambda: False, seconds)
+
+
+async def silent_connections(cluster):
+    """A silenced connection and an idle one carry nothing, also after `heal`."""
+    silenced, idle = await connected(cluster, "shop"), await connected(cluster, "shop", 2)
+    cluster.network.disconnect("shop", 1, "silent")
+    assert await is_silent(silenced)
+    cluster.network.drop_idle(3600)
+    assert await outcome(idle, "shop") == "works"
+    cluster.network.drop_idle(0.05)
+    await passes(cluster, 0.1)
+    assert await is_silent(idle)
+    cluster.network.heal()
+    new = await connected(cluster, "shop")
+    await passes(cluster, 0.1)
+    assert await outcome(new, "shop") == "works"
+    new[1].close()
+
+
+async def closed_when_idle(cluster):
+    """The broker closes the connection, and `requests` has the reason."""
+    streams = await connected(cluster, "shop")
+    assert await outcome(streams) == "close"
+    assert cluster.requests[-1].closed == "it was idle for connections.max.idle.ms=1000"
+    streams[1].close()
+
+
+@pytest.mark.parametrize(
+    ("body", "config"),
+    [(silent_connections, {}), (closed_when_idle, {"connections.max.idle.ms": 1000})],
+)
+def test_idle_connections_on_sockets_and_in_a_simulation(body, config):
+    """The same body passes in both."""
+
+    async def on_sockets():
+        async with AsyncCluster(2, config) as cluster:
+            await body(cluster)
+
+    async def scenario(s):
+        await s.host("shop").spawn(body(s.cluster))
+
+    asyncio.run(on_sockets())
+    assert sim.run(scenario, seed=1, brokers=2, config=config).error is None
+
+
+def test_only_a_whole_idle_time_closes_a_connection():
+    """Requests keep it open, and so does `clock.advance`; it ends one second after the last one."""
+
+    async def scenario(s):
+        streams = await connected(s.cluster, "shop")
+        for _ in range(5):
+            await s.sleep(0.8)
+            assert await outcome(streams, "shop") == "works"
+        last = s.now
+        await s.cluster.clock.advance(minutes=20)
+        assert await outcome(streams) == "close"
+        streams[1].close()
+        return s.now - last
+
+    result = sim.run(scenario, seed=1, brokers=1, config={"connections.max.idle.ms": 1000})
+    assert result.value == pytest.approx(1, abs=0.01)
+
+
 @pytest.mark.parametrize(("how", "word"), [("close", "closed"), ("reset", "reset")])
 def test_in_a_simulation_and_its_story(how, word):
     """The name of the client's host stands for the client."""

@@ -16,6 +16,7 @@ from typing import Protocol, TypeAlias, cast
 
 from minikafka.broker.net.descriptors import make_room
 from minikafka.broker.net.frame_memory import new_memory
+from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_writer import SocketWriter
 from minikafka.broker.net.turns import Turns
 from minikafka.core.security.session import OPEN_SESSION, Session
@@ -123,6 +124,7 @@ class Connection(asyncio.BufferedProtocol):
         peer_port: port of the client.
         client_id: from the first request; None before.
         refusal: why the broker closed the connection, if the client made a mistake.
+        idle: ends the connection if it is idle; None for connections of brokers.
         on_made: called once when the connection is open; may be None.
         on_refused: called by `refuse`; may be None.
         session: the authenticated state of the client.
@@ -143,6 +145,7 @@ class Connection(asyncio.BufferedProtocol):
         self.refusal = ""
         self.session: Session = OPEN_SESSION
         self.closed = False
+        self.idle: IdleWatch | None = None
         self.on_made: Callable[[Connection], None] | None = None
         self.on_refused: OnRefused | None = None
         self._handler = handler
@@ -161,6 +164,7 @@ class Connection(asyncio.BufferedProtocol):
         self._reading_paused = False
         self._writing_paused = False
         self._held = False
+        self._is_silent = False
         self._mutes = 0
         self._last: Slot | None = None
         self._postponed: deque[Callable[[], None]] = deque()
@@ -197,6 +201,8 @@ class Connection(asyncio.BufferedProtocol):
         self._slots.clear()
         self._large = None
         self._writer = None
+        if self.idle is not None:
+            self.idle.cancel()
         self._on_lost(self)
 
     def get_buffer(self, sizehint: int) -> memoryview:
@@ -205,7 +211,10 @@ class Connection(asyncio.BufferedProtocol):
         return self._scratch[self._filled :]
 
     def buffer_updated(self, nbytes: int) -> None:
-        self._turns.entered(self._received, nbytes)
+        if self.idle is not None:
+            self.idle.note_activity()
+        if not self._is_silent:
+            self._turns.entered(self._received, nbytes)
 
     def _received(self, nbytes: int) -> None:
         self._corked = True
@@ -263,6 +272,23 @@ class Connection(asyncio.BufferedProtocol):
         if self.on_refused is not None and not self.closed:
             self.on_refused(self.client_id, reason, frame)
         self.close()
+
+    def expire(self, reason: str) -> bool:
+        """Close an idle connection, which is no mistake of the client; False during `hold`."""
+        if not self._held:
+            if self.on_refused is not None and not self.closed:
+                self.on_refused(self.client_id, reason, None)
+            self.close()
+        return not self._held
+
+    def silence(self) -> None:
+        """Drop all data from now on and stay open, as if a firewall had forgotten the connection."""
+        self._is_silent = True
+        self._slots.clear()
+        self._postponed.clear()
+        self._filled, self._large = 0, None
+        if self.idle is not None:
+            self.idle.cancel()
 
     def close_at(self, slot: Slot) -> None:
         """Close the connection when all responses before this slot have been written."""
@@ -349,6 +375,8 @@ class Connection(asyncio.BufferedProtocol):
 
     def _scheduled_flush(self) -> None:
         self._flush_scheduled = False
+        if self.idle is not None:
+            self.idle.note_activity()
         if not self.closed:
             self._flush()
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Iterable
+from math import inf
 
 from minikafka.broker.net.turns import Turns
 from minikafka.faults import Endpoint
@@ -36,15 +37,17 @@ class LinkTable:
 
     Attributes:
         clients: ids of the clients that have sent a request, newest last.
+        drop_idle_s: a client's connection that was idle for longer carries nothing more.
         has_client_links: True if the data of clients must pass here. It stays True after `heal`,
             so that new data does not overtake data that is being delivered.
     """
 
-    __slots__ = ("_frozen", "_links", "_turns", "clients", "has_client_links")
+    __slots__ = ("_frozen", "_links", "_turns", "clients", "drop_idle_s", "has_client_links")
 
     def __init__(self, turns: Turns) -> None:
         self.clients: dict[str, None] = {}
         self.has_client_links = False
+        self.drop_idle_s = inf
         self._links: dict[tuple[Endpoint, Endpoint], _Link] = {}
         self._frozen: dict[Endpoint, None] = {}
         self._turns = turns
@@ -97,6 +100,7 @@ class LinkTable:
         for link in self._links.values():
             link.cut = False
             link.latency_ms = 0.0
+        self.drop_idle_s = inf
         self._let_go()
 
     def freeze(self, host: Endpoint) -> None:

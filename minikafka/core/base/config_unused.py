@@ -59,7 +59,7 @@ _PARTS: Mapping[str, str] = MappingProxyType(
             """,
         "TLS and SASL of Java, and between brokers": "sasl.* ssl.*",
         "others": """
-            connections.max.idle.ms controller.quorum.auto.join.enable
+            controller.quorum.auto.join.enable
             controller.socket.timeout.ms early.start.listeners group.streams.max.warmup.replicas
             group.streams.num.warmup.replicas metadata.max.idle.interval.ms
             server.max.startup.time.ms share.coordinator.cold.partition.snapshot.interval.ms

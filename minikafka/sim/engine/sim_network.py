@@ -7,10 +7,12 @@ import errno
 import socket
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, Literal, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias, get_args
 
 from minikafka.faults import (
     Disconnect,
+    DropIdle,
+    Ending,
     Endpoint,
     Fault,
     Heal,
@@ -73,6 +75,7 @@ class SimNetwork:
         self.loop = loop
         self.hosts: dict[str, Host] = {}
         self.default = Link()
+        self.drop_idle_ns = 0
         self.forwarded: dict[tuple[str, int], tuple[str, int]] = {}
         self.noted: dict[socket.socket, Any] = {}
         self.on_fault: list[Callable[[Fault], None]] = []
@@ -194,6 +197,7 @@ class SimNetwork:
             return
         self.publish(Heal())
         self.cuts.clear()
+        self.drop_idle_ns = 0
         self._links.clear()
 
     def reconnect(self, a: Names, b: Names) -> None:
@@ -270,12 +274,10 @@ class SimNetwork:
         self.publish(Reset(self.endpoints(ones), self.endpoints(others)))
         return count
 
-    def disconnect(
-        self, client: str, broker: int | None = None, how: Literal["close", "reset"] = "close"
-    ) -> None:
+    def disconnect(self, client: str, broker: int | None = None, how: Ending = "close") -> None:
         """End the connections that the host `client` has opened to one broker, or to all."""
-        if how not in ("close", "reset"):
-            raise ValueError(f"how must be 'close' or 'reset', not {how!r}")
+        if how not in get_args(Ending):
+            raise ValueError(f"how must be 'close', 'reset' or 'silent', not {how!r}")
         self.publish(Disconnect(client, broker, how))
         for near, far in list(self._ends.values()):
             target = far.incarnation.host.endpoint
@@ -284,9 +286,17 @@ class SimNetwork:
                 continue
             if how == "close":
                 far.close()
+            elif how == "silent":
+                near.pipe.silence()
             else:
                 near.cut_off()
                 far.cut_off()
+
+    def drop_idle(self, after: float) -> None:
+        """Silently drop each connection from a client to a broker that is idle for `after` seconds."""
+        _check_link({"after": after})
+        self.publish(DropIdle(after))
+        self.drop_idle_ns = max(1, int(after * NS))
 
     def refuse(self, host: Endpoint | Host, *, refuse: bool = True) -> None:
         """Refuse new connections to a host; with `refuse=False`, accept them again."""

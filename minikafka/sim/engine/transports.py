@@ -93,7 +93,7 @@ class Pipe:
         self._sent = 0
         self._due = 1
         self._early: dict[int, tuple[str, bytes]] = {}
-        self._last_ns = 0
+        self._last_ns = network.loop.now_ns
         self.room = WINDOW_BYTES
         self._credit = 0
         self._retrying_since: int | None = None
@@ -101,12 +101,25 @@ class Pipe:
 
     def send(self, kind: str, data: bytes = b"") -> None:
         """Send a segment."""
+        if self._network.drop_idle_ns and self._was_dropped():
+            self.silence()
         self.room -= len(data)
         self._sent = number = self._sent + 1
         if self._held or self._there in self._cuts or not self._target_host.powered:
             self._hold(number, kind, data)
         else:
             self._transmit(number, kind, data)
+
+    def silence(self) -> None:
+        """Lose all segments of this connection from now on, in both directions."""
+        self._cuts = self.target.pipe._cuts = {self._there: None, self._back: None}
+
+    def _was_dropped(self) -> bool:
+        """Return True for a connection of a client and a broker that was idle for too long."""
+        network = self._network
+        idle_ns = network.loop.now_ns - max(self._last_ns, self.target.pipe._last_ns)
+        brokers = [isinstance(each, int) for each in network.endpoints(self._there)]
+        return idle_ns > network.drop_idle_ns and sum(brokers) == 1
 
     def _transmit(self, number: int, kind: str, data: bytes) -> None:
         network = self._network
