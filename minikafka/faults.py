@@ -36,9 +36,12 @@ __all__ = [
     "Fault",
     "Heal",
     "Isolate",
+    "LeaderFault",
     "LinkFault",
     "LoseFile",
     "Mend",
+    "MoveCoordinator",
+    "MoveLeader",
     "NetworkPartition",
     "Pause",
     "PutFile",
@@ -79,10 +82,12 @@ class Fault(Struct, frozen=True):
     Attributes:
         name: the name of its method.
         needs_simulation: True if a cluster on sockets does not have the fault.
+        path: the beginning of its HTTP route.
     """
 
     name: ClassVar[str]
     needs_simulation: ClassVar[bool] = False
+    path: ClassVar[str]
 
     def apply(self, target: Any) -> Any:
         """Cause the fault on a cluster or simulation; await the result if it is a coroutine."""
@@ -116,6 +121,7 @@ class Fault(Struct, frozen=True):
 class BrokerFault(Fault, frozen=True):
     """A fault of one broker. In a simulation, `broker` may also be the name of another host."""
 
+    path = "/v1/brokers/{broker}"
     broker: Endpoint
 
     def apply(self, target: Any) -> Any:
@@ -277,6 +283,8 @@ class FailedStart(BrokerEvent, frozen=True):
 class LinkFault(Fault, frozen=True):
     """A fault of the network."""
 
+    path = "/v1/network"
+
     def apply(self, target: Any) -> Any:
         """Call the method of `target.network`."""
         return getattr(target.network, self.name)(**structs.asdict(self))
@@ -427,6 +435,70 @@ class Refuse(LinkFault, frozen=True):
         return f"{named(self.endpoints)} {what}"
 
 
+# --- leaders -----------------------------------------------------------------------------------
+
+
+class LeaderFault(Fault, frozen=True):
+    """A change of a leader that the test chooses."""
+
+    path = "/v1/cluster"
+
+    def apply(self, target: Any) -> Any:
+        """Call the method of the cluster, or of the simulation's cluster."""
+        return getattr(getattr(target, "cluster", target), self.name)(**structs.asdict(self))
+
+
+class MoveLeader(LeaderFault, frozen=True):
+    """Make a broker the leader of a partition.
+
+    Args:
+        topic: name of the topic.
+        partition: number of the partition.
+        to: id of the broker.
+    """
+
+    name = "move_leader"
+    topic: str
+    partition: int
+    to: int
+
+    @property
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The new leader."""
+        return (self.to,)
+
+    def __str__(self) -> str:
+        return f"broker {self.to} was chosen to lead {self.topic}-{self.partition}"
+
+
+class MoveCoordinator(LeaderFault, frozen=True):
+    """Make a broker the coordinator of a group or a transactional id.
+
+    Args:
+        to: id of the broker.
+        group: id of the group.
+        transactional_id: in place of a group.
+    """
+
+    name = "move_coordinator"
+    to: int
+    group: str | None = None
+    transactional_id: str | None = None
+
+    @property
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The new coordinator."""
+        return (self.to,)
+
+    def __str__(self) -> str:
+        what = (
+            f"transaction {self.transactional_id}"
+            if self.group is None
+            else f"group {self.group}"
+        )
+        return f"broker {self.to} was chosen to coordinate {what}"
+
+
 # --- disks -------------------------------------------------------------------------------------
 
 
@@ -570,14 +642,11 @@ class Reassign(TopicChange, frozen=True):
 
 def cluster_faults() -> list[type[Fault]]:
     """Return the faults of a cluster on sockets. Each has an HTTP route and a command."""
-    kinds = (
-        *BrokerFault.__subclasses__(),
-        *_Between.__subclasses__(),
-        *LinkFault.__subclasses__(),
-    )
+    bases = (BrokerFault, _Between, LinkFault, LeaderFault)
     return [
         kind
-        for kind in kinds
+        for base in bases
+        for kind in base.__subclasses__()
         if kind.__module__ == __name__ and hasattr(kind, "name") and not kind.needs_simulation
     ]
 

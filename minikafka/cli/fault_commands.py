@@ -33,8 +33,8 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
 
         values = _values(kind, {**given, "mode": "power"} if power else given)
         if not issubclass(kind, BrokerFault):
-            return cause_fault(verb, http, timeout, f"/v1/network/{verb}", values or None)
-        path = f"/v1/brokers/{values.pop('broker')}/{verb}?{urlencode(values)}"
+            return cause_fault(verb, http, timeout, f"{kind.path}/{verb}", values or None)
+        path = f"{kind.path.format(broker=values.pop('broker'))}/{verb}?{urlencode(values)}"
         return cause_fault(verb, http, timeout, path, None)
 
     own = [_parameter(kind, field, text) for field, text in kind.arguments()]
@@ -56,7 +56,7 @@ def _parameter(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
             metavar=field.name.upper(), help=text, min=0 if is_broker else None
         )
         annotation: Any = Annotated[
-            int if is_broker else float if field.type is float else str, argument
+            int if is_broker else field.type if field.type in (int, float) else str, argument
         ]
         return Parameter(field.name, Parameter.KEYWORD_ONLY, annotation=annotation)
     shown, metavar = field.type, None

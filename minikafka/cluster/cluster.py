@@ -17,8 +17,9 @@ from minikafka.broker.net.network import Transport
 from minikafka.cluster.admin.acls import AclAdmin
 from minikafka.cluster.admin.client_metrics import MetricsAdmin
 from minikafka.cluster.admin.controller import ask_controller
+from minikafka.cluster.admin.leaders import LeaderAdmin
 from minikafka.cluster.admin.quotas import QuotaAdmin
-from minikafka.cluster.admin.topics import Topics
+from minikafka.cluster.admin.topics import TopicAdmin
 from minikafka.cluster.admin.voters import VoterAdmin
 from minikafka.cluster.broker_faults import BrokerFaults
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
@@ -160,6 +161,7 @@ class AsyncCluster:
             self._traffic, brokers.seeds, self._view, lambda: brokers.ids
         )
         self._voters = VoterAdmin(brokers)
+        topics = TopicAdmin(brokers, waits, self._has_default_factor)
         parts = (
             self._view,
             waits,
@@ -168,7 +170,8 @@ class AsyncCluster:
             self._security,
             self._registry,
             BrokerFaults(brokers),
-            Topics(brokers, waits, self._has_default_factor),
+            topics,
+            LeaderAdmin(brokers, waits, topics),
             AclAdmin(brokers, waits),
             QuotaAdmin(brokers, waits),
             MetricsAdmin(brokers, waits),
@@ -469,10 +472,13 @@ class AsyncCluster:
     replace_disk = of_part(BrokerFaults.replace_disk)
     fail_next = of_part(RequestFaults.fail_next)
     lose_response = of_part(RequestFaults.lose_response)
-    create_topic = of_part(Topics.create_topic)
-    delete_topic = of_part(Topics.delete_topic)
-    reassign = of_part(Topics.reassign)
-    compact = of_part(Topics.compact)
+    create_topic = of_part(TopicAdmin.create_topic)
+    delete_topic = of_part(TopicAdmin.delete_topic)
+    reassign = of_part(TopicAdmin.reassign)
+    move_leader = of_part(LeaderAdmin.move_leader)
+    coordinator = of_part(LeaderAdmin.coordinator)
+    move_coordinator = of_part(LeaderAdmin.move_coordinator)
+    compact = of_part(TopicAdmin.compact)
     leader = of_part(checks_arguments(ClusterView.leader))
     controller = of_part(ClusterView.controller)
     isr = of_part(checks_arguments(ClusterView.isr))

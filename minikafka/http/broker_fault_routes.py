@@ -17,6 +17,7 @@ from msgspec import Meta, structs
 
 from minikafka.broker.net.http.errors import (
     CONFLICT,
+    GATEWAY_TIMEOUT,
     NOT_FOUND,
     HttpError,
     bad_request,
@@ -29,6 +30,8 @@ from minikafka.faults import (
     Crash,
     Endpoint,
     Fault,
+    LeaderFault,
+    LinkFault,
     Restart,
     Resume,
     cluster_faults,
@@ -39,13 +42,15 @@ from minikafka.http.views import get_broker
 
 __all__ = ["FAULT_ROUTES"]
 
-_Client = Annotated[str, Meta(min_length=1, max_length=1_000)]
+_Name = Annotated[str, Meta(min_length=1, max_length=1_000)]
 _Amount = Annotated[float, Meta(ge=0, le=2**31 - 1)]
 _BOUNDED: Mapping[Any, Any] = {
     tuple[Endpoint, ...]: Annotated[
-        list[Id | _Client], Meta(min_length=1, max_length=BROKERS_MAX)
+        list[Id | _Name], Meta(min_length=1, max_length=BROKERS_MAX)
     ],
-    str: _Client,
+    str: _Name,
+    str | None: _Name | None,
+    int: Id,
     float: _Amount,
     int | None: Id | None,
     float | None: _Amount | None,
@@ -55,20 +60,21 @@ _BOUNDED: Mapping[Any, Any] = {
 
 
 def _route(kind: type[Fault]) -> Route:
-    """Return the route of a fault: a broker's has a query, and a link's has a body."""
+    """Return the route of a fault: a broker's has a query, and any other has a body."""
     path, handler = kind.name.replace("_", "-"), partial(_cause, kind, {})
     fields = _fields(kind)
     if issubclass(kind, BrokerFault):
         return _of_broker(path, kind.summary(), handler, fields or Fields)
     return Route(
         "POST",
-        f"/v1/network/{path}",
-        f"{kind.name}_network",
+        f"{kind.path}/{path}",
+        f"{kind.name}_network" if issubclass(kind, LinkFault) else kind.name,
         kind.summary(),
         handler,
         DoneBody,
         body=fields,
-        errors=(404,) if fields else (),
+        errors=(404, 409, 504) if issubclass(kind, LeaderFault) else (404,) if fields else (),
+        seconds=None,
     )
 
 
@@ -139,6 +145,9 @@ async def _apply(fault: Fault, call: Call) -> None:
         raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, str(error)) from error
     except ValueError as error:
         raise bad_request(str(error)) from error
+    except TimeoutError as error:
+        message = str(error).partition("\n")[0]
+        raise HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from error
     except OSError as error:
         reason = error.strerror or type(error).__name__
         message = f"the broker cannot listen on its port: {reason}"

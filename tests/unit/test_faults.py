@@ -60,7 +60,7 @@ def test_fault_has_the_same_name_everywhere(kind, capsys):
     cluster = Cluster()
     is_link = issubclass(kind, faults.LinkFault)
     assert callable(getattr(cluster.network if is_link else cluster, kind.name))
-    path = f"/v1/network/{verb}" if is_link else f"/v1/brokers/{{broker}}/{verb}"
+    path = f"{kind.path}/{verb}"
     assert path in [route.path for route in ROUTES]
     assert main([verb, "--help"]) == 0
     assert kind.summary()[:20] in capsys.readouterr().out

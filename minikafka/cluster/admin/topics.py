@@ -18,13 +18,13 @@ from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CreateTopic, DeleteTopic, Reassign, TopicChange
 
-__all__ = ["Topics", "topic_is_ready"]
+__all__ = ["TopicAdmin", "topic_is_ready"]
 
 MOVE_TIMEOUT_S = 60.0
 
 
 @checks_arguments
-class Topics:
+class TopicAdmin:
     """The part of `AsyncCluster` that creates, moves, compacts and deletes topics.
 
     Args:
@@ -145,6 +145,12 @@ class Topics:
         """
         target = None if replicas is None else tuple(replicas)
         self._publish(Reassign(topic, partition, target))
+        await self.move(topic, partition, target, timeout)
+
+    async def move(
+        self, topic: str, partition: int, target: tuple[int, ...] | None, timeout: float
+    ) -> None:
+        """Do the work of `reassign`, without publishing it."""
         asked = {"partition_index": partition, "replicas": target}
         shape: Shape = {
             "timeout": TIMEOUT_MS,

@@ -1,0 +1,138 @@
+"""Moves the leadership of a partition, and so a coordinator, to a chosen broker."""
+
+from __future__ import annotations
+
+from minikafka.cluster.admin.controller import TIMEOUT_MS, TIMEOUT_S, ask_controller
+from minikafka.cluster.admin.topics import TopicAdmin
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.calls import call
+from minikafka.cluster.waits.waits import Waits
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
+from minikafka.faults import MoveCoordinator, MoveLeader
+
+__all__ = ["LeaderAdmin"]
+
+_PREFERRED = 0
+
+
+@checks_arguments
+class LeaderAdmin:
+    """The part of `AsyncCluster` that chooses leaders and coordinators."""
+
+    def __init__(self, brokers: Brokers, waits: Waits, topics: TopicAdmin) -> None:
+        self._brokers = brokers
+        self._view = brokers.view
+        self._waits = waits
+        self._topics = topics
+
+    async def move_leader(self, topic: str, partition: int, to: int) -> None:
+        """Make a broker the leader of a partition, and wait until it leads.
+
+        As with Kafka's tools, the broker becomes the first replica, and a preferred election
+        follows. If the broker has no replica, it takes the place of the last follower.
+
+        Args:
+            topic: name of the topic.
+            partition: number of the partition, counted from 0.
+            to: id of a running broker.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
+            RuntimeError: the broker is not running.
+            TimeoutError: the broker did not get in sync.
+        """
+        self._brokers.running(to)
+        self._view.partition_image(topic, partition)
+        self._brokers.hosting.publish(MoveLeader(topic, partition, to))
+        await self._move(topic, partition, to)
+
+    async def coordinator(
+        self, *, group: str | None = None, transactional_id: str | None = None
+    ) -> int:
+        """Return the id of the broker that coordinates a group or a transactional id.
+
+        The group or id need not exist yet. If its partition has no leader, wait for one.
+
+        Raises:
+            TimeoutError: there was no coordinator for 30 seconds.
+            ValueError: not exactly one of both arguments is given.
+        """
+        topic, partition = await self._partition_of(group, transactional_id)
+        await self._waits.wait_until(
+            lambda: self._view.leader(topic, partition) is not None, TIMEOUT_S
+        )
+        return self._view.partition_image(topic, partition).leader
+
+    async def move_coordinator(
+        self, *, to: int, group: str | None = None, transactional_id: str | None = None
+    ) -> None:
+        """Make a broker the coordinator of a group or a transactional id; see `move_leader`.
+
+        All groups or ids of the same partition of the internal topic move, too.
+
+        Raises:
+            RuntimeError: the broker is not running.
+            ValueError: not exactly one of `group` and `transactional_id` is given.
+        """
+        self._brokers.running(to)
+        topic, partition = await self._partition_of(group, transactional_id)
+        self._brokers.hosting.publish(MoveCoordinator(to, group, transactional_id))
+        await self._move(topic, partition, to)
+
+    async def _partition_of(
+        self, group: str | None, transactional_id: str | None
+    ) -> tuple[str, int]:
+        """Return the partition of a key; FindCoordinator creates its topic, as for a client."""
+        key = transactional_id if group is None else group
+        if key is None or None not in (group, transactional_id):
+            raise ValueError("name either a group or a transactional_id")
+        view = self._view
+        view.image()  # raises if no broker is running
+        node = min(view.nodes.values(), key=lambda node: (node.paused, node.node_id))
+        registry = node.broker.transactions if group is None else node.broker.groups
+        if registry.topic not in node.broker.image.topics:
+            shape = {"key": key, "key_type": int(group is None)}
+            request = build_request(ApiKey.FIND_COORDINATOR, 3, shape)
+            await call(view, node.node_id, ApiKey.FIND_COORDINATOR, 3, request)
+            await self._waits.wait_until(
+                lambda: registry.topic in node.broker.image.topics, TIMEOUT_S
+            )
+        return registry.topic, registry.partition_for(key)
+
+    async def _move(self, topic: str, partition: int, to: int) -> None:
+        view = self._view
+        now = view.partition_image(topic, partition)
+        others = sorted((each for each in now.replicas if each != to), key=now.leader.__ne__)
+        await self._topics.move(topic, partition, (to, *others)[: len(now.replicas)], TIMEOUT_S)
+        await self._waits.wait_until(lambda: to in view.isr(topic, partition), TIMEOUT_S)
+        asked = [{"topic": topic, "partitions": [partition]}]
+        shape = {"election_type": _PREFERRED, "topic_partitions": asked, "timeout": TIMEOUT_MS}
+        try:
+            await ask_controller(
+                view,
+                ApiKey.ELECT_LEADERS,
+                2,
+                shape,
+                lambda answer: (
+                    answer,
+                    *(
+                        each
+                        for of in answer.replica_election_results
+                        for each in of.partition_result
+                    ),
+                ),
+            )
+        except KafkaError as error:
+            if error.code != ErrorCode.ELECTION_NOT_NEEDED:
+                raise
+        place = TopicPartition(topic, partition)
+
+        def is_applied() -> bool:
+            states = (image.partition(place) for image in view.connected_images())
+            return all(state is not None and state.leader == to for state in states)
+
+        await self._waits.wait_until(is_applied, TIMEOUT_S)

@@ -1,0 +1,76 @@
+"""A test chooses the leader of a partition, and the coordinator of a group or transaction."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from minikafka import AsyncCluster, sim
+from minikafka.cli import main
+from minikafka.http.server import HttpServer
+
+
+async def found_by_clients(cluster, key, key_type):
+    """Return the coordinator that FindCoordinator names."""
+    request = {"key": key, "key_type": key_type}
+    return (await cluster.client().call(1, "FindCoordinator", 3, request)).node_id
+
+
+async def chooses(cluster):
+    """Each broker leads and coordinates in turn, also one without a replica; no record is lost."""
+    await cluster.create_topic("orders", replication_factor=2)
+    for count, broker in enumerate((*cluster.brokers, cluster.brokers[-1]), 1):
+        await cluster.move_leader("orders", 0, broker)
+        await cluster.produce("orders", count)
+        state = cluster.describe("orders", 0)
+        assert (state.leader, len(state.replicas)) == (broker, 2)
+        assert len(cluster.records("orders")) == count
+        await cluster.move_coordinator(group="billing", to=broker)
+        await cluster.move_coordinator(transactional_id="pay", to=broker)
+        assert await cluster.coordinator(group="billing") == broker
+        assert await cluster.coordinator(transactional_id="pay") == broker
+        assert await found_by_clients(cluster, "billing", 0) == broker
+        assert await found_by_clients(cluster, "pay", 1) == broker
+
+
+async def test_on_sockets():
+    """A stopped broker and a missing name are refused."""
+    async with AsyncCluster(4) as cluster:
+        await chooses(cluster)
+        await cluster.crash(4)
+        with pytest.raises(RuntimeError, match="broker 4 is not running"):
+            await cluster.move_leader("orders", 0, 4)
+        with pytest.raises(ValueError, match="either a group or a transactional_id"):
+            await cluster.coordinator()
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_in_a_simulation_with_slow_links(seed):
+    """No invariant breaks."""
+
+    async def scenario(s):
+        s.cluster.network.set_link([1, 2], [3, 4], latency=(0.01, 0.2))
+        await chooses(s.cluster)
+
+    assert sim.run(scenario, seed=seed, brokers=4).error is None
+
+
+async def test_from_the_command_line_over_http(capsys):
+    """A topic that does not exist is one line."""
+    async with AsyncCluster(2) as cluster, HttpServer(cluster, port=0) as server:
+        await cluster.create_topic("orders")
+
+        async def command(words):
+            return await asyncio.to_thread(main, [*words.split(), "--http", server.url])
+
+        for broker in (1, 2):
+            assert await command(f"move-leader orders 0 {broker}") == 0
+            assert await command(f"move-coordinator {broker} --group billing") == 0
+            assert (
+                cluster.leader("orders", 0)
+                == await cluster.coordinator(group="billing")
+                == broker
+            )
+        assert await command("move-leader order 0 1") == 1
+        assert "UNKNOWN_TOPIC_OR_PARTITION" in capsys.readouterr().err
