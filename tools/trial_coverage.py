@@ -80,7 +80,8 @@ def statements(source: str) -> dict[range, bool]:
             blocks = list(_blocks(node))
             end = blocks[0][0].lineno if blocks else (node.end_lineno or node.lineno) + 1
             lines = range(node.lineno, max(end, node.lineno + 1))
-            if is_inside and with_code.intersection(lines):
+            is_stub = isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
+            if is_inside and not is_stub and with_code.intersection(lines):
                 found[lines] = is_refusal or _refuses(node)
             is_function = isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
             for inner in blocks:

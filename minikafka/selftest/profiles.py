@@ -21,6 +21,7 @@ from minikafka.sim import chaos
 from minikafka.sim.logins import SECURE_CONFIG
 
 __all__ = [
+    "ADMIN_CONFIG",
     "APPLIED",
     "LEDGER",
     "PROFILES",
@@ -55,6 +56,7 @@ class Profile:
         upkeep: clients write data that expires. Retention, compaction and expiry run every
             second. The trial ends when everything has expired.
         logs_in: clients authenticate with SASL.
+        admin: errands use every API, and the trial checks what the brokers have confirmed.
     """
 
     about: str
@@ -73,6 +75,7 @@ class Profile:
     memory: float = 0.0
     upkeep: bool = False
     logs_in: bool = False
+    admin: bool = False
 
 
 PROFILES: dict[str, Profile] = {
@@ -151,6 +154,23 @@ PROFILES: dict[str, Profile] = {
         ),
         every_s=(1.0, 5.0),
         logs_in=True,
+    ),
+    "admin": Profile(
+        "administrators and rare clients, whose confirmed changes must survive",
+        kinds=(
+            chaos.partition,
+            chaos.isolate,
+            chaos.kill,
+            chaos.pause,
+            chaos.slow_link,
+            chaos.controlled_restart,
+            chaos.reassign,
+        ),
+        every_s=(3.0, 10.0),
+        producers=1,
+        consumers=0,
+        memory=0.5,
+        admin=True,
     ),
 }
 
@@ -242,6 +262,26 @@ TRANSACTION_CONFIG: Mapping[str, ConfigInput] = {
     "offsets.retention.minutes": 2_000_000,
 }
 """Configs that abort timed-out transactions soon, and keep offsets if a clock jumps a year."""
+ADMIN_CONFIG: Mapping[str, ConfigInput] = {
+    **CONSUMER_TIMES,
+    **SHARE_CONFIG,
+    **STREAMS_CONFIG,
+    **TRANSACTION_CONFIG,
+    "listeners": "PLAINTEXT://:9092,SASL_PLAINTEXT://:9093",
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found": "true",
+    "delegation.token.secret.key": "trial",
+    "errors.deadletterqueue.auto.create.topics.enable": True,
+    "group.initial.rebalance.delay.ms": 0,
+    "group.streams.initial.rebalance.delay.ms": 0,
+    "offsets.topic.num.partitions": 2,
+    "transaction.state.log.num.partitions": 1,
+    "log.initial.task.delay.ms": 500,
+    "log.cleaner.backoff.ms": 500,
+    "log.flush.scheduler.interval.ms": 1_000,
+    "max.incremental.fetch.session.cache.slots": 16,
+}
+"""Configs that enable what errands use: all kinds of groups, logins, ACLs and tokens."""
 
 
 @dataclass(frozen=True)
@@ -311,6 +351,8 @@ def drawn_shape(profile: Profile, draws: Random, mutation: Mutation | None) -> S
     """Return the cluster, the topics and the clients of a trial."""
     shape = _swarm(profile, draws) if profile.swarm else _usual(profile, draws)
     more = UPKEEP_CONFIG if profile.upkeep else SECURE_CONFIG if profile.logs_in else {}
+    if profile.admin:
+        more = ADMIN_CONFIG
     shape = replace(shape, config={**KEEPS_RECORDS, **shape.config, **more})
     if mutation is None:
         return shape

@@ -21,6 +21,7 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.histories.anomalies import Anomaly, Rules, find_anomalies
 from minikafka.core.histories.history import History
+from minikafka.selftest.admin.admin_workload import AdminWorkload
 from minikafka.selftest.faults.group import GROUP_KINDS
 from minikafka.selftest.faults.quorum import QUORUM_KINDS, no_node_can_lead, restore_voters
 from minikafka.selftest.faults.transaction import TRANSACTION_KINDS
@@ -255,6 +256,9 @@ class Trial:
         )
         transactions.start()
         upkeep = await self._start_upkeep(end_s) if self._profile.upkeep else None
+        admin = AdminWorkload(simulation)
+        if self._profile.admin:
+            admin.start(end_s)
         await strike(end_s)
         for broker in simulation.brokers:
             broker.host.on_crash.append(partial(self._restart_if_halted, broker))
@@ -267,11 +271,9 @@ class Trial:
             await self._wait_repaired()
         if self._shape.core:
             await self._check_core()
-        try:
-            async with asyncio.timeout(self._patience_s):
-                await workload.finish()
-        except TimeoutError:
-            simulation.violated("L5", f"sends that never end, after {self._patience_s:g} s")
+        await self._finish(workload)
+        if self._profile.admin:
+            await admin.finish(self._patience_s)
         await self._settle(workload, groups, transactions)
         await self._idle()
         # Sessions of stopped members may expire just now, which makes coordinators write.
@@ -295,6 +297,15 @@ class Trial:
         simulation.network.default = Link(latency=(0.0005, slowest))
         if self._shape.compacted:
             await self._compact_offsets()
+
+    async def _finish(self, workload: ClientWorkload) -> None:
+        """Wait until every send has ended (L5)."""
+        try:
+            async with asyncio.timeout(self._patience_s):
+                await workload.finish()
+        except TimeoutError:
+            text = f"sends that never end, after {self._patience_s:g} s"
+            self._simulation.violated("L5", text)
 
     def _restart_if_halted(self, broker: BrokerHost) -> None:
         """Restart a broker that halts on disk damage from an earlier fault."""

@@ -16,6 +16,9 @@ from minikafka.sim.simulation import Simulation
 __all__ = ["BY_BUG", "BY_TEST", "rule_off", "rules_shown"]
 
 BY_BUG = {
+    "A1": "deleted-records-return",
+    "A2": "transaction-times-out-early",
+    "A3": "offset-after-the-time",
     "K13": "M88",
     "L5": "lost-fsync",
     "L10": "share-lock-for-ever",

@@ -19,6 +19,7 @@ from minikafka.selftest.mutations.controller import CONTROLLER_MUTATIONS
 from minikafka.selftest.mutations.damage import DAMAGE_MUTATIONS
 from minikafka.selftest.mutations.group import GROUP_MUTATIONS
 from minikafka.selftest.mutations.handler import HANDLER_MUTATIONS
+from minikafka.selftest.mutations.history import HISTORY_MUTATIONS
 from minikafka.selftest.mutations.interleaving import INTERLEAVING_MUTATIONS
 from minikafka.selftest.mutations.loss import LOSS_MUTATIONS
 from minikafka.selftest.mutations.mutation import Mutation, Patch
@@ -77,6 +78,7 @@ MUTATIONS: dict[str, Mutation] = {
     **INTERLEAVING_MUTATIONS,
     **LOSS_MUTATIONS,
     **DAMAGE_MUTATIONS,
+    **HISTORY_MUTATIONS,
 }
 """All planted bugs, by id."""
 

@@ -13,7 +13,12 @@ from typing import TypeAlias
 
 from minikafka.core.base.ids import TopicId
 from minikafka.core.groups.assignable_topics import Partitions
-from minikafka.core.groups.group_commands import ConsumerHeartbeat
+from minikafka.core.groups.group_commands import (
+    ConsumerHeartbeat,
+    Heartbeat,
+    JoinGroup,
+    SyncGroup,
+)
 from minikafka.core.groups.records.consumer_group_records import (
     ConsumerRecord,
     CurrentAssignment,
@@ -86,11 +91,13 @@ class SeenConsumer:
     Attributes:
         heard_ms: time of its last heartbeat, from which its session timeout counts.
         revoking_ms: when it began to revoke partitions or tasks; None if it is not revoking.
+        joined_ms: time of the last JoinGroup of a classic member, or when the model first saw it.
     """
 
     member: _Member
     heard_ms: int
     revoking_ms: int | None
+    joined_ms: int = 0
 
 
 @dataclass
@@ -154,6 +161,16 @@ class ConsumerGroupModel:
         elif command.member_epoch >= 0:
             known.heard_ms = now_ms
 
+    def heard_classic(self, command: object, now_ms: int) -> None:
+        """Store the time of a request of a classic member, if it is in one of these groups."""
+        if not isinstance(command, JoinGroup | SyncGroup | Heartbeat):
+            return
+        seen = self.seen.get(command.group_id)
+        known = None if seen is None else seen.members.get(command.member_id)
+        if known is not None:
+            known.heard_ms = now_ms
+            known.joined_ms = now_ms if isinstance(command, JoinGroup) else known.joined_ms
+
     def look(self, groups: Iterable[Group], now_ms: int) -> None:
         """Store the current state of the latest coordinator's groups."""
         self.seen = {
@@ -198,7 +215,8 @@ def _look(
             heard_ms = joined[1]  # the write of the join may have taken time
         else:
             heard_ms = now_ms
-        members[member_id] = SeenConsumer(member, heard_ms, revoking_ms)
+        joined_ms = heard_ms if known is None else known.joined_ms
+        members[member_id] = SeenConsumer(member, heard_ms, revoking_ms, joined_ms)
     return SeenConsumers(group.epoch, members, owners(group.members.values()))
 
 

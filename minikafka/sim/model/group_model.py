@@ -243,6 +243,7 @@ class OffsetsModel:
         if isinstance(command, (ConsumerHeartbeat, StreamsHeartbeat)):
             self.consumers.commanded(command, now_ms)
             return
+        self.consumers.heard_classic(command, now_ms)
         seen = self.seen.get(command.group_id)
         group = next((each for each in groups if each.group_id == command.group_id), None)
         if seen is None or group is None:

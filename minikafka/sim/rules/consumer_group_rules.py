@@ -17,6 +17,7 @@ from minikafka.core.groups.assignable_topics import Partitions, partitions_of
 from minikafka.core.groups.group_commands import (
     CommitOffsets,
     ConsumerHeartbeat,
+    LeaveGroup,
     OffsetToCommit,
 )
 from minikafka.core.groups.records.group_records import OffsetCommitted
@@ -259,6 +260,8 @@ def _members_are_not_removed_early(event: Coordinated) -> str | None:
             replaced = instance_id is not None and instance_id in group.static_members
             if member_id in group.members or replaced or sender == member_id:
                 continue
+            if _classic_may_go(event, known):
+                continue
             silent_ms = event.now_ms - known.heard_ms
             if silent_ms < session_ms and not _is_late(known, event.now_ms):
                 return Problem(
@@ -267,6 +270,21 @@ def _members_are_not_removed_early(event: Coordinated) -> str | None:
                     group=group.group_id,
                 )
     return None
+
+
+def _classic_may_go(event: Coordinated, known: SeenConsumer) -> bool:
+    """Return True if a classic member has left, or may have missed one of its own timeouts."""
+    member, command = known.member, event.offsets.command
+    classic = getattr(member, "classic", None)
+    if classic is None:
+        return False
+    if isinstance(command, LeaveGroup):
+        names = member.member_id, member.instance_id
+        return any(
+            (each.member_id or each.group_instance_id) in names for each in command.members
+        )
+    is_silent = event.now_ms - known.heard_ms >= classic.session_timeout_ms
+    return is_silent or event.now_ms - known.joined_ms >= member.rebalance_timeout_ms
 
 
 def _is_late(known: SeenConsumer, now_ms: int, more_ms: int = 0) -> bool:

@@ -10,9 +10,11 @@ import struct
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import NO_OFFSET, LeaderEpoch, TopicPartition
+from minikafka.core.base.ids import NO_OFFSET, ZERO_ID, LeaderEpoch, TopicPartition
 from minikafka.core.groups.records.group_records import CommittedOffset
 from minikafka.core.wire.framing import FrameError
 from minikafka.core.wire.primitives import read_legacy_count, read_legacy_string
@@ -191,7 +193,7 @@ def _only_what_is_committed_is_shown(event: Coordinated) -> str | None:
     ids = [group.group_id for group in coordinator.groups()]
     for group_id in (*ids, *coordinator.table.consumers, *coordinator.table.streams):
         for partition, value in coordinator.committed(group_id).items():
-            if value not in event.offsets.commits.get((group_id, partition), ()):
+            if _as_stored(value) not in event.offsets.commits.get((group_id, partition), ()):
                 return Problem(
                     f"broker {event.broker} returns {value} for {group_id}, {partition}",
                     partition,
@@ -199,6 +201,11 @@ def _only_what_is_committed_is_shown(event: Coordinated) -> str | None:
                     group=group_id,
                 )
     return None
+
+
+def _as_stored(value: CommittedOffset) -> CommittedOffset:
+    """Return an offset as the log has it: a record with an expiry time has no topic id."""
+    return value if value.expire_timestamp_ms < 0 else replace(value, topic_id=ZERO_ID)
 
 
 @check("G4", "coordinated")
@@ -227,10 +234,11 @@ def _acknowledged_offsets_are_committed(answer: Answer) -> str | None:
     if responder is None:
         return None
     for asked, topic in zip(request.topics, answer.response["topics"], strict=True):
+        name = getattr(asked, "name", None) or answer.model.topic_ids.get(asked.topic_id, "")
         for wanted, result in zip(asked.partitions, topic["partitions"], strict=True):
             if result["error_code"] != ErrorCode.NONE:
                 continue
-            label = (request.group_id, TopicPartition(asked.name, wanted.partition_index))
+            label = (request.group_id, TopicPartition(name, wanted.partition_index))
             shown = (wanted.committed_offset, wanted.committed_metadata or "")
             if not _show(responder.offsets, label, shown, ordered=responder.latest):
                 return Problem(
@@ -255,10 +263,11 @@ def _offsets_that_are_read_are_the_last_committed(answer: Answer) -> str | None:
         if responder is None:
             continue
         for topic in topics:
+            name = topic.get("name") or answer.model.topic_ids.get(topic["topic_id"], "")
             for each in topic["partitions"]:
                 if each["error_code"] != ErrorCode.NONE:
                     continue
-                label = (group_id, TopicPartition(topic["name"], each["partition_index"]))
+                label = (group_id, TopicPartition(name, each["partition_index"]))
                 shown = (each["committed_offset"], each["metadata"] or "")
                 if not _show(responder.offsets, label, shown, ordered=responder.latest):
                     return Problem(

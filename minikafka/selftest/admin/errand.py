@@ -1,0 +1,290 @@
+"""The client of one errand: it sends requests, and stores what the brokers have confirmed.
+
+An errand has topics and groups of its own, and ends at the first request whose effect is unknown.
+So no late request can undo what a broker has confirmed to it. Rules A1 to A3: docs/invariants.md.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
+from random import Random
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+
+from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.cluster.client.connection import ClientConnection, ClientLogin
+from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.core.base.config import NEWEST_RELEASE
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicId, TopicPartition
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.wire.releases import get_release
+from minikafka.core.wire.shapes import Shape, build_request
+from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.sim.simulation import Simulation
+
+__all__ = ["TIMEOUT_MS", "Coordinator", "Errand", "Promise", "error_codes"]
+
+TIMEOUT_MS = 1_500
+"""The timeout in requests. The client waits twice as long for a response."""
+_ATTEMPTS = 12
+_RETRY_S = 0.3
+_INJECTED = 0.15
+"""The probability that a fault rule refuses a request before the client sends it in earnest."""
+_OWN_TIMEOUT = (ApiKey.PRODUCE, ApiKey.DELETE_RECORDS)
+_BUSY = (ErrorCode.CONCURRENT_TRANSACTIONS,)
+
+
+class Coordinator(NamedTuple):
+    """The coordinator of a group, or with `key_type` 1 of a transactional id."""
+
+    key: str
+    key_type: int = 0
+
+
+Target: TypeAlias = int | TopicPartition | Coordinator | None
+"""A broker, the leader of a partition, a coordinator, or None for any broker."""
+
+
+class Promise(NamedTuple):
+    """A confirmed change: `look` must return `expected` at the end of the trial."""
+
+    text: str
+    look: Callable[[], Awaitable[object]]
+    expected: object
+    errand: Errand
+
+
+class Errand:
+    """One client with its connections.
+
+    Attributes:
+        name: its client id, and the start of the names of its topics and groups.
+        group: the coordinator of the group with this name.
+    """
+
+    def __init__(
+        self,
+        simulation: Simulation,
+        name: str,
+        promises: list[Promise],
+        login: ClientLogin | None = None,
+    ) -> None:
+        self.simulation = simulation
+        self.name = name
+        self.group = Coordinator(name)
+        self.draws = Random(f"{simulation.seed}:{name}")  # noqa: S311 - reproducible
+        self.login = login
+        self._promises = promises
+        self._connections: dict[int, ClientConnection] = {}
+        self._coordinators: dict[Coordinator, int] = {}
+        self._others: list[Errand] = []
+
+    def other(self, suffix: str, login: ClientLogin | None = None) -> Errand:
+        """Return a client with another client id, which `close` closes, too."""
+        self._others.append(
+            Errand(self.simulation, f"{self.name}-{suffix}", self._promises, login)
+        )
+        return self._others[-1]
+
+    # --- checks ------------------------------------------------------------------------------
+
+    def promise(
+        self, text: str, look: Callable[[], Awaitable[object]], expected: object
+    ) -> None:
+        """Store a change that a broker has confirmed (A1)."""
+        self._promises.append(Promise(f"{self.name}: {text}", look, expected, self))
+
+    def require_patience(self, what: str, since_s: float, timeout_ms: int) -> None:
+        """End the run if a broker has given up before a timeout (A2)."""
+        waited_ms = (self.simulation.now - since_s) * 1000
+        if waited_ms < timeout_ms - 1:  # brokers count whole milliseconds
+            text = f"{self.name}: {what} after {waited_ms:.0f} of {timeout_ms} ms"
+            self.simulation.violated("A2", text)
+
+    def require(self, what: str, found: object, expected: object) -> None:
+        """End the run if a response differs from the only right one (A3)."""
+        if found != expected and not self.simulation.invariants.model.may_have_lost:
+            self.simulation.violated("A3", f"{self.name}: {what} is {found}, not {expected}")
+
+    # --- metadata ----------------------------------------------------------------------------
+
+    @property
+    def image(self) -> MetadataImage:
+        """The newest metadata that any broker has applied."""
+        image = self.simulation.invariants.model.image
+        assert image is not None, "errands begin in a running cluster"
+        return image
+
+    def topic_id(self, name: str) -> TopicId:
+        """Return the id of a topic; raise KafkaError if there is no such topic."""
+        if name not in self.image.topics:
+            raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        return self.image.topics[name].topic_id
+
+    async def spread(self) -> None:
+        """Wait until all brokers have the newest metadata; raise TimeoutError after a while."""
+        offset, brokers = self.image.offset, self.simulation.invariants.model.brokers
+        async with asyncio.timeout(_ATTEMPTS * _RETRY_S):
+            while any(each.image.offset < offset for each in brokers.values()):  # noqa: ASYNC110
+                await asyncio.sleep(_RETRY_S)
+
+    async def create_topic(
+        self, suffix: str = "", partitions: int = 1, config: Mapping[str, object] | None = None
+    ) -> TopicPartition:
+        """Create a topic of this errand, and return its first partition."""
+        configs = [{"name": key, "value": str(value)} for key, value in (config or {}).items()]
+        topic = {
+            "name": self.name + suffix,
+            "num_partitions": partitions,
+            "replication_factor": 3,
+            "configs": configs,
+        }
+        await self.ask(ApiKey.CREATE_TOPICS, {"topics": [topic], "timeout": TIMEOUT_MS})
+        return TopicPartition(self.name + suffix, 0)
+
+    async def configure(self, kind: int, name: str, config: Mapping[str, object]) -> None:
+        """Set configs of a resource; `kind` is Kafka's number of its type."""
+        configs = [{"name": key, "value": str(value)} for key, value in config.items()]
+        resource = {"resource_type": kind, "resource_name": name, "configs": configs}
+        await self.ask(ApiKey.INCREMENTAL_ALTER_CONFIGS, {"resources": [resource]})
+
+    # --- requests ----------------------------------------------------------------------------
+
+    async def ask(
+        self,
+        key: ApiKey,
+        request: Shape | object,
+        to: Target = None,
+        versions: tuple[int, int] | int = 0,
+        *,
+        allowed: Collection[ErrorCode] = (),
+    ) -> Any:
+        """Send a request in a drawn version, and again after temporary errors.
+
+        Args:
+            versions: the oldest version, or the oldest and the newest.
+            allowed: errors with which the response is returned.
+
+        Raises:
+            KafkaError, ConnectionLost: the request may have taken effect.
+        """
+        served = get_release(NEWEST_RELEASE).served[key]
+        low, high = (versions, served[-1]) if isinstance(versions, int) else versions
+        version = self.draws.randint(max(low, served[0]), high)
+        if isinstance(request, Mapping):
+            request = build_request(key, version, request)
+        if self.draws.random() < _INJECTED and key is not ApiKey.API_VERSIONS:
+            await self._refused_by_rule(key, version, request, await self.broker(to))
+        for attempt in range(1, _ATTEMPTS + 1):
+            try:
+                return await self._once(key, version, request, to, allowed)
+            except KafkaError as error:
+                self._coordinators.clear()
+                is_over = attempt == _ATTEMPTS or error.code is ErrorCode.REQUEST_TIMED_OUT
+                if is_over or not (error.retriable or error.code in _BUSY):
+                    raise
+            await asyncio.sleep(_RETRY_S)
+        raise AssertionError("the last attempt returns or raises")
+
+    async def refused(
+        self,
+        code: ErrorCode,
+        key: ApiKey,
+        request: Shape | object,
+        to: Target = None,
+        versions: tuple[int, int] | int = 0,
+    ) -> None:
+        """Send a request that must fail with this error (A3)."""
+        response = await self.ask(key, request, to, versions, allowed=(code,))
+        self.require(f"the error of {key.name}", set(error_codes(response)), {code})
+
+    async def _once(
+        self,
+        key: ApiKey,
+        version: int,
+        request: object,
+        to: Target,
+        allowed: Collection[ErrorCode],
+    ) -> Any:
+        connection = await self.connection(await self.broker(to))
+        sent_s = self.simulation.now
+        response = await connection.request(key, version, request)
+        self.simulation.operations += 1
+        for code in error_codes(response):
+            if code is ErrorCode.REQUEST_TIMED_OUT and key in _OWN_TIMEOUT:
+                self.require_patience(f"{key.name} timed out", sent_s, TIMEOUT_MS)
+            if code not in allowed:
+                raise KafkaError(code, f"{key.name} v{version}")
+        return response
+
+    async def _refused_by_rule(
+        self, key: ApiKey, version: int, request: object, broker: int
+    ) -> None:
+        """Let a fault rule refuse a request. The broker closes the connection or responds."""
+        error = ErrorCode.UNKNOWN_SERVER_ERROR
+        rule = FaultRule(int(key), error=int(error), client_id=self.name)
+        connection = await self.connection(broker)
+        with self.simulation.cluster.faults.add(rule) as fault:
+            try:
+                await connection.request(key, version, request)
+            except ConnectionLost:
+                if not fault.fired:
+                    raise
+
+    async def broker(self, to: Target) -> int:
+        """Return the id of the broker that gets a request."""
+        if to is None:
+            brokers = [each.id for each in self.simulation.brokers if each.running]
+            return self.draws.choice(brokers or [1])
+        if isinstance(to, Coordinator):
+            if to not in self._coordinators:
+                shape = {"key_type": to.key_type, "key": to.key, "coordinator_keys": [to.key]}
+                found = await self.ask(ApiKey.FIND_COORDINATOR, shape, None, 1)
+                self._coordinators[to] = getattr(found, "coordinators", [found])[0].node_id
+            return self._coordinators[to]
+        if isinstance(to, TopicPartition):
+            state = self.image.partition(to)
+            if state is None or state.leader < 0:
+                raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE)
+            return state.leader
+        return to
+
+    async def connection(self, broker: int) -> ClientConnection:
+        """Return the connection to a broker; with a login, to its second listener."""
+        known = self._connections.get(broker)
+        if known is None or known.is_closed:
+            host = self.simulation.broker(broker).host.name
+            port = self.simulation.hosting.ports[self.login is not None]
+            known = self._connections[broker] = await ClientConnection.open(
+                host, port, self.name, 2 * TIMEOUT_MS / 1000, login=self.login
+            )
+        return known
+
+    async def close(self) -> None:
+        """Close all connections. The next request connects again."""
+        self._coordinators.clear()
+        for other in self._others:
+            await other.close()
+        while self._connections:
+            await self._connections.popitem()[1].close()
+
+
+def error_codes(entity: Any) -> Iterator[ErrorCode]:
+    """Yield all errors in a response."""
+    if isinstance(entity, list | tuple):
+        for each in entity:
+            yield from error_codes(each)
+        return
+    names: Sequence[str] = getattr(entity, "__struct_fields__", ())
+    if dataclasses.is_dataclass(entity):
+        names = [field.name for field in dataclasses.fields(entity)]
+    for name in names:
+        value = getattr(entity, name)
+        if not name.endswith("error_code"):
+            yield from error_codes(value)
+        elif value:
+            yield ErrorCode(int(value))

@@ -1,0 +1,298 @@
+"""Errands with groups of consumers: their offsets, their migration, and their deletion."""
+
+from __future__ import annotations
+
+import asyncio
+import struct
+from functools import partial
+from typing import Any
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicId
+from minikafka.core.groups.embedded_protocol import assignment_bytes
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.admin.errand import TIMEOUT_MS, Errand
+
+__all__ = ["GROUP_ERRANDS", "HeartbeatMember", "delete_group"]
+
+_ORDERS, _EVENTS = "orders", "events"
+_REBALANCE_MS = 5_000
+_EXPRESSIONS = (
+    r"ord.*",
+    r"^(?i)ORD[a-z]{2,3}$",
+    r"(?:or|xy)+\w*?rs\b",
+    r"[^a-n][[:alpha:]]d\pL{2}s?",
+    r"(?P<first>o)\x72\Qde\E(r|R)(s|\d+)",
+    r"\Aor(?s:.){1,}[\163-\x{74}]\z",
+    r"o[\D][^\s\p{Greek}]\Be(|x)[r-s]{2}",
+)
+"""Regular expressions that match `orders`, and no other topic of a trial."""
+_INVALID_EXPRESSIONS = (
+    "(a",
+    "a)",
+    "[b-a]",
+    "a**",
+    r"\8",
+    "(?<n",
+    "a{2,1}",
+    r"\p{No such}",
+    "[a",
+)
+
+
+class HeartbeatMember:
+    """A member of a consumer group or a share group, which takes each assignment at once.
+
+    Attributes:
+        assigned: its partitions, by topic id.
+    """
+
+    def __init__(self, errand: Errand, key: ApiKey, name: str, **joining: object) -> None:
+        self._errand, self._key, self._joining = errand, key, joining
+        self.who: dict[str, Any] = {"group_id": errand.name, "member_id": name}
+        self.epoch = 0
+        self.assigned: dict[TopicId, list[int]] = {}
+
+    async def beat(self, **changes: object) -> None:
+        """Send a heartbeat; the first one joins the group."""
+        shape: dict[str, object] = {**self.who, "member_epoch": self.epoch}
+        shape |= {"subscribed_topic_names": None} if self.epoch else self._joining
+        if self._key is ApiKey.CONSUMER_GROUP_HEARTBEAT:
+            shape["rebalance_timeout"] = -1 if self.epoch else _REBALANCE_MS
+            shape["instance_id"] = self._joining.get("instance_id")
+            shape["topic_partitions"] = [
+                {"topic_id": topic_id, "partitions": numbers}
+                for topic_id, numbers in self.assigned.items()
+            ]
+        found = await self._errand.ask(self._key, shape | changes, self._errand.group, 1)
+        self.epoch = found.member_epoch
+        if found.assignment is not None:
+            topics = found.assignment.topic_partitions
+            self.assigned = {each.topic_id: list(each.partitions) for each in topics}
+
+
+class _ClassicMember:
+    """A member of the classic protocol that subscribes to `orders`."""
+
+    def __init__(self, errand: Errand, instance_id: str | None = None) -> None:
+        self._errand = errand
+        self.who: dict[str, Any] = {
+            "group_id": errand.name,
+            "member_id": "",
+            "group_instance_id": instance_id,
+        }
+        self._generation = -1
+
+    async def join(self) -> None:
+        """Join without partitions and sync. As the leader, take the first partition."""
+        errand, name = self._errand, _ORDERS.encode()
+        subscription = struct.pack(f">hih{len(name)}siii", 2, 1, len(name), name, -1, 0, -1)
+        shape = {
+            "session_timeout": 6_000,
+            "rebalance_timeout": _REBALANCE_MS,
+            "protocol_type": "consumer",
+            "protocols": [{"name": "range", "metadata": subscription}],
+        }
+        required = (ErrorCode.MEMBER_ID_REQUIRED,)
+        for allowed in (required, ()):
+            found = await errand.ask(
+                ApiKey.JOIN_GROUP, self.who | shape, errand.group, 5, allowed=allowed
+            )
+            self.who["member_id"], self._generation = found.member_id, found.generation_id
+            if not found.error_code:
+                break
+        own = {
+            "member_id": found.member_id,
+            "assignment": assignment_bytes(1, [(_ORDERS, (0,))]),
+        }
+        await self.ask(
+            ApiKey.SYNC_GROUP,
+            protocol_type="consumer",
+            protocol_name="range",
+            assignments=[own] if found.leader == found.member_id else [],
+        )
+
+    async def ask(self, key: ApiKey, **more: object) -> None:
+        """Send a request of the member's generation. The group may be rebalancing."""
+        shape = self.who | {"generation_id": self._generation} | more
+        busy = (ErrorCode.REBALANCE_IN_PROGRESS,)
+        await self._errand.ask(key, shape, self._errand.group, 3, allowed=busy)
+
+    async def leave(self) -> None:
+        """Leave; a static member is removed by its instance id, as by an administrator."""
+        instance_id = self.who["group_instance_id"]
+        member_id = "" if instance_id else self.who["member_id"]
+        members = [{"member_id": member_id, "group_instance_id": instance_id}]
+        shape = {"group_id": self._errand.name, "members": members}
+        await self._errand.ask(ApiKey.LEAVE_GROUP, shape, self._errand.group, 3)
+
+
+async def delete_group(errand: Errand) -> None:
+    """Delete the errand's group, which has no members."""
+    await errand.ask(ApiKey.DELETE_GROUPS, {"groups_names": [errand.name]}, errand.group)
+
+    async def is_listed() -> bool:
+        found = await errand.ask(ApiKey.LIST_GROUPS, {}, errand.group)
+        return any(each.group_id == errand.name for each in found.groups)
+
+    errand.promise("the deleted group is listed", is_listed, False)
+    errand.promise("its offsets", partial(_offsets, errand), {})
+
+
+async def _commit(errand: Errand, topics: list[str], who: Shape, oldest: int = 2) -> None:
+    part = {"partition_index": 0, "committed_offset": 7, "committed_leader_epoch": -1}
+    named = [{"name": each, "topic_id": errand.topic_id(each)} for each in topics]
+    shape = {
+        "group_id": errand.name,
+        "generation_id_or_member_epoch": -1,
+        "retention_time": errand.draws.choice((-1, 10**9)),
+        "topics": [each | {"partitions": [part]} for each in named],
+        **who,
+    }
+    await errand.ask(ApiKey.OFFSET_COMMIT, shape, errand.group, oldest)
+
+
+async def _offsets(errand: Errand) -> dict[TopicId, int]:
+    """Return the offsets of the errand's group in the first partition of each topic."""
+    group = {"group_id": errand.name, "topics": None}
+    found = await errand.ask(ApiKey.OFFSET_FETCH, group | {"groups": [group]}, errand.group, 2)
+    return {
+        getattr(each, "topic_id", None) or errand.topic_id(each.name): (
+            each.partitions[0].committed_offset
+        )
+        for each in getattr(found, "groups", [found])[0].topics
+    }
+
+
+async def deleted_offsets(errand: Errand) -> None:
+    """Commit offsets without a member, and delete some: by request, or with their topic."""
+    own = (await errand.create_topic()).topic
+    await _commit(errand, [_ORDERS, _EVENTS, own], {})
+    topics = [{"name": each, "partitions": [{"partition_index": 0}]} for each in (_EVENTS, own)]
+    if errand.draws.random() < 0.5:
+        await errand.ask(
+            ApiKey.OFFSET_DELETE, {"group_id": errand.name, "topics": topics}, errand.group
+        )
+        errand.promise("the offsets", partial(_offsets, errand), {errand.topic_id(_ORDERS): 7})
+    else:
+        await delete_group(errand)
+    shape = {"topics": [{"name": own}], "topic_names": [own], "timeout": TIMEOUT_MS}
+    await errand.ask(ApiKey.DELETE_TOPICS, shape)
+
+
+async def static_members(errand: Errand) -> None:
+    """Join a classic group twice with one instance id, and remove the member."""
+    first, second = (_ClassicMember(errand, "instance") for _ in range(2))
+    await first.join()
+    await first.join()
+    await second.join()
+    beat = first.who | {"generation_id": 1}
+    await errand.refused(ErrorCode.FENCED_INSTANCE_ID, ApiKey.HEARTBEAT, beat, errand.group, 3)
+    shape = {"groups": [errand.name], "include_authorized_operations": True}
+    [group] = (await errand.ask(ApiKey.DESCRIBE_GROUPS, shape, errand.group)).groups
+    errand.require("the protocol type", group.protocol_type, "consumer")
+    await second.leave()
+    await delete_group(errand)
+
+
+async def migration(errand: Errand) -> None:
+    """Upgrade a classic group with a member of the consumer protocol, and downgrade it again."""
+    classic = _ClassicMember(errand, errand.draws.choice((None, "instance")))
+    key = ApiKey.CONSUMER_GROUP_HEARTBEAT
+    modern = HeartbeatMember(errand, key, "modern", subscribed_topic_names=[_ORDERS, _EVENTS])
+    for step in errand.draws.sample((classic.join, modern.beat), 2):
+        await step()
+    for _ in range(2):
+        await classic.ask(ApiKey.HEARTBEAT)
+        await classic.join()
+        await modern.beat()
+        await asyncio.sleep(0.5)
+    await errand.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [errand.name]}, errand.group)
+    leavings = (classic.leave, partial(modern.beat, member_epoch=-1))
+    for step in errand.draws.sample(leavings, 2):
+        await step()
+    await delete_group(errand)
+
+
+async def subscriptions(errand: Errand) -> None:
+    """Subscribe by a regular expression, beside a static member with other topics."""
+    key, draws = ApiKey.CONSUMER_GROUP_HEARTBEAT, errand.draws
+    own = (await errand.create_topic(partitions=3)).topic
+    member = partial(
+        HeartbeatMember, errand, key, server_assignor=draws.choice(("uniform", "range"))
+    )
+    topics = [_ORDERS, _EVENTS, own]
+    static = member("static", subscribed_topic_names=topics, instance_id="instance")
+    matching = member("matching", subscribed_topic_regex=draws.choice(_EXPRESSIONS))
+    plain = member("plain", subscribed_topic_names=[own])
+    for _ in range(4):
+        for each in (static, matching, plain):
+            await each.beat()
+        await asyncio.sleep(0.4)
+    others = matching.assigned.keys() - {errand.topic_id(_ORDERS)}
+    errand.require("the set of topics that do not match", others, set())
+    invalid = matching.who | {
+        "member_epoch": matching.epoch,
+        "subscribed_topic_regex": draws.choice(_INVALID_EXPRESSIONS),
+    }
+    await errand.refused(ErrorCode.INVALID_REGULAR_EXPRESSION, key, invalid, errand.group, 1)
+    await static.beat(subscribed_topic_names=[own])
+    await static.beat(member_epoch=-2)
+    returned = member("returned", subscribed_topic_names=[own], instance_id="instance")
+    await returned.beat()
+    await errand.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [errand.name]}, errand.group)
+    for each in (matching, plain, returned):
+        await each.beat(member_epoch=-1)
+    await _commit(errand, [_ORDERS], {}, 9)
+    await delete_group(errand)
+
+
+async def streams_application(errand: Errand) -> None:
+    """Start an application that joins two topics, shut it down, and delete its group."""
+    left, right = [(await errand.create_topic(each, 2)).topic for each in ("-left", "-right")]
+    again = {"name": f"{errand.name}-again"}
+    subtopologies = [
+        {
+            "subtopology_id": "0",
+            "source_topics": [left],
+            "repartition_sink_topics": [again["name"]],
+        },
+        {
+            "subtopology_id": "1",
+            "source_topics": [right],
+            "repartition_source_topics": [again],
+            "copartition_groups": [{"source_topics": [0], "repartition_source_topics": [0]}],
+        },
+    ]
+    unchanged = dict.fromkeys(("topology", "active_tasks", "standby_tasks", "warmup_tasks"))
+    joining = {
+        **dict.fromkeys(unchanged, ()),
+        "topology": {"epoch": 0, "subtopologies": subtopologies},
+        "rebalance_timeout": _REBALANCE_MS,
+        "process_id": "process",
+    }
+
+    async def beat(member: str, epoch: int, **more: object) -> int:
+        who = {"group_id": errand.name, "member_id": member, "instance_id": "instance"}
+        shape = {
+            **who,
+            "member_epoch": epoch,
+            "user_endpoint": None,
+            **(unchanged if epoch else joining),
+        }
+        found = await errand.ask(ApiKey.STREAMS_GROUP_HEARTBEAT, shape | more, errand.group)
+        return int(found.member_epoch)
+
+    await beat("first", await beat("first", 0))
+    await beat("first", -2)
+    epoch = await beat("second", await beat("second", 0), shutdown_application=True)
+    await errand.ask(ApiKey.STREAMS_GROUP_DESCRIBE, {"group_ids": [errand.name]}, errand.group)
+    await beat("second", epoch)
+    await beat("second", -1)
+    await _commit(errand, [left], {}, 9)
+    await delete_group(errand)
+
+
+GROUP_ERRANDS = (deleted_offsets, static_members, migration, subscriptions, streams_application)
+"""Every errand of this file, in a fixed order."""

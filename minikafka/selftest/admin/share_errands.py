@@ -1,0 +1,121 @@
+"""Errands with share groups: dead letters, aborted records, and changes of their offsets."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.metadata.image_parts import GROUP_RESOURCE
+from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.admin.errand import TIMEOUT_MS, Errand
+from minikafka.selftest.admin.errand_records import batch_of_keys, produce
+from minikafka.selftest.admin.group_errands import HeartbeatMember, delete_group
+from minikafka.selftest.admin.transaction_errands import ErrandProducer
+
+__all__ = ["SHARE_ERRANDS"]
+
+_ACCEPT, _RELEASE, _REJECT = 1, 2, 3
+_KEYS = [b"a", b"b", b"c"]
+
+
+async def _joined(errand: Errand, name: str, *topics: str) -> HeartbeatMember:
+    """Return a member of the errand's share group, after it has got partitions."""
+    member = HeartbeatMember(
+        errand, ApiKey.SHARE_GROUP_HEARTBEAT, name, subscribed_topic_names=topics
+    )
+    async with asyncio.timeout(10):
+        await member.beat()
+        while not member.assigned:
+            await asyncio.sleep(0.5)
+            await member.beat()
+    return member
+
+
+async def dead_letters(errand: Errand) -> None:
+    """Read committed records in small lots; reject some, and release others too often."""
+    place, draws = await errand.create_topic(), errand.draws
+    config = {
+        "share.auto.offset.reset": draws.choice(("earliest", "by_duration:PT1H")),
+        "share.isolation.level": "read_committed",
+        "share.delivery.count.limit": 2,
+        "errors.deadletterqueue.topic.name": f"dlq.{errand.name}",
+        "errors.deadletterqueue.copy.record.enable": "true",
+    }
+    await errand.configure(GROUP_RESOURCE, errand.name, config)
+    await errand.spread()
+    producer = ErrandProducer(errand, place)
+    await producer.initialize()
+    for value in (b"committed", b"aborted", b"committed"):
+        await producer.transact(_KEYS, value, committed=value == b"committed")
+    member = await _joined(errand, "member", place.topic)
+    leader, topic_id = await errand.broker(place), errand.topic_id(place.topic)
+    limits = {"max_bytes": 10**6, "max_records": draws.choice((2, 20)), "batch_size": 2}
+    fetch = member.who | limits | {"max_wait": 200, "share_acquire_mode": draws.randrange(2)}
+    batches: list[dict[str, Any]] = []
+    for epoch in (*range(6), -1):
+        part = {"partition_index": 0, "acknowledgement_batches": batches}
+        shape = {
+            "share_session_epoch": epoch,
+            "topics": [{"topic_id": topic_id, "partitions": [part]}],
+        }
+        found = await errand.ask(ApiKey.SHARE_FETCH, fetch | shape, leader, 2)
+        parts = [each for topic in found.responses for each in topic.partitions]
+        batches = [
+            {
+                "first_offset": lot.first_offset,
+                "last_offset": lot.last_offset,
+                "acknowledge_types": [draws.choice((_ACCEPT, _RELEASE, _RELEASE, _REJECT))],
+            }
+            for each in parts
+            for lot in each.acquired_records
+        ]
+        # The second transaction has the offsets 4 to 6.
+        aborted = [
+            each for each in batches if each["first_offset"] <= 6 and each["last_offset"] >= 4
+        ]
+        errand.require("the list of aborted records that a member holds", aborted, [])
+    await member.beat(member_epoch=-1)
+    await delete_group(errand)
+
+
+async def share_offsets(errand: Errand) -> None:
+    """Let members with different topics leave, then set one start offset, and delete another."""
+    kept, gone = [await errand.create_topic(each, 2) for each in ("-kept", "-gone")]
+    await produce(errand, kept, batch_of_keys(errand, _KEYS, b"v"))
+    first = await _joined(errand, "first", kept.topic, gone.topic)
+    second = await _joined(errand, "second", kept.topic)
+    await errand.ask(ApiKey.SHARE_GROUP_DESCRIBE, {"group_ids": [errand.name]}, errand.group)
+    group = {"group_id": errand.name}
+    part = {"partition_index": 0, "start_offset": 2}
+    change = group | {"topics": [{"topic_name": kept.topic, "partitions": [part]}]}
+    await errand.refused(
+        ErrorCode.NON_EMPTY_GROUP, ApiKey.ALTER_SHARE_GROUP_OFFSETS, change, errand.group
+    )
+    for member in (first, second):
+        await member.beat(member_epoch=-1)
+    await errand.ask(ApiKey.ALTER_SHARE_GROUP_OFFSETS, change, errand.group)
+    if errand.draws.random() < 0.5:
+        deletion = group | {"topics": [{"topic_name": gone.topic}]}
+        await errand.ask(ApiKey.DELETE_SHARE_GROUP_OFFSETS, deletion, errand.group)
+    else:
+        names = {"topics": [{"name": gone.topic}], "topic_names": [gone.topic]}
+        await errand.ask(ApiKey.DELETE_TOPICS, names | {"timeout": TIMEOUT_MS})
+
+    async def start_offsets() -> dict[TopicPartition, int]:
+        topics = errand.draws.choice((None, [{"topic_name": kept.topic, "partitions": [0]}]))
+        shape = {"groups": [group | {"topics": topics}]}
+        found = await errand.ask(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, shape, errand.group)
+        return {
+            TopicPartition(topic.topic_name, 0): each.start_offset
+            for topic in found.groups[0].topics
+            for each in topic.partitions
+            if not each.partition_index
+        }
+
+    errand.promise("the start offsets", start_offsets, {kept: 2})
+
+
+SHARE_ERRANDS = (dead_letters, share_offsets)
+"""Every errand of this file, in a fixed order."""

@@ -1,0 +1,186 @@
+"""Planted bugs that imitate bugs of Apache Kafka, and those that show the rules A1 to A3."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from msgspec.structs import replace
+
+from minikafka.selftest.mutations.mutation import Mutation, Patch
+
+__all__ = ["HISTORY_MUTATIONS"]
+
+
+def _ignores_broker_epochs() -> list[Patch]:
+    from minikafka.core.metadata import alter_partition
+
+    real = alter_partition._all_eligible
+
+    def all_eligible(image: Any, new_isr: Any) -> bool:
+        return real(image, tuple((broker, -1) for broker, _ in new_isr))
+
+    return [(alter_partition, "_all_eligible", all_eligible)]
+
+
+def _notes_epochs_at_the_first_append() -> list[Patch]:
+    from minikafka.broker.replicas.replica_manager import ReplicaManager
+
+    real = ReplicaManager._lead
+
+    def lead(self: Any, partition: Any, state: Any) -> None:
+        real(self, partition, state)
+        partition.log.epochs.truncate_from_end(partition.log.log_end_offset)
+
+    return [(ReplicaManager, "_lead", lead)]
+
+
+def _drops_markers_with_their_records_left() -> list[Patch]:
+    from minikafka.core.log.compaction import Compaction
+
+    def compacted_marker(self: Any, batch: Any) -> Any:
+        return None if batch.next_offset < self._log.log_end_offset else batch
+
+    return [(Compaction, "_compacted_marker", compacted_marker)]
+
+
+def _keeps_its_log_start() -> list[Patch]:
+    from minikafka.broker.replicas import record_deletion
+    from minikafka.core.replication.follower import PartitionFollower
+
+    def low_watermark(replicas: Any, partition: Any) -> int:
+        return int(partition.log.log_start_offset)
+
+    real = PartitionFollower.on_records
+
+    def on_records(self: Any, batches: Any, high_watermark: int, log_start: int) -> None:
+        real(self, batches, high_watermark, 0)
+
+    return [
+        (record_deletion, "_low_watermark", low_watermark),
+        (PartitionFollower, "on_records", on_records),
+    ]
+
+
+def _commits_aborted_offsets() -> list[Patch]:
+    from minikafka.core.groups.committed_offsets import PendingOffsets
+
+    real = PendingOffsets.end
+
+    def end(self: Any, record: Any) -> Any:
+        return real(self, replace(record, committed=True))
+
+    return [(PendingOffsets, "end", end)]
+
+
+def _expires_waiting_members() -> list[Patch]:
+    from minikafka.core.groups.state.classic_group import ClassicGroupMember
+
+    return [(ClassicGroupMember, "has_satisfied_heartbeat", lambda self: False)]
+
+
+def _keeps_the_first_start_time() -> list[Patch]:
+    from minikafka.core.transactions.metadata import TransactionMetadata
+
+    real = TransactionMetadata.added
+
+    def added(self: Any, *arguments: Any) -> Any:
+        after = real(self, *arguments)
+        has_begun = self.start_timestamp_ms > 0
+        return (
+            replace(after, start_timestamp_ms=self.start_timestamp_ms) if has_begun else after
+        )
+
+    return [(TransactionMetadata, "added", added)]
+
+
+def _loads_no_tombstones() -> list[Patch]:
+    from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
+    from minikafka.core.groups.records.group_records import GroupMetadata
+
+    real = GroupCoordinatorRunner._read
+
+    def read(self: Any, batch: Any) -> list[Any]:
+        records = real(self, batch)
+        return [each for each in records if not isinstance(each, GroupMetadata) or each.value]
+
+    return [(GroupCoordinatorRunner, "_read", read)]
+
+
+def _skips_the_exact_time() -> list[Patch]:
+    from minikafka.broker.apis import k02_list_offsets
+
+    real = k02_list_offsets._by_timestamp
+
+    def by_timestamp(log: Any, timestamp: int) -> Any:
+        return real(log, timestamp + 1 if timestamp > 0 else timestamp)
+
+    return [(k02_list_offsets, "_by_timestamp", by_timestamp)]
+
+
+HISTORY_MUTATIONS: dict[str, Mutation] = {
+    "stale-replica-joins": Mutation(
+        "the controller accepts a replica in the ISR whose broker has registered again",
+        ("C5", "R4"),
+        _ignores_broker_epochs,
+        ancestor="KIP-903",
+    ),
+    "epoch-at-first-append": Mutation(
+        "a new leader notes its epoch only with its first batch",
+        ("R15", "R16", "L4"),
+        _notes_epochs_at_the_first_append,
+        ("kill", "isolate"),
+        ancestor="KAFKA-7415",
+    ),
+    "marker-compacted-early": Mutation(
+        "compaction removes a marker while records of its transaction remain",
+        ("T6", "T7", "P4", "A1", "R21"),
+        _drops_markers_with_their_records_left,
+        ancestor="KIP-98",
+        profile="admin",
+    ),
+    "deleted-records-return": Mutation(
+        "DeleteRecords moves the log start offset of the leader alone",
+        ("A1",),
+        _keeps_its_log_start,
+        ancestor="KIP-107",
+        profile="admin",
+    ),
+    "aborted-offsets-count": Mutation(
+        "the offsets of an aborted transaction become the committed ones",
+        ("G4",),
+        _commits_aborted_offsets,
+        ancestor="KIP-98",
+        profile="transactions",
+        transactions=True,
+    ),
+    "waiting-member-expires": Mutation(
+        "the session of a member expires while it waits for the response to its JoinGroup",
+        ("G6",),
+        _expires_waiting_members,
+        ancestor="KIP-62",
+        profile="groups",
+        groups=True,
+    ),
+    "transaction-times-out-early": Mutation(
+        "the timeout of a transaction counts from the start of the producer's first one",
+        ("A2",),
+        _keeps_the_first_start_time,
+        ancestor="definition of transaction.timeout.ms",
+        profile="admin",
+    ),
+    "deleted-group-returns": Mutation(
+        "a new coordinator overlooks the deletion of a classic group",
+        ("A1",),
+        _loads_no_tombstones,
+        ancestor="KIP-229",
+        profile="admin",
+    ),
+    "offset-after-the-time": Mutation(
+        "ListOffsets skips the record that has exactly the requested time",
+        ("A3",),
+        _skips_the_exact_time,
+        ancestor="KIP-79",
+        profile="admin",
+    ),
+}
+"""By id."""

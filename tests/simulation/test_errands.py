@@ -1,0 +1,27 @@
+"""Without faults, each errand of the profile `admin` runs to its end."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.selftest.admin.admin_workload import ERRANDS, AdminWorkload
+from minikafka.selftest.profiles import ADMIN_CONFIG
+from minikafka.sim.scenario import run
+from minikafka.sim.simulation import Simulation
+
+
+@pytest.mark.time_limit(120)
+def test_no_errand_ends_early() -> None:
+    """A trial ignores an errand that fails, so a wrong request would check nothing there."""
+
+    async def scenario(s: Simulation) -> dict[str, str]:
+        admin = AdminWorkload(s)
+        for task in [s.host("admin").spawn(admin.run(each)) for each in ERRANDS]:
+            await task
+        await admin.finish(60)
+        return admin.ended_early
+
+    topics = {"orders": 2, "events": 1}
+    result = run(scenario, seed=1, topics=topics, config=ADMIN_CONFIG, keep_trace=False)
+    assert result.error is None, result.text()
+    assert result.value == {}
