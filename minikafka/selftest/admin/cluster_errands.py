@@ -242,7 +242,7 @@ def _uses_of_group(name: str) -> list[tuple[ApiKey, Shape, int]]:
         (ApiKey.FIND_COORDINATOR, {"key": name, "coordinator_keys": [name]}, 0),
         (ApiKey.DESCRIBE_GROUPS, {"groups": [name]}, 0),
         (ApiKey.DELETE_GROUPS, {"groups_names": [name]}, 0),
-        (ApiKey.OFFSET_FETCH, group | groups, 2),
+        (ApiKey.OFFSET_FETCH, {**group, **groups}, 2),
         (ApiKey.OFFSET_DELETE, group, 0),
         (ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [name]}, 0),
         (ApiKey.STREAMS_GROUP_DESCRIBE, {"group_ids": [name]}, 0),

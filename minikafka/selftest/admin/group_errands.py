@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import struct
+from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Any
 
@@ -209,7 +210,10 @@ async def migration(errand: Errand) -> None:
         await modern.beat()
         await asyncio.sleep(0.5)
     await errand.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [errand.name]}, errand.group)
-    leavings = (classic.leave, partial(modern.beat, member_epoch=-1))
+    leavings: list[Callable[[], Awaitable[None]]] = [
+        classic.leave,
+        partial(modern.beat, member_epoch=-1),
+    ]
     for step in errand.draws.sample(leavings, 2):
         await step()
     await delete_group(errand)
