@@ -72,7 +72,7 @@ Profile = Annotated[
     str,
     typer.Option(
         metavar="NAME",
-        help="Mix of faults and workloads: default, calm, storm, swarm, disks, files, upkeep, groups, streams, transactions or security.",
+        help="Mix of faults and workloads: default, calm, storm, swarm, disks, files, upkeep, groups, streams, transactions, security or admin.",
     ),
 ]
 Mutate = Annotated[

@@ -17,7 +17,7 @@ from typing import Any
 from minikafka.broker.net.descriptors import report_lack_of_descriptors
 
 # Imported now, because the first message may report that no more files can be opened.
-from minikafka.cli.output import printable_lines
+from minikafka.cli.output import printable, printable_lines
 from minikafka.system import is_closed_pipe, on_signals
 
 __all__ = ["collect_rarely", "run_until_signal"]
@@ -81,6 +81,10 @@ async def _signalled(work: Coroutine[None, None, int], *, hurry: bool) -> int:
 
 
 class _PrintableFormatter(logging.Formatter):
+    def formatMessage(self, record: logging.LogRecord) -> str:  # noqa: N802 - overrides
+        # A name with a line break must not look like a second message.
+        return printable(super().formatMessage(record))
+
     def format(self, record: logging.LogRecord) -> str:
         return printable_lines(super().format(record))
 

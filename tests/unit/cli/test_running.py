@@ -49,13 +49,15 @@ def test_log_messages_cannot_control_the_terminal(capfd: pytest.CaptureFixture[s
     """They hold names and errors of clients."""
 
     async def work() -> int:
-        record = logging.makeLogRecord({"msg": "no topic %r %s", "args": ("a\x1b", "\x1b[2J")})
+        record = logging.makeLogRecord(
+            {"msg": "no topic %r %s", "args": ("a\x1b", "\x1b[2J\nb")}
+        )
         assert logging.lastResort is not None
         sys.stderr.write(logging.lastResort.format(record))
         return 0
 
     assert run_until_signal(work()) == 0
-    assert capfd.readouterr().err == "no topic 'a\\x1b' \\x1b[2J"
+    assert capfd.readouterr().err == "no topic 'a\\x1b' \\x1b[2J\\nb"
 
 
 def test_log_message_can_be_written_without_a_free_descriptor() -> None:
