@@ -95,16 +95,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the options for an existing Kafka cluster and for simulated tests."""
-    parser.addini(
-        "kafka_env",
-        "NAME={address}: start one Kafka cluster before any import, and set these variables",
-        type="linelist",
-    )
-    parser.addini(
-        "kafka_options",
-        "NAME=VALUE: options of the cluster of kafka_env and kafka_session, as in the marker kafka",
-        type="linelist",
-    )
+    _add_settings(parser)
     _add_cluster_options(parser.getgroup("kafka", "Kafka clusters in tests (minikafka)"))
     group = parser.getgroup("minikafka", "simulated Kafka clusters (minikafka.sim)")
     group.addoption("--sim-seed", type=int, metavar="N", help="run only this seed")
@@ -154,6 +145,19 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         type=_new_file,
         metavar="FILE.html",
         help="draw the run of the failed seed, or of --sim-seed",
+    )
+
+
+def _add_settings(parser: pytest.Parser) -> None:
+    parser.addini(
+        "kafka_env",
+        "NAME={address}: start one Kafka cluster before any import, and set these variables",
+        type="linelist",
+    )
+    parser.addini(
+        "kafka_options",
+        "NAME=VALUE: options of the cluster of kafka_env and kafka_session, as in the marker kafka",
+        type="linelist",
     )
 
 
