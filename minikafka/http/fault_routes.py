@@ -70,6 +70,7 @@ async def list_requests(call: Call) -> dict[str, Any]:
                 "broker": each.broker,
                 "topics": list(each.topics),
                 "answered": each.response is not None,
+                "closed": each.closed,
                 "errors": [code.name for code in each.errors],
                 "faults": [repr(rule) for rule in each.faults],
             }

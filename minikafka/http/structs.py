@@ -14,6 +14,7 @@ from msgspec.structs import fields
 from minikafka.http.fields import Blob
 
 __all__ = [
+    "BROKERS_MAX",
     "AdvanceBody",
     "AppendedBody",
     "AssignedBody",
@@ -368,6 +369,7 @@ class RecordedRequestBody(Fields):
     broker: Id
     topics: list[str]
     answered: Annotated[bool, about("False if the client got no response.")]
+    closed: Annotated[str | None, about("Why the broker closed the connection instead.")]
     errors: Annotated[list[str], about("Names of the errors in the response.")]
     faults: Annotated[list[str], about("The faults that changed the request.")]
 

@@ -9,7 +9,7 @@ cluster. Counterpart: LogManager.loadLogs.
 
 Rules of this file
     durable-loss-is-unclean: A clean shutdown counts as unclean exactly if a log has lost offsets
-        since, or has other records. The broker then leaves every ISR and ELR (KIP-966).
+        since, or has other records; the broker then leaves every ISR and ELR (KIP-966).
 """
 
 from __future__ import annotations

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, Client, Cluster
+from minikafka.cluster.sync import parts_of
 from minikafka.core.base.arguments import checks_arguments
 
 TYPES = ("int", "float", "str", "Sequence[int]", "Callable[[], object]")
@@ -24,11 +25,10 @@ def checked_arguments(cls: type) -> Iterator[tuple[str, str]]:
                     yield name, argument
 
 
-async def error_of(cls: type, name: str, argument: str) -> str:
+async def error_of(owner: object, name: str, argument: str) -> str:
     """Call a method with an object as the argument; return the error."""
     try:
-        # The error comes before the method does anything, so no cluster has to run.
-        result = getattr(cls, name)(object.__new__(cls), **{argument: object()})
+        result = getattr(owner, name)(**{argument: object()})
         if inspect.isawaitable(result):
             await result
     except TypeError as error:
@@ -41,10 +41,13 @@ async def test_every_wrong_argument_is_named(cls: type) -> None:
     """Numbers, names and functions are checked in all public methods."""
     arguments = list(checked_arguments(cls))
     assert len(arguments) > 5
-    for name, argument in arguments:
-        assert re.match(
-            rf"{argument} must be an? .*, not <obj", await error_of(cls, name, argument)
-        )
+    with Cluster(1) as cluster:
+        # The error comes before a method does anything, so the thread does not matter.
+        inner, _ = parts_of(cluster)
+        owner = {Cluster: cluster, AsyncCluster: inner, Client: inner.client()}[cls]
+        for name, argument in arguments:
+            error = await error_of(owner, name, argument)
+            assert re.match(rf"{argument} must be an? .*, not <obj", error), name
 
 
 @checks_arguments
