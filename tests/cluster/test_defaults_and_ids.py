@@ -20,9 +20,11 @@ def changed(config: BrokerConfig) -> set[str]:
 def test_kafkas_defaults_leave_every_config_alone() -> None:
     """Only the given config differs, in a cluster and in a simulation."""
     given = {"num.partitions": 2}
-    assert changed(AsyncCluster(1, given, defaults="Kafka")._configs[1]) == {"num.partitions"}
+    assert changed(AsyncCluster(1, given, defaults="Kafka")._brokers.configs[1]) == {
+        "num.partitions"
+    }
     assert changed(Cluster(1, defaults="kafka")._cluster._brokers.configs[1]) == set()
-    assert "group.share.heartbeat.interval.ms" in changed(AsyncCluster(1)._configs[1])
+    assert "group.share.heartbeat.interval.ms" in changed(AsyncCluster(1)._brokers.configs[1])
 
     async def scenario(simulation: sim.Simulation) -> set[str]:
         return changed(simulation.cluster._brokers.configs[1])
@@ -33,9 +35,9 @@ def test_kafkas_defaults_leave_every_config_alone() -> None:
 def test_kafkas_defaults_have_kafkas_bounds() -> None:
     """A heartbeat that only the shorter defaults allow is refused."""
     given = {"group.consumer.heartbeat.interval.ms": 500}
-    GroupLimits.of(AsyncCluster(1, given)._configs[1])
+    GroupLimits.of(AsyncCluster(1, given)._brokers.configs[1])
     with pytest.raises(ConfigError, match="must be greater than or equal to"):
-        GroupLimits.of(AsyncCluster(1, given, defaults="kafka")._configs[1])
+        GroupLimits.of(AsyncCluster(1, given, defaults="kafka")._brokers.configs[1])
     with pytest.raises(ValueError, match="defaults must be 'minikafka' or 'kafka', not 'real'"):
         Cluster(defaults="real")
 
@@ -44,7 +46,7 @@ def test_kafkas_defaults_have_kafkas_bounds() -> None:
 def test_each_of_kafkas_default_values_is_accepted() -> None:
     """Alone and together: no shorter default contradicts one of them."""
     for given in (*({name: text} for name, text in KAFKAS.items()), KAFKAS):
-        GroupLimits.of(AsyncCluster(1, given)._configs[1])
+        GroupLimits.of(AsyncCluster(1, given)._brokers.configs[1])
 
 
 @pytest.mark.parametrize("kind", ["consumer", "share", "streams"])
