@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.context import ForwardedClient
 from minikafka.broker.envelope import enclosed, enclosed_response, opened, opened_response
+from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
 from minikafka.core.wire.shapes import build_request, build_response
