@@ -14,12 +14,10 @@ from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.wire.versions import ApiKey
 
 
-async def connect(
-    cluster: AsyncCluster, client_id: str, timeout_s: float = 10.0
-) -> ClientConnection:
+async def connect(cluster: AsyncCluster, client_id: str) -> ClientConnection:
     """Connect a client to the first broker."""
     host, port = cluster.bootstrap_servers.split(",")[0].split(":")
-    return await ClientConnection.open(host, int(port), client_id, timeout_s)
+    return await ClientConnection.open(host, int(port), client_id, 60.0)
 
 
 async def test_slow_link_delays_one_client_in_both_directions() -> None:
@@ -43,7 +41,8 @@ async def test_slow_link_delays_one_client_in_both_directions() -> None:
 async def test_cut_client_gets_its_answer_after_heal() -> None:
     """Data on a cut link is late, not lost; a client that gives up first gets nothing."""
     async with AsyncCluster(1) as cluster:
-        app, hasty = await connect(cluster, "app"), await connect(cluster, "hasty", 0.05)
+        app, hasty = await connect(cluster, "app"), await connect(cluster, "hasty")
+        hasty._timeout_s = 0.05  # only now: a busy machine needs longer to connect
         cluster.network.partition(["app", "hasty"], [1])
         waiting = asyncio.create_task(app.ask(ApiKey.LIST_GROUPS, {}))
         with pytest.raises(ConnectionLost, match="did not answer in time"):

@@ -60,7 +60,8 @@ class Patches:
             old = getattr(owner, name)
             self._undo.append(lambda: setattr(owner, name, old))
             if callable(value):
-                self._replaced[id(value)] = (value, old)
+                # A module with two names is patched twice; the first old value is the real one.
+                self._replaced.setdefault(id(value), (value, old))
             setattr(owner, name, value)
 
     def on_undo(self, action: Callable[[], None]) -> None:

@@ -156,6 +156,10 @@ def test_modules_that_a_run_imports_get_the_real_names_and_clocks(
 ) -> None:
     """The next ordinary test must not see the time of the run; a later run must see its own."""
     monkeypatch.syspath_prepend(tmp_path)
+    twice = type(sys)("twice")  # a module with two names is patched twice
+    twice.datetime = datetime.datetime
+    for name in ("twice", "twice_again"):
+        monkeypatch.setitem(sys.modules, name, twice)
     source = """
     import time
     from datetime import datetime
