@@ -38,7 +38,7 @@ AREAS = {
 }
 GOAL = 0.9
 _BAD_INPUT = re.compile(
-    r"INVALID_|UNSUPPORTED_|[Ii]nvalid|BrokerBug|UnreadableFile|ValueError|AssertionError"
+    r"INVALID_|UNSUPPORTED_|[Ii]nvalid|BrokerBug|UnreadableFile|ValueError|ConfigError|RegexError|AssertionError"
 )
 
 

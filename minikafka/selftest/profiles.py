@@ -10,7 +10,12 @@ from typing import Any
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.replication.selector import RACK_AWARE
 from minikafka.selftest.faults.all_kinds import KINDS
-from minikafka.selftest.faults.disk import DISK_KINDS
+from minikafka.selftest.faults.disk import (
+    DISK_KINDS,
+    changed_index,
+    changed_log,
+    missing_segment,
+)
 from minikafka.selftest.faults.producer import PRODUCER_KINDS
 from minikafka.selftest.faults.quorum import QUORUM_KINDS
 from minikafka.selftest.faults.rare import busy_broker
@@ -165,6 +170,9 @@ PROFILES: dict[str, Profile] = {
             chaos.slow_link,
             chaos.controlled_restart,
             chaos.reassign,
+            changed_log,
+            missing_segment,
+            changed_index,
         ),
         every_s=(3.0, 10.0),
         producers=1,

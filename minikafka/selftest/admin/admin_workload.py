@@ -13,6 +13,7 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.selftest.admin.cluster_errands import CLUSTER_ERRANDS
 from minikafka.selftest.admin.errand import Errand, Promise
 from minikafka.selftest.admin.group_errands import GROUP_ERRANDS
+from minikafka.selftest.admin.mistaken_errands import MISTAKEN_ERRANDS
 from minikafka.selftest.admin.share_errands import SHARE_ERRANDS
 from minikafka.selftest.admin.topic_errands import TOPIC_ERRANDS
 from minikafka.selftest.admin.transaction_errands import TRANSACTION_ERRANDS
@@ -28,6 +29,7 @@ ERRANDS = (
     *TRANSACTION_ERRANDS,
     *GROUP_ERRANDS,
     *SHARE_ERRANDS,
+    *MISTAKEN_ERRANDS,
 )
 """Every errand, in a fixed order."""
 _AT_ONCE = 4
@@ -75,16 +77,16 @@ class AdminWorkload:
             await errand.close()
 
     async def finish(self, patience_s: float) -> None:
-        """Let the errands end, restart each broker, and check what was confirmed."""
+        """Let the errands end, and check what was confirmed after a restart of each broker."""
         simulation = self._simulation
         for task in self._tasks:
             await task
-        for broker in simulation.rng.sample(simulation.brokers, len(simulation.brokers)):
-            await simulation.converged(patience_s)
+        await simulation.converged(patience_s)
+        for broker in simulation.brokers:
             await broker.shut_down()
             broker.restart()
-        await simulation.converged(patience_s)
-        await simulation.host(_HOST).spawn(self._check_promises(), name=_HOST)
+            await simulation.converged(patience_s)
+            await simulation.host(_HOST).spawn(self._check_promises(), name=_HOST)
         self._check_state()
 
     async def _check_promises(self) -> None:

@@ -26,6 +26,7 @@ _EXPRESSIONS = (
     r"[^a-n][[:alpha:]]d\pL{2}s?",
     r"(?P<first>o)\x72\Qde\E(r|R)(s|\d+)",
     r"\Aor(?s:.){1,}[\163-\x{74}]\z",
+    r"(?m)^(?i:[M-P]R)(?-i)\p{^Lu}\p{Any}r{1,}s{x|^orders$",
     r"o[\D][^\s\p{Greek}]\Be(|x)[r-s]{2}",
 )
 """Regular expressions that match `orders`, and no other topic of a trial."""

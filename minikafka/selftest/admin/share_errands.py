@@ -16,7 +16,7 @@ from minikafka.selftest.admin.transaction_errands import ErrandProducer
 
 __all__ = ["SHARE_ERRANDS"]
 
-_ACCEPT, _RELEASE, _REJECT = 1, 2, 3
+_ACCEPT, _RELEASE, _REJECT, _RENEW = 1, 2, 3, 4
 _KEYS = [b"a", b"b", b"c"]
 
 
@@ -117,5 +117,40 @@ async def share_offsets(errand: Errand) -> None:
     errand.promise("the start offsets", start_offsets, {kept: 2})
 
 
-SHARE_ERRANDS = (dead_letters, share_offsets)
+async def deleted_under_a_member(errand: Errand) -> None:
+    """Acquire records of which an administrator deletes some; renew, and acknowledge too much."""
+    place = await errand.create_topic()
+    await errand.configure(GROUP_RESOURCE, errand.name, {"share.auto.offset.reset": "earliest"})
+    await errand.spread()
+    for _ in range(2):
+        await produce(errand, place, batch_of_keys(errand, _KEYS, b"v"))
+    member = await _joined(errand, "member", place.topic)
+    leader, topic_id = await errand.broker(place), errand.topic_id(place.topic)
+
+    def request(epoch: int, kind: int = 0, first: int = 0, last: int = 0) -> dict[str, Any]:
+        batch = {"first_offset": first, "last_offset": last, "acknowledge_types": [kind]}
+        part = {"partition_index": 0, "acknowledgement_batches": [batch] if kind else []}
+        topics = [{"topic_id": topic_id, "partitions": [part]}]
+        return member.who | {
+            "share_session_epoch": epoch,
+            "topics": topics,
+            "is_renew_ack": kind == _RENEW,
+        }
+
+    limits = {"max_bytes": 10**6, "max_records": 100, "batch_size": 100, "max_wait": 1_000}
+    await errand.ask(ApiKey.SHARE_FETCH, request(0) | limits, leader, 2)
+    nothing = dict.fromkeys(limits, 0)
+    await errand.ask(ApiKey.SHARE_FETCH, request(1, _RENEW, 0, 5) | nothing, leader, 2)
+    await errand.ask(ApiKey.SHARE_ACKNOWLEDGE, request(2, _RELEASE, 0, 2), leader, 2)
+    deleted = {"name": place.topic, "partitions": [{"partition_index": 0, "offset": 2}]}
+    await errand.ask(ApiKey.DELETE_RECORDS, {"topics": [deleted], "timeout": TIMEOUT_MS}, place)
+    await errand.ask(ApiKey.SHARE_FETCH, request(3) | limits, leader, 2)
+    wrong = (ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_RECORD_STATE)
+    await errand.ask(
+        ApiKey.SHARE_ACKNOWLEDGE, request(4, _ACCEPT, 50, 60), leader, 2, allowed=wrong
+    )
+    await member.beat(member_epoch=-1)
+
+
+SHARE_ERRANDS = (dead_letters, deleted_under_a_member, share_offsets)
 """Every errand of this file, in a fixed order."""

@@ -60,6 +60,7 @@ class ErrandProducer:
             await errand.ask(ApiKey.PRODUCE, request, place, (3, 11))
             if open_s:
                 await self._describe()
+                await self._commit_offset()
                 await asyncio.sleep(open_s)
             shape = self.who | {"committed": committed}
             await errand.ask(ApiKey.END_TXN, shape, self.coordinator, (0, 4))
@@ -67,6 +68,19 @@ class ErrandProducer:
             if error.code in _ABORTED and not errand.simulation.invariants.model.may_have_lost:
                 errand.require_patience("a transaction was aborted", begun_s, _TIMEOUT_MS)
             raise
+
+    async def _commit_offset(self) -> None:
+        """Commit an offset in the transaction; a consumer that requires stable offsets waits."""
+        errand, topic = self._errand, self._place.topic
+        shape = self.who | {"group_id": errand.name}
+        await errand.ask(ApiKey.ADD_OFFSETS_TO_TXN, shape, self.coordinator)
+        topics = [{"name": topic, "partitions": [{"committed_offset": self._sequence}]}]
+        shape |= {"generation_id": -1, "topics": topics}
+        await errand.ask(ApiKey.TXN_OFFSET_COMMIT, shape, errand.group, (0, 4))
+        group = {"group_id": errand.name, "topics": [{"name": topic, "partition_indexes": [0]}]}
+        shape = {"groups": [group], "require_stable": True}
+        unstable = (ErrorCode.UNSTABLE_OFFSET_COMMIT,)
+        await errand.ask(ApiKey.OFFSET_FETCH, shape, errand.group, (8, 9), allowed=unstable)
 
     async def _describe(self) -> None:
         errand, producer_id = self._errand, self.who["producer_id"]

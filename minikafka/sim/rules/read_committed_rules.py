@@ -34,10 +34,18 @@ class ScannedTransactions:
         stable: exclusive end of the records whose transactions have a marker below the high
             watermark.
         aborted: producer, first batch and marker of each aborted transaction.
+        markers: producer and offset of each marker, and whether it commits.
     """
 
     stable: Offset
     aborted: list[tuple[ProducerId, Offset, Offset]] = field(default_factory=list)
+    markers: list[tuple[ProducerId, Offset, bool]] = field(default_factory=list)
+
+    def abort_after(self, producer_id: ProducerId, offset: Offset) -> Offset | None:
+        """Return the offset of a producer's next marker if that aborts; otherwise None."""
+        later = (each for each in self.markers if each[0] == producer_id and each[1] > offset)
+        _, marker, is_committed = next(later, (0, 0, True))
+        return None if is_committed else marker
 
 
 def scanned(log: PartitionLog) -> ScannedTransactions:
@@ -51,6 +59,8 @@ def scanned(log: PartitionLog) -> ScannedTransactions:
             started.setdefault(batch.producer_id, batch.base_offset)
             continue
         marker, first = decode_marker(batch), started.pop(batch.producer_id, None)
+        if marker is not None:
+            found.markers.append((batch.producer_id, batch.base_offset, marker.committed))
         if marker is None or first is None:
             continue
         if batch.base_offset >= log.high_watermark:
@@ -122,15 +132,21 @@ def _aborted_transactions_are_listed(answer: Answer) -> str | None:
         if end is None:
             continue
         start = _batches(result)[0].base_offset
-        known = scanned(partition.log).aborted
-        needed = [
+        found, listed = scanned(partition.log), result.aborted_transactions or []
+        # Compaction may have removed the first batches of a listed transaction, or all.
+        thinned = {
+            each: found.abort_after(*each)
+            for each in listed
+            if each[1] < partition.log.gaps_below
+        }
+        missing = [
             (producer_id, first)
-            for producer_id, first, marker in known
-            if first < end and marker >= start
+            for producer_id, first, marker in found.aborted
+            if first < end and marker >= start and (producer_id, first) not in listed
+            if not any(at == marker and each[1] < first for each, at in thinned.items())
         ]
-        listed = result.aborted_transactions or []
-        missing = [each for each in needed if each not in listed]
-        invented = [each for each in listed if each not in [known[:2] for known in known]]
+        known = [each[:2] for each in found.aborted]
+        invented = [each for each in listed if each not in known and thinned.get(each) is None]
         if missing or invented:
             return Problem(
                 f"{partition.log.partition}: broker {answer.broker.node_id} sends {start} to "

@@ -1,0 +1,141 @@
+"""Errands of clients that make the usual mistakes. Each mistake has one right error (A3)."""
+
+from __future__ import annotations
+
+import uuid
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.metadata.image_parts import GROUP_RESOURCE, TOPIC_RESOURCE
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.admin.errand import TIMEOUT_MS, Coordinator, Errand
+from minikafka.selftest.admin.errand_records import batch_of_keys, produce_of
+from minikafka.selftest.admin.group_errands import HeartbeatMember, delete_group
+
+__all__ = ["MISTAKEN_ERRANDS"]
+
+_JOIN: Shape = {
+    "session_timeout": 6_000,
+    "rebalance_timeout": 6_000,
+    "protocol_type": "connect",
+    "protocols": [{"name": "default", "metadata": b""}],
+}
+_ORDERS = [{"name": "orders", "partitions": [{"partition_index": 0}]}]
+
+
+async def absent_things(errand: Errand) -> None:
+    """Use a group, a topic and a transactional id that do not exist."""
+    name, group = errand.name, {"group_id": errand.name}
+    member = {**group, "member_id": "m", "generation_id": 1}
+    beat = {**group, "member_id": "m", "member_epoch": 1}
+    unchanged = dict.fromkeys(("topology", "active_tasks", "standby_tasks", "warmup_tasks"))
+    absent, unknown = ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNKNOWN_MEMBER_ID
+    of_group: list[tuple[ErrorCode, ApiKey, Shape, int]] = [
+        (absent, ApiKey.DESCRIBE_GROUPS, {"groups": [name]}, 6),
+        (absent, ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [name]}, 0),
+        (absent, ApiKey.SHARE_GROUP_DESCRIBE, {"group_ids": [name]}, 0),
+        (absent, ApiKey.STREAMS_GROUP_DESCRIBE, {"group_ids": [name]}, 0),
+        (absent, ApiKey.DELETE_GROUPS, {"groups_names": [name]}, 0),
+        (absent, ApiKey.OFFSET_DELETE, {**group, "topics": _ORDERS}, 0),
+        (absent, ApiKey.CONSUMER_GROUP_HEARTBEAT, {**beat, "rebalance_timeout": -1}, 0),
+        (absent, ApiKey.STREAMS_GROUP_HEARTBEAT, {**beat, **unchanged}, 0),
+        (
+            absent,
+            ApiKey.DELETE_SHARE_GROUP_OFFSETS,
+            {**group, "topics": [{"topic_name": "orders"}]},
+            0,
+        ),
+        (unknown, ApiKey.HEARTBEAT, member, 0),
+        (unknown, ApiKey.SYNC_GROUP, {**member, "protocol_type": "a", "protocol_name": "b"}, 0),
+        (unknown, ApiKey.LEAVE_GROUP, {**group, "members": [{"member_id": "m"}]}, 3),
+        (unknown, ApiKey.JOIN_GROUP, {**group, "member_id": "m", **_JOIN}, 2),
+    ]
+    for code, key, request, oldest in of_group:
+        await errand.refused(code, key, request, errand.group, oldest)
+    topic_id = uuid.UUID(int=errand.draws.getrandbits(128))
+    by_id = [{"topic_id": topic_id, "partitions": [{"partition_index": 0}]}]
+    await errand.refused(
+        ErrorCode.UNKNOWN_TOPIC_ID,
+        ApiKey.OFFSET_COMMIT,
+        {**group, "topics": by_id},
+        errand.group,
+        10,
+    )
+    resource = {"resource_type": TOPIC_RESOURCE, "resource_name": name}
+    of_topic: list[tuple[ApiKey, Shape]] = [
+        (ApiKey.DESCRIBE_CONFIGS, {"resources": [resource]}),
+        (ApiKey.DESCRIBE_PRODUCERS, {"topics": [{"name": name, "partition_indexes": [0]}]}),
+        (ApiKey.DESCRIBE_TOPIC_PARTITIONS, {"topics": [{"name": name}], "cursor": None}),
+        (ApiKey.OFFSET_FOR_LEADER_EPOCH, {"topics": [{"topic": name, "partitions": [{}]}]}),
+    ]
+    for key, request in of_topic:
+        await errand.refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, key, request)
+    shape, to = {"transactional_ids": [name]}, Coordinator(name, 1)
+    await errand.refused(
+        ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, ApiKey.DESCRIBE_TRANSACTIONS, shape, to
+    )
+    settings = {
+        "resource_type": GROUP_RESOURCE,
+        "resource_name": name,
+        "configuration_keys": None,
+    }
+    await errand.ask(ApiKey.DESCRIBE_CONFIGS, {"resources": [settings]})
+
+
+async def foreign_group(errand: Errand) -> None:
+    """Use a consumer group as one of another kind, with wrong epochs, or while it has members."""
+    key, group = ApiKey.CONSUMER_GROUP_HEARTBEAT, {"group_id": errand.name}
+    member = HeartbeatMember(
+        errand, key, "m", subscribed_topic_names=["orders"], instance_id="i"
+    )
+    await member.beat()
+    beat = {**group, "member_id": "other", "rebalance_timeout": 6_000, "topic_partitions": []}
+    joining = {**beat, "subscribed_topic_names": ["orders"], "instance_id": "i"}
+    ahead = {**member.who, "generation_id_or_member_epoch": 99, "topics": _ORDERS}
+    share = {**group, "member_id": "other", "subscribed_topic_names": ["orders"]}
+    requests: list[tuple[ErrorCode, ApiKey, Shape, tuple[int, int] | int]] = [
+        (ErrorCode.UNRELEASED_INSTANCE_ID, key, joining, 0),
+        (ErrorCode.FENCED_INSTANCE_ID, key, {**joining, "member_epoch": 1}, 0),
+        (ErrorCode.FENCED_MEMBER_EPOCH, key, {**joining, **member.who, "member_epoch": 99}, 0),
+        (ErrorCode.STALE_MEMBER_EPOCH, ApiKey.OFFSET_COMMIT, ahead, (9, 9)),
+        (ErrorCode.GROUP_ID_NOT_FOUND, ApiKey.SHARE_GROUP_HEARTBEAT, share, 0),
+        (ErrorCode.INCONSISTENT_GROUP_PROTOCOL, ApiKey.JOIN_GROUP, {**group, **_JOIN}, 2),
+        (ErrorCode.UNKNOWN_MEMBER_ID, ApiKey.HEARTBEAT, member.who, 0),
+        (ErrorCode.UNKNOWN_MEMBER_ID, ApiKey.SYNC_GROUP, member.who, (0, 4)),
+        (
+            ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
+            ApiKey.OFFSET_DELETE,
+            {**group, "topics": _ORDERS},
+            0,
+        ),
+        (ErrorCode.NON_EMPTY_GROUP, ApiKey.DELETE_GROUPS, {"groups_names": [errand.name]}, 0),
+    ]
+    for code, api, request, versions in requests:
+        await member.beat()
+        await errand.refused(code, api, request, errand.group, versions)
+    await member.beat(subscribed_topic_names=["events"])
+    await member.beat(member_epoch=-1)
+    await delete_group(errand)
+
+
+async def forbidden_writes(errand: Errand) -> None:
+    """Write where no client may, write too much, and delete records of a compacted topic."""
+    config = {"cleanup.policy": "compact", "internal.segment.bytes": 200}
+    place = await errand.create_topic(config=config)
+    large = bytes(batch_of_keys(errand, [b"k"], b"v" * 300).view)
+    request = produce_of(errand, place, large)
+    await errand.refused(ErrorCode.RECORD_LIST_TOO_LARGE, ApiKey.PRODUCE, request, place, 3)
+    await errand.broker(errand.group)
+    internal = TopicPartition("__consumer_offsets", 0)
+    request = produce_of(errand, internal, large)
+    await errand.refused(
+        ErrorCode.INVALID_TOPIC_EXCEPTION, ApiKey.PRODUCE, request, internal, 3
+    )
+    topics = [{"name": place.topic, "partitions": [{"partition_index": 0}]}]
+    shape = {"topics": topics, "timeout": TIMEOUT_MS}
+    await errand.refused(ErrorCode.POLICY_VIOLATION, ApiKey.DELETE_RECORDS, shape, place)
+
+
+MISTAKEN_ERRANDS = (absent_things, foreign_group, forbidden_writes)
+"""Every errand of this file, in a fixed order."""
