@@ -379,7 +379,7 @@ class StoredSegment(Segment):
         """Check the offsets of a batch, which its CRC does not cover."""
         first = batch.base_offset
         follows = first == expected or (self.has_gaps and first > expected)
-        if not follows or batch.last_offset < first:
+        if not follows or not first <= batch.last_offset < self.next_offset:
             raise DamagedRecords(self.name, position)
 
     def _index_end(self) -> Batch | None:

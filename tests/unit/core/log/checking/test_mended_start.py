@@ -182,6 +182,18 @@ def test_short_and_missing_files_keep_their_offsets_and_epochs(is_large: bool) -
         assert state(log) == before
 
 
+def test_reader_refuses_an_offset_beyond_its_segment_where_gaps_are_allowed() -> None:
+    """The first batch of a compacted file may start late, but not after the end of the file."""
+    disk = Disk(is_large=True)
+    disk.fill()
+    disk.log.allow_gaps(disk.log.segments[-1].base_offset)
+    disk.stop()
+    disk.flip(FIRST, 0)
+    log = disk.start()
+    with pytest.raises(DamagedRecords):
+        log.read(0, 10_000, log.log_end_offset, at_least_one=True)
+
+
 def test_files_beside_the_records_are_built_again() -> None:
     """Indexes, aborted transactions, producers and epochs all follow from the records."""
     for seed in range(200):
