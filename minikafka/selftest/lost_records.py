@@ -12,7 +12,19 @@ from minikafka.sim.model.log_chains import Chain, Entry
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.simulation import Simulation
 
-__all__ = ["give_up_lost_records"]
+__all__ = ["give_up_lost_records", "unchecked"]
+
+
+def unchecked(simulation: Simulation) -> str | None:
+    """Return which broker may still find damage: a disk does not show a missing file."""
+    model = simulation.invariants.model
+    for broker in simulation.brokers if model.has_had_damage else ():
+        if not broker.running:
+            return f"broker {broker.id} has not started"
+        for partition in model.brokers[broker.id].replicas:
+            if partition.log.unverified_below:
+                return f"broker {broker.id} has not verified {partition.log.name}"
+    return None
 
 
 async def give_up_lost_records(simulation: Simulation) -> None:

@@ -25,7 +25,7 @@ from minikafka.selftest.admin.admin_workload import AdminWorkload
 from minikafka.selftest.faults.group import GROUP_KINDS
 from minikafka.selftest.faults.quorum import QUORUM_KINDS, no_node_can_lead, restore_voters
 from minikafka.selftest.faults.transaction import TRANSACTION_KINDS
-from minikafka.selftest.lost_records import give_up_lost_records
+from minikafka.selftest.lost_records import give_up_lost_records, unchecked
 from minikafka.selftest.mutations.all_mutations import planted_bug
 from minikafka.selftest.profiles import (
     PROFILES,
@@ -320,7 +320,7 @@ class Trial:
         """
         simulation = self._simulation
         until_s = simulation.now + self._patience_s
-        while (problem := unrepaired(simulation)) is not None:
+        while (problem := unchecked(simulation) or unrepaired(simulation)) is not None:
             if simulation.now > until_s:
                 raise Violation("L12", f"{problem}, after {self._patience_s:g} s")
             await simulation.sleep(IDLE_S)

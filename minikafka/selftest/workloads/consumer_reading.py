@@ -83,7 +83,7 @@ class ConsumerReading:
     async def fetch(
         self, reset: Callable[[TopicPartition], None]
     ) -> dict[TopicPartition, list[Record]]:
-        """Return records from the next leader in turn. This does not move the positions.
+        """Return records from the next leader in turn. Move the positions only past empty batches.
 
         Args:
             reset: called with a partition whose position is out of range and is reset.
@@ -107,7 +107,9 @@ class ConsumerReading:
                 await self._reset_to_earliest(leader, place, reset)
                 continue
             check(result.error_code)
-            found[place], _ = read_partition(place, result, self._positions.get(place, 0))
+            found[place], after = read_partition(place, result, self._positions.get(place, 0))
+            if not found[place] and after > self._positions.get(place, after):
+                self._positions[place], self.has_to_commit = after, True
         self._idle = 0 if any(found.values()) else self._idle + 1
         if self._idle and self._idle % _IDLE_FETCHES == 0:
             self.has_to_commit = True
