@@ -9,7 +9,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.errors import BrokerBug, KafkaError
 from minikafka.selftest.admin.cluster_errands import CLUSTER_ERRANDS
 from minikafka.selftest.admin.errand import Errand, Promise
 from minikafka.selftest.admin.group_errands import GROUP_ERRANDS
@@ -107,9 +107,16 @@ class AdminWorkload:
                 )
 
     def _check_state(self) -> None:
-        """Run the checks that logs and coordinators have for their own state; they raise."""
-        for broker in self._simulation.invariants.model.brokers.values():
-            for partition in broker.replicas:
-                (partition.leader or partition.log).check_invariants()
-            for runner in broker.groups.all():
-                runner.coordinator.check_invariants()
+        """Run the checks that logs and coordinators have for their own state (A1)."""
+        if self._simulation.invariants.model.may_have_lost:
+            return
+        try:
+            for broker in self._simulation.invariants.model.brokers.values():
+                for partition in broker.replicas:
+                    (partition.leader or partition.log).check_invariants()
+                for runner in broker.groups.all():
+                    runner.coordinator.check_invariants()
+        except (BrokerBug, AssertionError) as error:
+            self._simulation.violated(
+                "A1", f"the state of a restarted broker is wrong: {error!r}"
+            )

@@ -47,8 +47,9 @@ async def dead_letters(errand: Errand) -> None:
     await errand.spread()
     producer = ErrandProducer(errand, place)
     await producer.initialize()
-    for value in (b"committed", b"aborted", b"committed"):
-        await producer.transact(_KEYS, value, committed=value == b"committed")
+    _, hidden, _ = [
+        await producer.transact(_KEYS, b"v", committed=each) for each in (True, False, True)
+    ]
     member = await _joined(errand, "member", place.topic)
     leader, topic_id = await errand.broker(place), errand.topic_id(place.topic)
     limits = {"max_bytes": 10**6, "max_records": draws.choice((2, 20)), "batch_size": 2}
@@ -71,9 +72,10 @@ async def dead_letters(errand: Errand) -> None:
             for each in parts
             for lot in each.acquired_records
         ]
-        # The second transaction has the offsets 4 to 6.
         aborted = [
-            each for each in batches if each["first_offset"] <= 6 and each["last_offset"] >= 4
+            each
+            for each in batches
+            if each["first_offset"] < hidden + len(_KEYS) and each["last_offset"] >= hidden
         ]
         errand.require("the list of aborted records that a member holds", aborted, [])
     await member.beat(member_epoch=-1)

@@ -44,8 +44,8 @@ class ErrandProducer:
 
     async def transact(
         self, keys: list[bytes], value: bytes, *, committed: bool, open_s: float = 0.0
-    ) -> None:
-        """Write one batch in a transaction. Only its timeout may abort it (A2)."""
+    ) -> int:
+        """Write one batch in a transaction, and return its offset. Only its timeout may abort it (A2)."""
         errand, place, begun_s = self._errand, self._place, self._errand.simulation.now
         added = {f"v3_and_below_{name}": each for name, each in self.who.items()}
         added["v3_and_below_topics"] = [{"name": place.topic, "partitions": [0]}]
@@ -57,7 +57,7 @@ class ErrandProducer:
         request = produce_of(errand, place, bytes(batch.view), errand.name)
         try:
             await errand.ask(ApiKey.ADD_PARTITIONS_TO_TXN, added, self.coordinator, (0, 3))
-            await errand.ask(ApiKey.PRODUCE, request, place, (3, 11))
+            written = await errand.ask(ApiKey.PRODUCE, request, place, (3, 11))
             if open_s:
                 await self._describe()
                 await self._commit_offset()
@@ -68,6 +68,7 @@ class ErrandProducer:
             if error.code in _ABORTED and not errand.simulation.invariants.model.may_have_lost:
                 errand.require_patience("a transaction was aborted", begun_s, _TIMEOUT_MS)
             raise
+        return int(written.topics[0].partitions[0].base_offset)
 
     async def _commit_offset(self) -> None:
         """Commit an offset in the transaction; a consumer that requires stable offsets waits."""

@@ -31,6 +31,7 @@ __all__ = [
     "late_answer",
     "late_leader",
     "late_marker",
+    "late_wish",
     "returned_replica",
     "unclean_topic",
 ]
@@ -84,6 +85,40 @@ async def late_leader(simulation: Simulation, draws: Random) -> None:
     finally:
         simulation.alone.clear()
         network.heal(follower.host, [leader.host.name, controller.host.name])
+        network.set_link(*pair, latency=network.default.latency, oneway=True)
+
+
+async def late_wish(simulation: Simulation, draws: Random) -> None:
+    """Delay a leader's request to add a follower to the ISR until that broker has restarted."""
+    found = _begin(simulation, draws, "late_wish")
+    if found is None:
+        return
+    name, leader, follower, controller = found
+    simulation.faults += 1
+    network, model = simulation.network, simulation.invariants.model
+    pair = leader.host.name, controller.host.name
+
+    def counts_follower() -> bool:
+        partition = model.brokers[leader.id].replicas.partition(name)
+        role = None if partition is None else partition.leader
+        return role is not None and follower.id in role.maximal_isr
+
+    try:
+        network.partition(follower.host, leader.host)
+        await simulation.until(lambda: not counts_follower(), _WITHIN_S)
+        network.set_link(*pair, latency=(4.0, 5.0), oneway=True)
+        network.heal(follower.host, leader.host)
+        network.reset(follower.host, leader.host.name)
+        await simulation.until(counts_follower, _WITHIN_S)
+        if follower.running:
+            await follower.shut_down()
+            follower.restart()
+        await asyncio.sleep(5.0)
+    except TimeoutError:
+        return  # another fault interferes
+    finally:
+        simulation.alone.clear()
+        network.heal(follower.host, leader.host)
         network.set_link(*pair, latency=network.default.latency, oneway=True)
 
 
@@ -276,5 +311,6 @@ AIMED_KINDS = (
     unclean_topic,
     busy_broker,
     late_marker,
+    late_wish,
 )
 """Every kind of this file, in a fixed order."""

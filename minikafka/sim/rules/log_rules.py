@@ -14,7 +14,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import check_crc
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
-from minikafka.sim.rules.invariants import Opened, Replica, check
+from minikafka.sim.rules.invariants import IsrConsidered, Opened, Replica, check
 from minikafka.sim.rules.subjects import Problem
 
 __all__: list[str] = []
@@ -219,6 +219,18 @@ def _new_epochs_are_noted(replica: Replica) -> str | None:
     if replica.entries[-1].epoch == before or replica.partition is None:
         return None
     return _wrong_epochs(replica.broker, replica.log, led=replica.epoch >= 0)
+
+
+@check("R15", "isr")
+def _leaders_know_their_epoch(event: IsrConsidered) -> str | None:
+    """A leader has its epoch in the epoch cache, also before its first batch (KAFKA-7415)."""
+    leader = event.leader
+    if leader.log.last_epoch == leader.leader_epoch:
+        return None
+    return (
+        f"broker {event.broker} leads {event.expected.name} in epoch {leader.leader_epoch}, but "
+        f"its leader epochs are {leader.log.epochs.entries}"
+    )
 
 
 @check("R15", "opened")
