@@ -20,7 +20,7 @@ from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.answer_rules import acknowledged
 from minikafka.sim.rules.invariants import Answer, Opened, Replica, check
 
-__all__ = ["earlier_batches"]
+__all__ = ["earlier_batches", "unexpired_batches"]
 
 
 WINDOW = 5
@@ -89,6 +89,22 @@ def earlier_batches(log: PartitionLog, batch: Batch) -> Iterator[Batch]:
                 yield each
 
 
+def unexpired_batches(replica: Replica, batch: Batch) -> Iterator[Batch]:
+    """Yield the `earlier_batches` back to the last time that the producer may have expired.
+
+    As in Kafka, a leader then no longer knows the epochs of the producer and of its coordinator.
+    """
+    model, later = replica.model, batch
+    for each in earlier_batches(replica.log, batch):
+        is_open = each.is_transactional and not each.is_control
+        if model.image is not None and model.forgets_producers and not is_open:
+            silent_ms = later.max_timestamp_ms - each.max_timestamp_ms
+            if silent_ms >= model.image.broker_config().producer_id_expiration_ms:
+                return
+        yield each
+        later = each
+
+
 def _written(replica: Replica) -> Batch | None:
     """Return the batch that a leader has just appended, if the batch has a producer id."""
     if replica.epoch < 0 or replica.expected.internal:
@@ -127,7 +143,7 @@ def _sequences_have_no_gaps(replica: Replica) -> str | None:
 def _producer_epochs_never_fall(replica: Replica) -> str | None:
     """No older epoch of a producer id follows a newer one, in data batches or markers."""
     batch = _written(replica)
-    before = None if batch is None else next(earlier_batches(replica.log, batch), None)
+    before = None if batch is None else next(unexpired_batches(replica, batch), None)
     if batch is None or before is None or batch.producer_epoch >= before.producer_epoch:
         return None
     return (

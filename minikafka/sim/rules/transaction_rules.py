@@ -16,7 +16,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.model.transaction_model import Decided
 from minikafka.sim.rules.invariants import Answer, Replica, Transacted, check
-from minikafka.sim.rules.producer_rules import earlier_batches
+from minikafka.sim.rules.producer_rules import earlier_batches, unexpired_batches
 
 __all__: list[str] = []
 
@@ -168,7 +168,7 @@ def _coordinators_do_not_come_back(replica: Replica) -> str | None:
     marker = None if batch is None else decode_marker(batch)
     if batch is None or marker is None:
         return None
-    for each in earlier_batches(replica.log, batch):
+    for each in unexpired_batches(replica, batch):
         known = decode_marker(each) if each.is_control else None
         if known is not None:
             if known.coordinator_epoch <= marker.coordinator_epoch:
