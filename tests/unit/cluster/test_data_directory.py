@@ -107,6 +107,7 @@ def test_half_written_meta_file_is_none(tmp_path: Path) -> None:
         assert made.cluster_id == "drawn"
 
 
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")
 def test_forked_child_does_not_keep_the_lock(tmp_path: Path) -> None:
     """It has a copy of the descriptor, and may live longer than the broker."""
     made = claim(tmp_path)

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import os
-import signal
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -122,6 +122,28 @@ def test_names_are_made_durable_once(
     assert len(flushed) == 2
 
 
+def test_names_that_a_file_system_confuses_stay_apart(
+    storage: FileStorage, tmp_path: Path
+) -> None:
+    """If the file system knows case, links give `orders-0` its other spellings."""
+    names = ["Orders-0/1", "orders-0/1", "ORDERS-0/1", "aux.a-0/1"]
+    storage.append(names[0], names[0].encode())
+    aliases = {"orders-0": "Orders-0", "ORDERS-0": "Orders-0", "+ORDERS-0": "+orders-0"}
+    links = [] if (tmp_path / "orders-0").exists() else [tmp_path / each for each in aliases]
+    for link in links:
+        link.symlink_to(aliases[link.name])
+    for name in names[1:]:
+        storage.append(name, name.encode())
+    for link in links:
+        link.unlink()
+    with closing(reopened(storage, tmp_path)) as again:
+        assert again.list("") == sorted(names)
+        for name in names:
+            assert b"".join(again.read(name, 0, 99)) == name.encode()
+            again.delete(name)
+    assert list(tmp_path.iterdir()) == []
+
+
 WRITER = """
 import sys
 from pathlib import Path
@@ -141,7 +163,7 @@ def test_killed_process_loses_nothing_it_has_written(tmp_path: Path) -> None:
         assert process.stdout is not None
         for line in process.stdout:
             if int(line) >= 600:
-                process.send_signal(signal.SIGKILL)
+                process.kill()
                 break
         said = [int(line), *map(int, process.stdout.read().splitlines())]
     storage = FileStorage(tmp_path)

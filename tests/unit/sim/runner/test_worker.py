@@ -5,10 +5,13 @@ from __future__ import annotations
 import contextlib
 import os
 import resource
+import socket
+import threading
 from importlib import import_module
 
 import pytest
 
+from minikafka import system
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.runner.template import current_template
@@ -68,6 +71,29 @@ def test_runner_with_thousands_of_open_files_runs_seeds() -> None:
             assert reports("greeting", range(2)).keys() == {0, 1}
     finally:
         resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
+
+
+def test_descriptor_stays_open_until_it_has_arrived(monkeypatch: pytest.MonkeyPatch) -> None:
+    """macOS can lose a descriptor that its sender closes earlier. Here each one arrives late."""
+    send, timers, closed = system.send_descriptors, [], []
+
+    def send_late(channel: socket.socket, descriptors: list[int]) -> None:
+        before = [os.fstat(each) for each in descriptors]
+
+        def arrive() -> None:
+            try:
+                assert all(map(os.path.samestat, before, map(os.fstat, descriptors)))
+                send(channel, descriptors)
+            except (AssertionError, OSError):
+                closed.append(descriptors)
+                channel.shutdown(socket.SHUT_RDWR)
+
+        timers.append(threading.Timer(0.05, arrive))
+        timers[-1].start()
+
+    monkeypatch.setattr(system, "send_descriptors", send_late)
+    assert [each.verdict for each in reports("steady", range(2), jobs=1).values()] == ["ok"] * 2
+    assert (len(timers), closed) == (3, [])
 
 
 def test_crash_is_reported_and_the_others_go_on() -> None:

@@ -1,0 +1,44 @@
+"""Only `minikafka/system.py` asks which system runs it."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.house.tree import ROOT, modules, plant
+
+OF_A_SYSTEM = re.compile(
+    r"\b(?:sys\.platform|os\.name|platform\.system)\b"
+    r"|^ *(?:import|from) (?:fcntl|grp|msvcrt|pty|pwd|resource|termios|tty|winreg)\b",
+    re.MULTILINE,
+)
+
+
+def questions_about_the_system(root: Path) -> list[str]:
+    """Return what other modules of the package should get from `minikafka/system.py`."""
+    return [
+        f"{path.relative_to(root)}: {found.strip()}"
+        for path in modules(root, "minikafka")
+        if path != root / "minikafka" / "system.py"
+        for found in OF_A_SYSTEM.findall(path.read_text("utf-8"))
+    ]
+
+
+def test_one_module_has_the_differences() -> None:
+    """mypy finds the other names that a system lacks."""
+    assert questions_about_the_system(ROOT) == []
+
+
+@pytest.mark.parametrize("text", ["    import fcntl\n", "linux = sys.platform == 'linux'\n"])
+def test_planted_question_is_found(text: str, tmp_path: Path) -> None:
+    """But not in the module that is there for it."""
+    plant(tmp_path, "minikafka/system.py", text)
+    assert len(questions_about_the_system(plant(tmp_path, "minikafka/a.py", text))) == 1
+
+
+def test_suite_of_all_systems_exists() -> None:
+    """The gate does not run it as a whole, and so would not notice a renamed file."""
+    names = (ROOT / "tests" / "systems" / "suite.txt").read_text("utf-8").split()
+    assert [name for name in names if not (ROOT / name.partition("::")[0]).exists()] == []
