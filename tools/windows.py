@@ -38,7 +38,9 @@ def wine(*command: str) -> int:
         **os.environ,
         "WINEPREFIX": str(HOME / "wine"),
         "WINEPATH": ";".join(map(in_wine, folders)),
-        "WINEDLLOVERRIDES": "mscoree,mshtml,winedbg.exe=",  # no downloads, no debugger
+        # No downloads, no debugger, and Microsoft's C library: Wine's has other error codes.
+        "WINEDLLOVERRIDES": "mscoree,mshtml,winedbg.exe=;ucrtbase=n,b",
+        "PYTHONDONTWRITEBYTECODE": "",
     }
     # Python cannot start under Wine if its output is a file.
     with (

@@ -37,7 +37,8 @@ PROCESS_FAULTS = ("kill", "pause")
 
 HOST = "127.0.0.1"
 IDS = (1, 2, 3)
-START_S = 20.0
+START_S = 120.0
+"""Three Pythons start slowly on a busy machine, or under a virus scanner."""
 PATIENCE_S = 0.5
 POLL_S = 0.01
 

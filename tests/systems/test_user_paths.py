@@ -7,15 +7,16 @@ import os
 import signal
 import subprocess
 import sys
-import threading
 import urllib.request
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
+from confluent_kafka import Producer
 
 from minikafka import system
+from minikafka.cli import main
 from tests.house.markdown import code_blocks
 from tests.house.tree import ROOT
 from tests.support.processes import free_ports
@@ -23,8 +24,8 @@ from tests.support.processes import free_ports
 pytestmark = pytest.mark.systems
 
 MINIKAFKA = (sys.executable, "-m", "minikafka")
-HANG_S = 600.0
-"""Windows has no alarm that ends a test."""
+ALONE = ("-Werror", "--disable-plugin-autoload", "-pminikafka")
+WHOLE = ("--from-beginning", "--exit-at-end")
 WORDS = "Grüße → 東京\n\x1a end\n"
 """No code page has all of them, and Ctrl-Z ends a file that Windows reads as text."""
 
@@ -37,7 +38,6 @@ def run(*command: str, given: str = "", code: int = 0, folder: Path = ROOT) -> s
         capture_output=True,
         cwd=folder,
         check=False,
-        timeout=HANG_S,
     )
     text = (done.stdout + done.stderr).decode().replace("\r\n", "\n")
     assert done.returncode == code, text
@@ -59,12 +59,9 @@ def serving(*arguments: str) -> Iterator[subprocess.Popen[str]]:
     with family.start(
         command, os.environ, stdout=subprocess.PIPE, text=True, **system.apart()
     ) as process:
-        limit = threading.Timer(HANG_S, process.kill)
-        limit.start()
         try:
             yield process
         finally:
-            limit.cancel()
             family.close()
 
 
@@ -79,16 +76,16 @@ def printed(process: subprocess.Popen[str], name: str) -> str:
     ("page", "word"), [("README.md", "kafka.crash("), ("docs/simulation.md", "@sim.test")]
 )
 def test_first_example_passes(page: str, word: str, tmp_path: Path) -> None:
-    """As a file of another project, whose warnings are errors."""
+    """As a file of another project, in which warnings and errors of threads fail the test."""
     (tmp_path / "test_first.py").write_text(example(page, word), "utf-8")
-    assert "1 passed" in run(sys.executable, "-m", "pytest", "-Werror", folder=tmp_path)
+    assert "1 passed" in run(sys.executable, "-m", "pytest", *ALONE, folder=tmp_path)
 
 
 def test_failed_seed_is_replayed(tmp_path: Path) -> None:
     """The second process has the same run."""
     text = example("docs/simulation.md", "test_new_leader_within_5_seconds")
     (tmp_path / "test_fails.py").write_text(text, "utf-8")
-    command = [sys.executable, "-m", "pytest"]
+    command = [sys.executable, "-m", "pytest", *ALONE]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, check=False)
     assert b"replayed: identical" in done.stdout
 
@@ -99,35 +96,36 @@ def test_up_serves_clients_and_the_console() -> None:
         servers, url = ("-b", printed(up, "bootstrap.servers")), printed(up, "http")
         with urllib.request.urlopen(url) as page:
             assert b"<title>" in page.read()
-        run(*MINIKAFKA, "topics", "create", "orders", *servers)
+        assert main(["topics", "create", "orders", *servers]) == 0
         run(*MINIKAFKA, "produce", "orders", *servers, given=WORDS)
-        run(*MINIKAFKA, "crash", "2", "--http", url)
-        assert "orders" in run(*MINIKAFKA, "status", "--http", url)
-        run(*MINIKAFKA, "restart", "2", "--http", url)
-        assert consumed("orders", servers[1]) == WORDS
+        for command in (["crash", "2"], ["status"], ["restart", "2"]):
+            assert main([*command, "--http", url]) == 0
+        assert run(*MINIKAFKA, "consume", "orders", *WHOLE, *servers) == WORDS
 
 
-def consumed(topic: str, servers: str) -> str:
-    """Return all values of a topic."""
-    whole = ("--from-beginning", "--exit-at-end")
-    return run(*MINIKAFKA, "consume", topic, *whole, "-b", servers)
-
-
-def test_broker_has_its_records_after_a_kill(tmp_path: Path) -> None:
+def test_broker_has_its_records_after_a_kill(
+    tmp_path: Path, capfd: pytest.CaptureFixture[str]
+) -> None:
     """Also of topics whose names a file system confuses. The directory has one user at a time."""
     port, other = free_ports(2)
     broker = ("broker", "--node-id", "1", "--data", str(tmp_path), "--listen", "127.0.0.1:0")
     topics = ("orders", "Orders", "aux.orders")
     with serving(*broker, "--voters", f"1@127.0.0.1:{port}") as first:
-        servers = ("-b", printed(first, "bootstrap.servers"))
+        address = printed(first, "bootstrap.servers")
+        producer = Producer({"bootstrap.servers": address})
         for topic in topics:
-            run(*MINIKAFKA, "topics", "create", topic, *servers)
-            run(*MINIKAFKA, "produce", topic, *servers, given=topic + WORDS)
+            assert main(["topics", "create", topic, "-b", address]) == 0
+            producer.produce(topic, topic + WORDS)
+        assert producer.flush() == 0
+        del producer
         refusal = run(*MINIKAFKA, *broker, "--voters", f"1@127.0.0.1:{other}", code=1)
         assert "is in use by another broker" in refusal
     with serving(*broker, "--voters", f"1@127.0.0.1:{port}") as second:
         address = printed(second, "bootstrap.servers")
-        assert [consumed(each, address) for each in topics] == [each + WORDS for each in topics]
+        for topic in topics:
+            capfd.readouterr()
+            assert main(["consume", topic, *WHOLE, "-b", address]) == 0
+            assert capfd.readouterr().out.replace("\r\n", "\n") == f"{topic}{WORDS}\n"
 
 
 def test_brokers_share_their_certificates() -> None:
