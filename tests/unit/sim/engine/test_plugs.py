@@ -27,6 +27,8 @@ from minikafka.sim.engine.virtual_run import Outcome, simulate
 
 EPOCH = datetime.datetime(2025, 1, 1, tzinfo=datetime.UTC)
 
+OF_UNIX = pytest.mark.skipif(not hasattr(os, "fork"), reason="Windows lacks the function")
+
 
 def run(what: Callable[[], Any], *, forbidden: tuple[str, ...] = (), seed: int = 1) -> Outcome:
     """Run `what()` a second after the start of a run."""
@@ -45,7 +47,7 @@ def run(what: Callable[[], Any], *, forbidden: tuple[str, ...] = (), seed: int =
         lambda: time.monotonic(),
         lambda: time.perf_counter(),
         lambda: time.time_ns() / 1e9,
-        lambda: time.clock_gettime(time.CLOCK_REALTIME),
+        pytest.param(lambda: time.clock_gettime(time.CLOCK_REALTIME), marks=OF_UNIX),
         lambda: time.mktime(time.localtime()),
         lambda: datetime.datetime.now().timestamp(),
         lambda: datetime.datetime.now(datetime.UTC).timestamp(),
@@ -196,7 +198,7 @@ def _connect() -> None:
         (lambda: threading.Thread(target=print).start(), "thread"),
         (_connect, "real socket"),
         (lambda: subprocess.Popen(["true"]), "process"),
-        (lambda: os.fork(), "fork"),
+        pytest.param(lambda: os.fork(), "fork", marks=OF_UNIX),
     ],
 )
 def test_what_no_seed_controls_raises_with_its_line(

@@ -119,7 +119,7 @@ def test_only_bytes_can_be_written(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
-            with pytest.raises(TypeError, match="bytes-like"):
+            with pytest.raises(TypeError, match="must be a bytes"):
                 near.transport.write("text")  # type: ignore[arg-type]
             near.transport.write(b"bytes")
             assert await far.got(5) == b"bytes"

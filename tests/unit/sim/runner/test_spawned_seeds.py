@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from minikafka import system
+from minikafka.sim.runner import spawned_seeds
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
@@ -58,8 +59,9 @@ def test_exit_and_exception_are_reported() -> None:
     assert found[5].ok
 
 
-def test_run_past_its_time_names_its_line() -> None:
-    """The import of the target does not count."""
+def test_run_past_its_time_names_its_line(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The process is not killed before it reports, however busy the machine is."""
+    monkeypatch.setattr(spawned_seeds, "patience_s", lambda _: 600)
     (found,) = reports("busy", 0, wall_limit_s=1).values()
     assert found.violations == ["wall-clock"]
     assert "in busy" in found.text
