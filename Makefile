@@ -29,6 +29,8 @@ check: $(VENV)/.installed-dev
 	$(PY) -m ruff check .
 	$(PY) -m ruff format --check .
 	$(PY) -m mypy
+	$(PY) -m mypy --platform win32 --cache-dir .mypy_cache/win32 minikafka & first=$$!; \
+		$(PY) -m mypy --platform darwin --cache-dir .mypy_cache/darwin minikafka; second=$$?; wait $$first && exit $$second
 	$(VENV)/bin/lint-imports
 	$(PY) tools/gen_docs.py --check
 	$(PY) -m pytest -q -n 4 tests/house -m house $(ARGS)
@@ -59,7 +61,7 @@ windows: $(VENV)/.installed-uv
 	$(PY) -m tools.windows -m "not nightly" $(or $(T),@tests/systems/suite.txt) $(ARGS)
 
 versions: $(VENV)/.installed-uv
-	$(PY) -m tools.versions $(ONLY) -- $(T) $(ARGS)
+	$(PY) -m tools.versions $(ONLY) -- $(or $(T),-n 6) $(ARGS)
 
 bench: $(VENV)/.installed-test
 	$(PY) -m benchmarks.bench_start

@@ -7,7 +7,6 @@ broker a machine of its own.
 from __future__ import annotations
 
 import contextvars
-import os
 import uuid
 from collections.abc import Callable, Collection, Sequence
 from functools import cache
@@ -24,6 +23,7 @@ from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.base.seeds import Seeds, random_id
 from minikafka.core.log.storage import Storage
 from minikafka.faults import CrashMode, Endpoint, Fault, LinkFault
+from minikafka.system import machine_memory
 
 __all__ = ["Directories", "Hosting", "Place", "memory_bytes"]
 
@@ -156,16 +156,12 @@ _CONTAINER_LIMITS = (
     "/sys/fs/cgroup/memory.max",
     "/sys/fs/cgroup/memory/memory.limit_in_bytes",
 )
-_UNKNOWN = 4 << 30
 
 
 @cache
 def memory_bytes() -> int:
-    """Return the memory of this machine, or of the container; 4 GiB if it is unknown."""
-    try:
-        found = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-    except (AttributeError, OSError, ValueError):
-        found = _UNKNOWN
+    """Return the memory of this machine, or of the container."""
+    found = machine_memory()
     for path in _CONTAINER_LIMITS:
         try:
             with open(path, encoding="utf-8") as file:

@@ -20,7 +20,7 @@ from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_writer import SocketWriter
 from minikafka.broker.net.turns import Turns
 from minikafka.core.security.session import OPEN_SESSION, Session
-from minikafka.system import IS_WINDOWS
+from minikafka.system import RESET_ON_CLOSE
 
 __all__ = ["LENGTH", "Buffer", "Connection", "FrameHandler", "OnRefused", "Slot"]
 
@@ -29,7 +29,6 @@ OnRefused: TypeAlias = Callable[[str | None, str, memoryview | None], None]
 """Gets the client id, the reason and the frame of a connection that the broker closes."""
 
 LENGTH = Struct(">i")
-RESET_ON_CLOSE = Struct("HH" if IS_WINDOWS else "ii").pack(1, 0)
 # Size of the read buffer: small at first, because most connections are idle, and larger after a
 # read has filled it.
 SCRATCH_BYTES_MIN = 8 * 1024

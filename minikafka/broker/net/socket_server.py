@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import os
 import socket
 from asyncio.proactor_events import BaseProactorEventLoop
 from asyncio.tasks import sleep  # tests often replace `asyncio.sleep`
@@ -18,6 +17,7 @@ from minikafka.broker.net.connection import Connection, FrameHandler, OnRefused
 from minikafka.broker.net.descriptors import make_room
 from minikafka.broker.net.forks import keep_from_forks
 from minikafka.broker.net.turns import Turns
+from minikafka.system import IS_WINDOWS
 
 __all__ = ["Protection", "Server", "accept_no_more", "all_interfaces"]
 
@@ -267,7 +267,7 @@ def all_interfaces(port: int) -> socket.socket:
     try:
         if dual:
             bound.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
-        if os.name == "posix":
+        if not IS_WINDOWS:
             # As asyncio does, so that a restarted broker gets its port again.
             bound.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         bound.bind(("::" if dual else "0.0.0.0", port))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
@@ -21,6 +20,7 @@ from minikafka.sim.reduction.worker_runs import read_faults
 from minikafka.sim.reduction.written_test import Edit, WrittenTest
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
+from minikafka.system import command_line
 
 __all__ = ["NotRepeated", "Shrunk", "shrink", "shrunk_scenario", "shrunk_text"]
 
@@ -325,4 +325,4 @@ def shrunk_text(
         Path(write_to).write_text(found.test.source(), encoding="utf-8")
     except OSError as error:
         return f"{found.text()}\ncannot write {write_to}: {error.strerror or error}"
-    return f"{found.text()}\nwritten as a test: pytest {shlex.quote(write_to)}"
+    return f"{found.text()}\nwritten as a test: pytest {command_line([write_to])}"
