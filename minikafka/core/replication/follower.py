@@ -55,6 +55,10 @@ class PartitionFollower:
         """
         log = self.log
         end = log.log_end_offset
+        if log.high_watermark < end == leader_log_start and log.last_epoch < self.leader_epoch:
+            # DIVERGENCE(uncompared-tail): the leader has deleted the offsets of these records, so
+            # it cannot report that they differ from its own.
+            log.truncate_fully(end)
         if batches and batches[0].base_offset < end:
             # An empty log may begin inside a batch: DeleteRecords leaves batches whole.
             empty = log.size_bytes == 0

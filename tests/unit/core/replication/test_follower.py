@@ -31,6 +31,18 @@ def test_records_are_appended_and_the_watermark_taken_over() -> None:
     assert (follower.log.log_end_offset, follower.log.high_watermark) == (4, 3)
 
 
+@pytest.mark.parametrize(("watermark", "first_file"), [(1, 2), (2, 0)])
+def test_uncommitted_records_below_the_start_of_a_later_leader_are_removed(
+    watermark: int, first_file: int
+) -> None:
+    """The leader may have had other records there. Committed ones stay in their file."""
+    log = follower_with(0, 0).log
+    log.advance_high_watermark(watermark)
+    follower = PartitionFollower(log, leader_id=1, leader_epoch=1)
+    follower.on_records([follower_batch(2, epoch=1)], 3, 2)
+    assert (shape(log), log.segments[0].base_offset) == ([(2, 1)], first_file)
+
+
 def test_watermark_never_passes_the_own_log_end() -> None:
     """What this replica does not hold it does not call committed."""
     follower = follower_with()
