@@ -108,10 +108,9 @@ class Brokers:
                 Network(loop, transport, time=time, opener=opener),
                 LoopClock(time.time, wall_ms),
                 self.seeds,
-                self.nodes,
-                self.start_node,
-                self.on_fault,
             )
+        if isinstance(self._hosting, LocalHosting):
+            self._hosting.attach(self.nodes, self.start_node, self.on_fault)
         # DIVERGENCE(quorum-voters): Kafka's nodes read them from the snapshot of a formatted disk.
         self.first_voters = VoterSet(
             Voter(broker, self.hosting.directory_id(broker)) for broker in self.ids[:voters]

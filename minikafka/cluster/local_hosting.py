@@ -62,31 +62,33 @@ class LocalHosting:
         network: shared by all brokers.
         clock: shared by all brokers.
         seeds: for the ids of the disks.
-        nodes: the running brokers by id. This is the cluster's own table.
-        start: starts a broker that is down.
-        on_fault: functions that get each fault.
     """
 
-    def __init__(
-        self,
-        network: Network,
-        clock: LoopClock,
-        seeds: Seeds,
-        nodes: dict[int, Node],
-        start: Callable[[int], Awaitable[object]],
-        on_fault: list[Callable[[Fault], None]],
-    ) -> None:
+    def __init__(self, network: Network, clock: LoopClock, seeds: Seeds) -> None:
         self.network = network
-        self.on_fault = on_fault
+        self.on_fault: list[Callable[[Fault], None]] = []
         self.clients = network.links.clients
-        self._nodes = nodes
-        self._start = start
         self._unpowered: dict[int, Node] = {}  # their peers still wait for them
         self.clock = clock
         self.time = network.time
         self._timers = MovableTimers(network.time)
         self._storages: dict[int, MemoryStorage] = {}
         self._directories = Directories(seeds)
+
+    def attach(
+        self,
+        nodes: dict[int, Node],
+        start: Callable[[int], Awaitable[object]],
+        on_fault: list[Callable[[Fault], None]],
+    ) -> None:
+        """Connect the hosting with its cluster, before the first fault.
+
+        Args:
+            nodes: the running brokers by id. This is the cluster's own table.
+            start: starts a broker that is down.
+            on_fault: functions that get each fault.
+        """
+        self._nodes, self._start, self.on_fault = nodes, start, on_fault
 
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""

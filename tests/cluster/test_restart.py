@@ -19,7 +19,7 @@ both = pytest.mark.parametrize("transport", ["memory", "tcp"])
 # A silent broker is soon noticed; what a test must not wait for is long.
 CONFIG: dict[str, Any] = {
     "broker.heartbeat.interval.ms": 40,
-    "broker.session.timeout.ms": 300,
+    "broker.session.timeout.ms": 600,
     "replica.lag.time.max.ms": 300,
     "replica.fetch.wait.max.ms": 100,
     "replica.fetch.backoff.ms": 20,

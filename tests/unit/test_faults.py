@@ -121,3 +121,17 @@ def test_heal_has_one_meaning(network):
         return delay_ns < 10**7, s.network.is_cut("b1", "b3")
 
     assert sim.run(scenario, seed=1).value == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ({"latency": -0.1}, "must not be negative"),
+        ({}, "changes nothing"),
+        ({"loss": 0.1}, "use a simulation"),
+    ],
+)
+def test_link_that_sockets_cannot_have_is_refused(options, message):
+    """Nothing is accepted and ignored."""
+    with Cluster(2) as cluster, pytest.raises(ValueError, match=message):
+        cluster.network.set_link(1, 2, **options)

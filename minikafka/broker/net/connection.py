@@ -202,6 +202,7 @@ class Connection(asyncio.BufferedProtocol):
         self._writer = None
         if self.idle is not None:
             self.idle.cancel()
+            self.idle = None  # ends a cycle, which would keep the buffer until a collection
         self._on_lost(self)
 
     def get_buffer(self, sizehint: int) -> memoryview:

@@ -121,11 +121,11 @@ async def test_wait_for_metadata_ends_by_the_image_or_the_deadline() -> None:
 async def test_broker_without_metadata_catches_up_after_a_cut(transport: Transport) -> None:
     """What was decided meanwhile is applied when the link is whole again."""
     async with AsyncCluster(brokers=3, config=SHORT, transport=transport) as cluster:
-        cluster.network.links.partition([3], [1])
+        cluster.network.partition([3], [1])
         for value in ("1", "2", "3"):
             await broker(cluster, 1).quorum.decide(renamed(value))
         assert broker(cluster, 3).image.offset < broker(cluster, 1).image.offset
-        cluster.network.links.heal()
+        cluster.network.heal()
         await cluster.wait_until(same_metadata(cluster))
         assert broker(cluster, 3).image.configs[4, ""]["log.retention.ms"] == "3"
 
@@ -140,9 +140,9 @@ async def test_silent_broker_is_fenced_and_unfenced_when_heard_again(
     """After broker.session.timeout.ms without a heartbeat, and back with the same registration."""
     async with AsyncCluster(brokers=3, config=SHORT, transport=transport) as cluster:
         epoch = broker(cluster, 3).lifecycle.broker_epoch
-        cluster.network.links.partition([3], [1, 2])
+        cluster.network.partition([3], [1, 2])
         await cluster.wait_until(lambda: alive(cluster) == [1, 2])
-        cluster.network.links.heal()
+        cluster.network.heal()
         await cluster.wait_until(lambda: alive(cluster) == [1, 2, 3])
         assert broker(cluster, 3).lifecycle.broker_epoch == epoch
         await cluster.wait_until(lambda: broker(cluster, 3).lifecycle.is_unfenced)
@@ -165,11 +165,11 @@ async def test_leader_that_is_fenced_is_replaced_and_follows_when_it_is_back() -
         old = cluster.leader("orders", 0)
         assert old == 2, "the seed lets another broker than the controller lead"
         await client.produce("orders", 0, [b"kept"])
-        cluster.network.links.partition([old], [1, 3])
+        cluster.network.partition([old], [1, 3])
         await client.produce("orders", 0, [b"lost"], acks=1)
         await cluster.wait_until(lambda: leads_elsewhere(cluster, old))
         await client.produce("orders", 0, [b"new"], timeout_ms=5_000)
-        cluster.network.links.heal()
+        cluster.network.heal()
         await cluster.wait_until(lambda: cluster.isr("orders", 0) == {1, 2, 3})
         logs = {cluster.log_bytes(each, "orders", 0) for each in cluster.brokers}
         assert len(logs) == 1
@@ -183,7 +183,7 @@ async def test_leader_that_is_fenced_is_replaced_and_follows_when_it_is_back() -
 async def test_request_to_a_cut_off_controller_times_out(transport: Transport) -> None:
     """REQUEST_TIMED_OUT: it may have been carried out."""
     async with AsyncCluster(brokers=2, config=SHORT, transport=transport) as cluster:
-        cluster.network.links.partition([2], [1])
+        cluster.network.partition([2], [1])
         request = build_request(ApiKey.DESCRIBE_CLUSTER, 0, {})
         with pytest.raises(KafkaError) as failed:
             await forward(broker(cluster, 2).services, ApiKey.DESCRIBE_CLUSTER, 0, request)
@@ -217,12 +217,12 @@ async def test_everybody_who_waits_for_a_block_hears_that_it_failed() -> None:
     """And the next one asks again."""
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:
         follower = broker(cluster, 2)
-        cluster.network.links.partition([2], [1])
+        cluster.network.partition([2], [1])
         results = await asyncio.gather(
             *(follower.producer_ids.next() for _ in range(3)), return_exceptions=True
         )
         assert [type(result) for result in results] == [KafkaError] * 3
-        cluster.network.links.heal()
+        cluster.network.heal()
         assert await follower.producer_ids.next() >= 0
 
 

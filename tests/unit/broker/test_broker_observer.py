@@ -10,8 +10,9 @@ from msgspec.structs import replace
 from minikafka import AsyncCluster
 from minikafka.broker.broker import BrokerObserver
 from minikafka.broker.net.network import Network
-from minikafka.cluster.hosting import LocalHosting, Place
+from minikafka.cluster.hosting import Place
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.cluster.local_hosting import LocalHosting
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.wire.codec import encode_request

@@ -231,6 +231,6 @@ def test_violation_is_written_as_a_test(
     assert main(["trial", *arguments, "--write", str(file)]) == 1
     printed = capsys.readouterr().out
     assert "Shrunk from 2 faults to 2" in printed
-    assert "s  broker 3 is killed" in printed
+    assert "s  broker 3 was killed" in printed
     assert f"written as a test: pytest {file}" in printed
-    assert 's.broker(3).crash, "kill")' in file.read_text()
+    assert "faults.Crash(3))" in file.read_text()

@@ -26,7 +26,7 @@ def local(transport: str = "memory") -> LocalHosting:
     loop = asyncio.get_running_loop()
     clock = LoopClock(loop.time, lambda: time.time_ns() // 1_000_000)
     network = Network(loop, "tcp" if transport == "tcp" else "memory")
-    return LocalHosting(network, clock, Seeds(1), {}, None, [])
+    return LocalHosting(network, clock, Seeds(1))
 
 
 class Apart(LocalHosting):
@@ -37,7 +37,7 @@ class Apart(LocalHosting):
 
     def __init__(self) -> None:
         first = local(transport="tcp")
-        super().__init__(first.network, first.clock, Seeds(1), {}, None, [])
+        super().__init__(first.network, first.clock, Seeds(1))
         self._brokers_at: dict[int, tuple[str, int]] = {}
         self.starts: list[int] = []
         self.heard: dict[str, set[str]] = {}

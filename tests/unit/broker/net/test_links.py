@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -126,12 +125,6 @@ def test_heal_ends_latency() -> None:
     wire.send(1, 2)
     wire.loop.run()
     assert wire.numbers() == [1]
-
-
-def test_negative_latency_is_refused() -> None:
-    """Time does not go back."""
-    with pytest.raises(ValueError, match="must not be negative"):
-        Wire().links.set_link(1, 2, latency=-0.1)
 
 
 STEP = st.one_of(

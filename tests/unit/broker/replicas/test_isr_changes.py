@@ -64,10 +64,10 @@ async def test_cut_follower_leaves_the_isr_and_comes_back(
         assert await led(cluster) == 1
         client = cluster.client()
         await client.produce("orders", 0, [b"before"])
-        cluster.network.links.partition([source], [target], oneway=oneway)
+        cluster.network.partition([source], [target], oneway=oneway)
         await client.produce("orders", 0, [b"without"], timeout_ms=5_000)
         assert cluster.isr("orders", 0) == {1, 2}
-        cluster.network.links.heal()
+        cluster.network.heal()
         await cluster.wait_until(lambda: cluster.isr("orders", 0) == {1, 2, 3})
         await client.produce("orders", 0, [b"after"])
         await cluster.wait_until(lambda: same_bytes(cluster))
@@ -89,7 +89,7 @@ async def test_acks_all_is_refused_once_the_isr_is_under_the_minimum() -> None:
         leader = await led(cluster, min_insync_replicas=2)
         assert leader == 1
         client = cluster.client()
-        cluster.network.links.partition([leader], set(cluster.brokers) - {leader})
+        cluster.network.partition([leader], set(cluster.brokers) - {leader})
         # Followers lag only where there is something to fetch.
         await client.produce("orders", 0, [b"pending"], acks=1)
         await cluster.wait_until(lambda: cluster.isr("orders", 0) == {leader})
@@ -99,7 +99,7 @@ async def test_acks_all_is_refused_once_the_isr_is_under_the_minimum() -> None:
         assert refused.value.code == ErrorCode.NOT_ENOUGH_REPLICAS
         assert len(cluster.log_bytes(leader, "orders", 0)) == end
         assert cluster.records("orders") == []
-        cluster.network.links.heal()
+        cluster.network.heal()
         await cluster.wait_until(lambda: len(cluster.isr("orders", 0)) == 3)
         await client.produce("orders", 0, [b"accepted"])
         assert [r.value for r in cluster.records("orders")] == [b"pending", b"accepted"]
@@ -113,11 +113,11 @@ async def test_fenced_broker_leaves_the_isr_at_once_and_comes_back(seed: int) ->
         leader = await led(cluster)
         client = cluster.client()
         await client.produce("orders", 0, [b"before"])
-        cluster.network.links.partition([3], [1, 2])
+        cluster.network.partition([3], [1, 2])
         await client.produce("orders", 0, [b"without"], timeout_ms=5_000)
         assert cluster.isr("orders", 0) == {1, 2}
         assert cluster.leader("orders", 0) == leader
-        cluster.network.links.heal()
+        cluster.network.heal()
         await cluster.wait_until(lambda: cluster.isr("orders", 0) == {1, 2, 3})
         await cluster.wait_until(lambda: same_bytes(cluster))
 
@@ -127,9 +127,9 @@ async def test_broker_fenced_while_idle_comes_back_into_the_isr() -> None:
     config = {**SHORT, "replica.lag.time.max.ms": 600_000, "broker.session.timeout.ms": 300}
     async with AsyncCluster(brokers=3, config=config, seed=OBSERVER_LEADS) as cluster:
         await led(cluster)
-        cluster.network.links.partition([3], [1])
+        cluster.network.partition([3], [1])
         await cluster.wait_until(lambda: cluster.isr("orders", 0) == {1, 2})
-        cluster.network.links.heal()
+        cluster.network.heal()
         await cluster.wait_until(lambda: cluster.isr("orders", 0) == {1, 2, 3})
 
 

@@ -10,15 +10,16 @@ from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_run import Position, RunStep
 from minikafka.check.simulated.vanished_results import why_vanished, with_broker_steps
 from minikafka.core.base.ids import TopicPartition
-from minikafka.sim.stories.cluster_recorder import ClusterStep
+from minikafka.faults import Crash
+from minikafka.sim.stories.cluster_recorder import ClusterStep, fault_step
 
 INVOICES = TopicPartition("invoices", 0)
 ACKNOWLEDGED = RunStep(2.0, "acknowledged", ("order-1",), Position("invoices", 0, 4), number=1)
 CLUSTER = [
     ClusterStep(0.5, "elected", 2, INVOICES, epoch=0),
     ClusterStep(1.9, "stored", 2, INVOICES, start=4, end=5),
-    ClusterStep(2.5, "power", 3),
-    ClusterStep(3.0, "power", 2),
+    fault_step(2.5, Crash(3, "power")),
+    fault_step(3.0, Crash(2, "power")),
     ClusterStep(11.0, "elected", 1, INVOICES, epoch=1),
     ClusterStep(20.0, "elected", 2, INVOICES, epoch=2),
 ]

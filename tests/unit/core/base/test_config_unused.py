@@ -35,7 +35,7 @@ def source() -> str:
         path.read_text("utf-8")
         for path in package.rglob("*.py")
         if path.name not in DEFINITIONS + OF_CLIENTS
-        and path.parent.name not in ("sim", "bench", "mutations")
+        and path.relative_to(package).parts[0] not in ("sim", "bench", "selftest")
     )
 
 

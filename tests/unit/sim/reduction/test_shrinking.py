@@ -45,7 +45,7 @@ def test_failed_test_shrinks_to_the_fault_that_it_needs(tmp_path: Path) -> None:
     with pytest.raises(SimTestFailed) as caught:
         scenario.simulation.check(shrink_s=600, write_to=str(file))
     text = str(caught.value).rpartition("Shrunk from 5 faults to 1")[2]
-    assert "broker 1 loses power" in text
+    assert "broker 1 lost power" in text
     assert f"pytest {file}" in text
     with pytest.raises(SimTestFailed, match="violation:S2"):
         written_test(file)()
