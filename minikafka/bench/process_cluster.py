@@ -62,6 +62,7 @@ class ProcessCluster:
         self._families: dict[int, ProcessFamily] = {}
         self._connections: dict[int, ClientConnection] = {}
         self._struck: list[int] = []
+        self._starting: set[int] = set()  # started again, and without an answer since
 
     def start(self) -> None:
         """Start the processes and create the topic."""
@@ -96,7 +97,7 @@ class ProcessCluster:
             (ApiKey.ALTER_PARTITION_REASSIGNMENTS, moved),
             (ApiKey.ELECT_LEADERS, elect_shape(self.partition)),
         ):
-            self._runner.run(self._ask(replicas[0], key, shape))
+            self._runner.run(self._order(replicas[0], key, shape))
 
     def delay_links(self, broker: int, others: Sequence[int], latency_s: float) -> None:
         """Do nothing: the kernel's links cannot be delayed."""
@@ -117,10 +118,12 @@ class ProcessCluster:
         else:
             self._end(broker)
             self._start(broker)
+            self._starting.add(broker)
         self._struck.remove(broker)
 
     def wait_until(self, condition: Callable[[], bool], timeout: float) -> None:
-        """Wait until the condition is true; raises TimeoutError."""
+        """Wait until the condition is true; raises TimeoutError. A start of Python gets more time."""
+        timeout += START_S if self._starting else 0
         deadline = time.monotonic() + timeout
         while not condition():
             if time.monotonic() >= deadline:
@@ -163,7 +166,7 @@ class ProcessCluster:
 
     async def _created(self) -> bool:
         try:
-            cluster = await RemoteCluster.connect(self.bootstrap_servers, PATIENCE_S)
+            cluster = await RemoteCluster.connect(self.bootstrap_servers, START_S)
         except ConnectionLost:
             return False
         try:
@@ -173,6 +176,14 @@ class ProcessCluster:
         finally:
             await cluster.close()
         return True
+
+    async def _order(self, broker: int, key: ApiKey, shape: Shape) -> None:
+        """Send a request that changes the cluster. It can take longer than a look at the state."""
+        connection = await ClientConnection.open(HOST, self._ports[broker], "bench", START_S)
+        try:
+            await connection.ask(key, shape)
+        finally:
+            await connection.close()
 
     async def _ask(self, broker: int, key: ApiKey, shape: Shape) -> Any:
         """Return a broker's response; raises ConnectionLost soon if there is none."""
@@ -195,6 +206,7 @@ class ProcessCluster:
             if broker not in self._struck:
                 with contextlib.suppress(ConnectionLost, KafkaError, IndexError):
                     states.append(await self._seen_by(broker))
+                    self._starting.discard(broker)
         if not states:
             return ClusterState(None, None, (), frozenset(), whole=False)
         _, newest = max(states, key=lambda each: each[0])
