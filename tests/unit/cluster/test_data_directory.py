@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 from uuid import UUID
 
@@ -95,7 +96,7 @@ def test_directory_of_apache_kafka_is_refused(tmp_path: Path) -> None:
     """The message has the command that starts with its topics."""
     unpack_kafka_data(tmp_path)
     with pytest.raises(
-        DataDirectoryRefused, match=rf"minikafka up --import {tmp_path}/stopped$"
+        DataDirectoryRefused, match=re.escape(f"minikafka up --import {tmp_path / CLEAN}") + "$"
     ):
         claim(tmp_path / CLEAN)
 

@@ -35,6 +35,8 @@ def scheduler(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         n_workers=1,
         threads_per_worker=2,
         processes=False,
+        protocol="tcp",  # for `inproc`, Dask looks for the route to an address on the internet
+        host="127.0.0.1",
         dashboard_address=None,
         local_directory=str(tmp_path_factory.mktemp("dask")),
     ) as cluster:
