@@ -265,9 +265,9 @@ class ReplicaManager:
 
     def log_extents(self) -> dict[str, LogExtent]:
         """Return the current state of every log, for the record of a clean shutdown."""
-        return {
-            partition.log.name: partition.log.extent for partition in self._partitions.values()
-        }
+        # A broker can stop before it has the metadata with which it opens its logs.
+        unopened = {} if self._stored_logs is None else self._stored_logs.unopened
+        return unopened | {each.log.name: each.log.extent for each in self._partitions.values()}
 
     @property
     def image(self) -> MetadataImage | None:

@@ -50,7 +50,8 @@ class StoredLogs:
 
     Attributes:
         previous_broker_epoch: the broker epoch of the last shutdown; -1 if it was unclean, or if
-            a log has lost offsets since then.
+            a log may have lost offsets since then.
+        unopened: the logs that are as that shutdown has left them, until `take`.
 
     Raises:
         DamagedFile: the broker must not start.
@@ -59,6 +60,7 @@ class StoredLogs:
     def __init__(self, storage: Storage, memory: LogMemory | None = None) -> None:
         self._segments: dict[str, Segments] = {}
         self._topic_ids: dict[str, TopicId | None] = {}
+        self.unopened: dict[str, LogExtent] = {}
         shutdown = read_clean_shutdown(storage)
         known: Mapping[str, LogExtent] = {} if shutdown is None else shutdown.logs
         names = set(log_names(storage))
@@ -99,11 +101,15 @@ class StoredLogs:
                 name,
                 changed,
             )
-        return not changed and (known is not None or not segments.lost)
+        is_intact = not (changed or start.is_mended or segments.lost)
+        if known is not None and is_intact:
+            self.unopened[name] = known
+        return is_intact or (known is not None and not changed)
 
     def take(self, name: str, topic_id: TopicId) -> Segments | None:
         """Return the segments of a log once; None if it was not on the disk or of another topic."""
         found = self._segments.pop(name, None)
+        self.unopened.pop(name, None)
         return found if is_same_topic(self._topic_ids.get(name), topic_id) else None
 
     def _check_metadata(

@@ -406,7 +406,10 @@ class ClusterModel:
     def disk_damaged(self, broker: BrokerId) -> None:
         """Store that a stopped broker's logs are damaged. That permits no loss."""
         self.has_had_damage = True
-        if self.is_stopped_cleanly(broker):
+        hosted = [each for each in self.partitions.values() if broker in each.chains]
+        # The record of a shutdown may lack a log that the process has not opened.
+        is_recorded = all(each.internal or broker in each.closed_at for each in hosted)
+        if self.is_stopped_cleanly(broker) and is_recorded:
             self.damaged[broker] = None
 
     def stopped(self, broker: BrokerId) -> None:

@@ -101,7 +101,8 @@ class InvariantObserver:
         if damaged and old is not None:
             # The log still stands for the damaged records: the broker copies them later.
             chain.resume(old, log.log_end_offset)
-            chain.disk_losses -= 1
+            if chain.end >= old.end:
+                chain.disk_losses -= 1
         self._run("opened", Opened(self._id, log, expected, chain, old))
         expected.kept.pop(self._id, None)
         if old is not None and chain.end < old.end:

@@ -119,6 +119,25 @@ def test_log_that_ends_earlier_makes_the_shutdown_unclean(is_damaged: bool) -> N
     assert StoredLogs(storage).previous_broker_epoch == -1
 
 
+def test_damaged_log_without_a_known_end_makes_the_shutdown_unclean() -> None:
+    """The damage may have removed its last offsets, too."""
+    storage = _stopped()
+    write_clean_shutdown(storage, 7, {})
+    _change(storage, _segments(storage)[0], 65)
+    assert StoredLogs(storage).previous_broker_epoch == -1
+
+
+def test_end_of_a_log_survives_a_process_that_never_opens_it() -> None:
+    """The next start still finds that the last file is missing."""
+    storage = _stopped()
+    write_clean_shutdown(storage, 8, StoredLogs(storage).unopened)
+    storage.delete(_segments(storage)[-1])
+    stored = StoredLogs(storage)
+    segments = stored.take("orders-0", TOPIC_ID)
+    assert segments is not None
+    assert (segments.active.next_offset, stored.unopened) == (6, {})
+
+
 def test_swapped_files_make_the_shutdown_unclean() -> None:
     """Two logs of equal length differ in the checksum of their last batch."""
     storage = _stopped()
