@@ -215,8 +215,8 @@ async def migration(errand: Errand) -> None:
         classic.leave,
         partial(modern.beat, member_epoch=-1),
     ]
-    for step in errand.draws.sample(leavings, 2):
-        await step()
+    for leave in errand.draws.sample(leavings, 2):
+        await leave()
     await delete_group(errand)
 
 
