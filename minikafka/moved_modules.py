@@ -11,15 +11,18 @@ from types import ModuleType
 
 __all__ = ["MOVED", "MovedModules"]
 
+_CORE = (
+    "base", "groups", "log", "metadata", "quorum", "quotas", "records", "replication", "security",
+    "shares", "transactions", "wire",
+)  # fmt: skip
 _AIMED = (
     "disk", "group", "producer", "quorum", "rare", "rare_client", "rare_group", "replication",
     "security", "transaction",
 )  # fmt: skip
 
 MOVED = {
-    "base": "core.base",
-    "log": "core.log",
-    "wire": "core.wire",
+    **{name: f"core.{name}" for name in _CORE},
+    **{name: f"broker.{name}" for name in ("apis", "net", "requests")},
     "sim.faults": "selftest.faults",
     "sim.faults.common_faults": "sim.chaos",
     **{f"sim.faults.{name}_faults": f"selftest.faults.{name}" for name in _AIMED},
@@ -28,7 +31,7 @@ MOVED = {
 }
 """The present path below `minikafka` by the released one. A package stands for its modules.
 
-The manual named these paths, or `minikafka trial --write` wrote them into tests.
+The manual named some of these paths, and `minikafka trial --write` wrote others into tests.
 """
 
 
