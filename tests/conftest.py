@@ -20,7 +20,8 @@ import pytest
 import pytest_asyncio
 from hypothesis.internal.conjecture import providers
 
-pytest.register_assert_rewrite("tests.support")
+if "tests.support" not in sys.modules:  # it is, in the projects that tests of this file run
+    pytest.register_assert_rewrite("tests.support")
 
 # Dozens of tests start Python again. Without stored bytecode (PYTHONDONTWRITEBYTECODE) each of
 # those processes compiles the whole package, which is most of its time. git ignores the files.

@@ -177,7 +177,8 @@ def import_brokers() -> None:
     ):
         import_module(f"minikafka.{name}")
     for found in walk_packages(broker.__path__, f"{broker.__name__}."):
-        import_module(found.name)
+        if ".net.http" not in found.name:  # no broker uses it, and aiohttp takes long to import
+            import_module(found.name)
 
 
 @lru_cache(maxsize=1)

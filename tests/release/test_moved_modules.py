@@ -40,6 +40,6 @@ async def scenario(s):
     await s.chaos(*sim.ALL_KINDS, until=10)
 assert sim.run(scenario, seed=1, topics={"t": 1}).error is None
 assert minikafka.wire.versions.ApiKey.FETCH == 1
-assert not [name for name in sys.modules if "selftest" in name]
+assert not [name for name in sys.modules if "selftest" in name or name == "aiohttp"]
 """
     subprocess.run([sys.executable, "-c", program], check=True)
