@@ -165,6 +165,10 @@ class UpkeepWorkload:
             await consumer.getmany(timeout_ms=1_000)
             await consumer.commit({Place(LONG, 0): 0})
             await asyncio.sleep(max(0.0, left_s - self._simulation.now))
-            await consumer.stop()
+            # aiokafka's `stop` raises CancelledError if a fetch waits for its retry.
+            (outcome,) = await asyncio.gather(consumer.stop(), return_exceptions=True)
+            if outcome is not None:
+                self._simulation.note(f"{_GROUP} does not close: {outcome!r}")
+                await consumer._client.close()
         except (ClientError, OSError, KeyError) as error:
             self._simulation.note(f"{_GROUP} ends: {error!r}")
