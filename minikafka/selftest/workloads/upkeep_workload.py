@@ -166,9 +166,9 @@ class UpkeepWorkload:
             await consumer.commit({Place(LONG, 0): 0})
             await asyncio.sleep(max(0.0, left_s - self._simulation.now))
             # aiokafka's `stop` raises CancelledError if a fetch waits for its retry.
-            (outcome,) = await asyncio.gather(consumer.stop(), return_exceptions=True)
-            if outcome is not None:
-                self._simulation.note(f"{_GROUP} does not close: {outcome!r}")
+            errors = await asyncio.gather(consumer.stop(), return_exceptions=True)
+            if errors[0] is not None:
+                self._simulation.note(f"{_GROUP} does not close: {errors[0]!r}")
                 await consumer._client.close()
         except (ClientError, OSError, KeyError) as error:
             self._simulation.note(f"{_GROUP} ends: {error!r}")
