@@ -6,7 +6,6 @@ import sys
 from collections.abc import Sequence
 from importlib import import_module
 from importlib.machinery import ModuleSpec
-from importlib.util import find_spec
 from types import ModuleType
 
 __all__ = ["MOVED", "MovedModules"]
@@ -53,7 +52,11 @@ class MovedModules:
     ) -> ModuleSpec | None:
         """Return the spec of an alias; None if `name` is not a released path."""
         present = _present_name(name)
-        found = None if present is None else find_spec(present)
+        if present is None:
+            return None
+        from importlib.util import find_spec
+
+        found = find_spec(present)
         if found is None:
             return None
         # An alias of a package has an empty path, so Python cannot load a module a second time.

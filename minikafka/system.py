@@ -13,8 +13,6 @@ import errno
 import io
 import mmap
 import os
-import shlex
-import shutil
 import signal
 import socket
 import struct
@@ -24,12 +22,12 @@ import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from itertools import count
-from pathlib import Path
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     import subprocess
+    from pathlib import Path
 
     import psutil
 
@@ -174,6 +172,8 @@ def how_it_ended(code: int) -> str:
 def command_line(words: Iterable[str]) -> str:
     """Return the words as a line for the shell of this system."""
     if not IS_WINDOWS:
+        import shlex
+
         return shlex.join(words)
     from subprocess import list2cmdline
 
@@ -191,6 +191,8 @@ def split_command(line: str) -> list[str]:
     Raises:
         ValueError: a quote is not closed.
     """
+    import shlex
+
     words = shlex.shlex(line, posix=True)
     words.whitespace_split, words.commenters = True, ""
     if IS_WINDOWS:
@@ -569,6 +571,8 @@ def hold_folder(folder: Path) -> int | None:
 
 def release_folder(descriptor: int, folder: Path) -> None:
     """End `hold_folder`; remove the folder if no other process holds it."""
+    import shutil
+
     if sys.platform == "win32":
         os.close(descriptor)
         with suppress(OSError):  # both calls fail while another process has the file open

@@ -8,15 +8,17 @@ machines can reach the server, it also needs a token.
 
 from __future__ import annotations
 
-import hmac
-import ipaddress
 from collections.abc import Mapping, Sequence
-from urllib.parse import urlsplit
+from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
 from minikafka.broker.net.http.errors import HttpError
 from minikafka.core.base.errors import ErrorCode
+
+if TYPE_CHECKING:
+    # The functions import their modules, so that the start of a cluster does not wait for them.
+    from ipaddress import IPv4Address, IPv6Address
 
 __all__ = ["Admission", "Limits", "is_loopback", "negotiated"]
 
@@ -47,8 +49,10 @@ class Limits(Struct, frozen=True):
 
 def is_loopback(host: str) -> bool:
     """Return True if only this machine can connect to the address."""
+    if host.lower() in ("localhost", "127.0.0.1"):
+        return True
     address = _address(host)
-    return host.lower() == "localhost" or (address is not None and address.is_loopback)
+    return address is not None and address.is_loopback
 
 
 class Admission(Struct, frozen=True):
@@ -85,6 +89,8 @@ class Admission(Struct, frozen=True):
             message = "this server rejects requests from web pages of other origins"
             raise HttpError(FORBIDDEN, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, message)
         if self.token is not None and not open_to_all:
+            import hmac
+
             scheme, _, given = headers.get("Authorization", "").partition(" ")
             ours = self.token.encode("utf-8")
             theirs = given.strip().encode("utf-8", "surrogateescape")
@@ -106,7 +112,9 @@ class Admission(Struct, frozen=True):
         return _address(name) is not None
 
 
-def _address(name: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+def _address(name: str) -> IPv4Address | IPv6Address | None:
+    import ipaddress
+
     try:
         return ipaddress.ip_address(name)
     except ValueError:
@@ -115,6 +123,8 @@ def _address(name: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
 
 def _name_of(host: str) -> str | None:
     """Return the host name in a Host header, or None if the header is invalid."""
+    from urllib.parse import urlsplit
+
     try:
         parts = urlsplit(f"//{host}")
         _ = parts.port  # raises ValueError if the port is invalid
@@ -126,6 +136,8 @@ def _name_of(host: str) -> str | None:
 def _is_cross_origin(method: str, headers: Mapping[str, str], host: str) -> bool:
     origin = headers.get("Origin")
     if origin is not None:
+        from urllib.parse import urlsplit
+
         try:
             parts = urlsplit(origin)
         except ValueError:
