@@ -283,13 +283,13 @@ RegistryPort = Annotated[
     ),
 ]
 COMMANDS_BY_JOB = {
-    "Start a cluster": ("up", "run", "broker"),
-    "Topics and records of any Kafka cluster": ("topics", "produce", "consume"),
-    "Watch and break a running cluster": (
+    "Commands that start a cluster": ("up", "run", "broker"),
+    "Commands for topics and records of any Kafka cluster": ("topics", "produce", "consume"),
+    "Commands that watch and break a running cluster": (
         "status", "top", *_FAULT_COMMANDS, "faults",
     ),
-    "Find what is lost, and what faults cost": ("check", "matrix", "bench"),
-    "Test minikafka itself": ("trial", "trials"),
+    "Commands that find what is lost, and what faults cost": ("check", "matrix", "bench"),
+    "Commands that test minikafka itself": ("trial", "trials"),
 }  # fmt: skip
 UP = UpOptions()
 DEFAULT_URL = "http://127.0.0.1:8080"

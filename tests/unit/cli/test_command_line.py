@@ -231,7 +231,7 @@ def test_help_lists_each_command_under_its_job(capsys: pytest.CaptureFixture[str
     """No command is left under the general title, and the project's own trials come last."""
     assert main(["--help"]) == 0
     text = capsys.readouterr().out
-    assert " Commands " not in text
+    assert " Commands ─" not in text
     places = [text.index(title) for title in COMMANDS_BY_JOB]
     assert places == sorted(places)
     assert places[-1] < text.index(" trials ")
