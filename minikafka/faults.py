@@ -358,7 +358,7 @@ class Disconnect(LinkFault, frozen=True):
     Args:
         client: the client's id.
         broker: id of a broker; the default is all brokers.
-        how: "close" ends them in order, "reset" with an error, and "silent" without a word.
+        how: "close" ends them in order, "reset" with an error; "silent" drops their data.
     """
 
     name = "disconnect"

@@ -44,8 +44,16 @@ class SyncNetwork(Blocking):
     heal = blocking(ClusterNetwork.heal)
 
 
-class SyncClock(Blocking):
-    """The clock of a `Cluster`: `cluster.clock`."""
+class SyncClock:
+    """The clock of a `Cluster`: `cluster.clock`. A program may get it before the start."""
+
+    def __init__(self, cluster: AsyncCluster, thread: LoopThread) -> None:
+        self._cluster = cluster
+        self._thread = thread
+
+    @property
+    def _wrapped(self) -> ClusterClock:
+        return self._cluster.clock
 
     advance = blocking(ClusterClock.advance)
 
@@ -165,7 +173,7 @@ class Cluster(Blocking):
     @property
     def clock(self) -> SyncClock:
         """The clock of the brokers, to let time pass at once: `clock.advance(minutes=5)`."""
-        return SyncClock(self._cluster.clock, self._thread)
+        return SyncClock(self._cluster, self._thread)
 
     @property
     def faults(self) -> RequestFaults:

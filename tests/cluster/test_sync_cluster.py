@@ -76,3 +76,14 @@ def test_closed_cluster_says_so() -> None:
     cluster.close()
     with pytest.raises(RuntimeError, match="the cluster is closed"):
         cluster.create_topic("orders")
+
+
+def test_handles_from_before_the_start_work_afterwards() -> None:
+    """A program may keep the clock, the network and a broker of a cluster that is not started."""
+    cluster = Cluster(1)
+    clock, network, broker = cluster.clock, cluster.network, cluster.broker(1)
+    with cluster:
+        clock.advance(1)
+        network.heal()
+        broker.crash()
+        assert cluster.controller() is None
