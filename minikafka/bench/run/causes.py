@@ -23,7 +23,7 @@ from minikafka.bench.clients.client_configs import (
 )
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import FaultSpan, OutcomeCause, RoleChange, Stall
-from minikafka.bench.run.ledger import Ledger, StreamKey
+from minikafka.bench.run.ledger import Jump, Ledger, StreamKey
 from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import listed
@@ -68,6 +68,11 @@ _REPEATS = {
     ),
     "rebalance": ("their partition was revoked before they were committed", _IDEMPOTENT_WORK),
     "rewind": ("their results could not be written, so the member read them again", ""),
+    "truncation": (
+        "the log was truncated, and the group read it again from an earlier offset",
+        "",
+    ),
+    "lost-commit": ("the brokers lost the group's committed offsets", ""),
     "overdue": (
         "a batch took longer than max.poll.interval.ms, so its member lost its partitions",
         "Lower max.poll.records, or raise max.poll.interval.ms.",
@@ -252,33 +257,42 @@ class Observations:
         cure = "Set enable.idempotence=true, which needs acks=all."
         return OutcomeCause(of, "retry", _RETRIES[of], "", cure, settings)
 
-    def of_skips(self, group: str, skipped: Mapping[StreamKey, NumberRanges]) -> OutcomeCause:
-        """Return why a group has passed records without processing them."""
-        places = {place for (_, place), numbers in skipped.items() if numbers}
-        plans = [each for each in self._experiment.consumers if each.group == group]
+    def of_skips(
+        self, group: str, key: StreamKey, skipped: NumberRanges
+    ) -> Iterator[OutcomeCause]:
+        """Yield why a group has passed some records of a stream without processing them."""
+        place, account = key[1], self._ledger.groups[group]
+        log, jumps = self._ledger.stored[place], account.jumps[place]
+        plans = [plan for plan in self._experiment.consumers if plan.group == group]
         is_automatic = any(
             not (Commits.of(p.commit).every or is_transactional(p)) for p in plans
         )
-        events = {
-            "retention": any(self._ledger.stored[place].start for place in places),
-            "latest": any(map(starts_at_end, plans)),
-            "auto-commit": is_automatic and self._ledger.groups[group].kills > 0,
-            "truncation": any(map(self.is_rewritten, places)),
-        }
-        kinds = [kind for kind, happened in events.items() if happened]
-        if len(kinds) == 1:
-            reason, cure = _SKIPS[kinds[0]]
-            return OutcomeCause("skipped", kinds[0], reason, "", cure, group=group)
-        evidence = "; or ".join(_SKIPS[kind][0] for kind in kinds)
-        return OutcomeCause(
-            "skipped", "unknown", evidence=evidence and f"Either {evidence}.", group=group
-        )
+        parts = list(log.offsets(key[0], skipped))
+        suspects: dict[tuple[int, Jump | None], None] = {}
+        for offset in (offset for part in parts for offset in (part[0], part[-1])):
+            jump = jumps[bisect_right(jumps, offset, key=lambda jump: jump.first) - 1]
+            suspects[offset, jump if jump.first <= offset < jump.end else None] = None
+        if sum(map(len, parts)) < len(skipped):  # without an offset, no event is ruled out
+            suspects[0, Jump(0)] = None
+        for offset, passed in suspects:
+            events = {
+                "retention": passed and offset < log.start,
+                "latest": passed and any(map(starts_at_end, plans)),
+                "auto-commit": passed and is_automatic and account.kills > passed.kills,
+                "truncation": self.is_rewritten(place),
+            }
+            yield _only_cause("skipped", group, {k: _SKIPS[k] for k in events if events[k]})
 
     def of_repeats(self, group: str) -> Iterator[OutcomeCause]:
         """Yield a cause for each kind of event after which the group processed records again."""
-        for kind in self._ledger.groups[group].repeat_reasons:
-            reason, cure = _REPEATS.get(kind, ("", ""))
-            yield OutcomeCause("repeated", kind, reason, "", cure, group=group)
+        for place, kind in self._ledger.groups[group].repeat_reasons:
+            kinds = {kind: _REPEATS[kind]} if kind in _REPEATS else {}
+            # The run does not see commits, so it cannot tell a missing commit from a lost one.
+            if self.is_rewritten(place):
+                kinds["truncation"] = _REPEATS["truncation"]
+            elif kind != "copy" and kinds and any(fault.drops_data for fault in self._faults):
+                kinds["lost-commit"] = _REPEATS["lost-commit"]
+            yield _only_cause("repeated", group, kinds)
 
     # --- pauses ----------------------------------------------------------------------------------
 
@@ -321,7 +335,9 @@ class Observations:
             texts = (text for first, last, text in spans if first <= at_s < last)
             text = next(texts, None) or self._obstacle(place, at_s, stall.group)
             if text is None and phases.keys() - {_UNEXPLAINED}:
-                waits = "the client waited, as for a timeout or a backoff"
+                waits = (
+                    "no write had succeeded yet (a client retries after its timeout or backoff)"
+                )
                 text = f"the partition was available, but {'no member read it' if stall.group else waits}"
             phases[text or _UNEXPLAINED] += to_s - from_s  # type: ignore[assignment]
         least_s = _PHASE_SHARE_MIN * (stall.to_s - stall.from_s)
@@ -396,6 +412,17 @@ class Observations:
         ]
         these = "this fault" if len(others) == 1 else "these faults"
         return f"{these} lasted: {'; '.join(others)}" if others else None
+
+
+def _only_cause(
+    of: Literal["skipped", "repeated"], group: str, kinds: Mapping[str, tuple[str, str]]
+) -> OutcomeCause:
+    """Return the only possible cause, given with its reason and cure, or else "unknown"."""
+    if len(kinds) == 1:
+        ((kind, (reason, cure)),) = kinds.items()
+        return OutcomeCause(of, kind, reason, "", cure, group=group)
+    reasons = "; or ".join(reason for reason, _ in kinds.values())
+    return OutcomeCause(of, "unknown", evidence=reasons and f"Either {reasons}.", group=group)
 
 
 def _brokers(ids: set[int]) -> str:

@@ -6,8 +6,9 @@ It stores ranges of record numbers, so its memory does not grow with the number 
 from __future__ import annotations
 
 import heapq
+import math
 from collections import Counter, defaultdict, deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple, TypeAlias
@@ -30,6 +31,7 @@ SAMPLES_MAX = 20_000
 """Acknowledgements that all streams together keep for a story."""
 _RECENT_MAX = 10_000
 _IDLE_SPANS_MAX = 20_000
+_JUMPS_MAX = 10_000
 
 
 class StallList:
@@ -90,6 +92,14 @@ class SecondCopy(NamedTuple):
     offset: int
 
 
+class Jump(NamedTuple):
+    """Offsets at which a group has processed no record."""
+
+    first: int
+    kills: int = 0
+    end: float = math.inf
+
+
 class StoredRecords:
     """The committed records of one partition's log, which are read in order.
 
@@ -133,6 +143,12 @@ class StoredRecords:
             producer, first, count, offset = of, number, 1, at
         self._add_run(producer, first, count, offset)
 
+    def offsets(self, producer: int, numbers: NumberRanges) -> Iterator[range]:
+        """Yield the offsets of some records, unless they were read too long ago."""
+        for of, first, count, offset in self._recent:
+            for part in numbers.within(first, first + count) if of == producer else ():
+                yield range(offset + part.start - first, offset + part.stop - first)
+
     def _add_run(self, producer: int, first: int, count: int, offset: int) -> None:
         if not count:
             return
@@ -162,7 +178,6 @@ class PartitionOwners:
     Attributes:
         idle_spans: partition, start, end and reason of the latest times without a working member.
         stopped_s: the length of all such times.
-        handovers: the reason for each partition's latest change of owner.
         overdue: the members whose batch has outlasted `max.poll.interval.ms`.
     """
 
@@ -171,8 +186,10 @@ class PartitionOwners:
             maxlen=_IDLE_SPANS_MAX
         )
         self.stopped_s = 0.0
-        self.handovers: dict[TopicPartition, str] = {}
         self.overdue: set[str] = set()
+        self._handovers: dict[TopicPartition, str] = {}
+        self._positions: dict[TopicPartition, int] = {}
+        self._rewinds: dict[TopicPartition, str] = {}
         self._owners: dict[TopicPartition, str] = {}
         self._idle: dict[TopicPartition, tuple[float, str]] = {}
 
@@ -191,7 +208,21 @@ class PartitionOwners:
         why = "overdue" if why == "rebalance" and member in self.overdue else why
         for place in self._owners if places is None else places:
             if self._owners.get(place) == member:
-                self.handovers[place] = self._idle.setdefault(place, (at_s, why))[1]
+                self._handovers.setdefault(place, self._idle.setdefault(place, (at_s, why))[1])
+
+    def processed(self, member: str, place: TopicPartition, run: ProcessedRun) -> str:
+        """Follow a partition's position, and return the reason why it last moved back.
+
+        That is the first handover after the work on the records, because later ones find them
+        uncommitted already. A former owner that finishes its batch does not move the position.
+        """
+        if self._owners.get(place) != member or place in self._idle:
+            return self._rewinds.get(place, self._handovers.get(place, "unknown"))
+        why = self._handovers.pop(place, None)
+        if run.offset < self._positions.get(place, 0) or why in ("pause", "overdue"):
+            self._rewinds[place] = why or "unknown"
+        self._positions[place] = run.position
+        return self._rewinds.get(place, "unknown")
 
     def resumed(self, member: str, at_s: float) -> None:
         """Let a paused member go on with the partitions that no other member has taken."""
@@ -220,8 +251,10 @@ class GroupAccount:
             partition is missing if the run could not find out.
         behind_s: since when each partition has had a record for the group, without progress.
         repeats: records processed again: before the first end of a member, and after each one.
-        repeat_reasons: for a second copy in the log "copy", and otherwise the reason of the
-            partition's handover before the repeat, or "unknown".
+        repeat_reasons: partitions with repeats, each with "copy" for a second copy in the log, or
+            else the reason of the handover that moved its position back, or "unknown".
+        jumps: the offsets that the group passed over, each with the number of `kills` before the
+            last record in front of them. The last entry of a partition has no end.
         first_repeat: stream, number, time and member of the first record that was repeated.
         generations: for each one, True if it began during the load.
     """
@@ -231,7 +264,6 @@ class GroupAccount:
         self.again: dict[StreamKey, NumberRanges] = defaultdict(NumberRanges)
         self.ahead: dict[TopicPartition, dict[int, NumberRanges]] = {}
         self.positions: dict[TopicPartition, int] = {}
-        self.furthest: Counter[TopicPartition] = Counter()
         self.processed_s: dict[TopicPartition, float] = {}
         self.behind_s: dict[TopicPartition, float] = {}
         self.stalls = StallList(name)
@@ -241,7 +273,8 @@ class GroupAccount:
         self.stopped_s = 0.0
         self.first_s: float | None = None
         self.repeats = [0]
-        self.repeat_reasons: dict[str, None] = {}
+        self.repeat_reasons: dict[tuple[TopicPartition, str], None] = {}
+        self.jumps: dict[TopicPartition, list[Jump]] = defaultdict(lambda: [Jump(0)])
         self.first_repeat: tuple[StreamKey, int, float, str] | None = None
         self.revoked: Counter[TopicPartition] = Counter()
         self.generations: dict[int | None, bool] = {}
@@ -313,14 +346,19 @@ class Ledger:
         key = (run.producer, place)
         numbers, stream = account.numbers[key], self.streams.get(key)
         due_s = max(account.processed_s.get(place, run.at_s), plan.start)
+        jumps, why = account.jumps[place], account.owners.processed(member, place, run)
         again = None
         for again in numbers.within(run.first, run.first + run.count):
             account.again[key].add(again.start, len(again))
             account.first_repeat = account.first_repeat or (key, again.start, run.at_s, member)
-            is_copy = run.offset + again.start - run.first >= account.furthest[place]
-            why = "copy" if is_copy else account.owners.handovers.get(place, "unknown")
-            account.repeat_reasons[why] = None
-        account.furthest[place] = max(account.furthest[place], run.position)
+            is_copy = run.offset + again.start - run.first >= jumps[-1].first
+            account.repeat_reasons[place, "copy" if is_copy else why] = None
+        if run.position > jumps[-1].first:
+            if run.offset > (last := jumps.pop()).first:
+                jumps.append(last._replace(end=run.offset))
+            if len(jumps) > _JUMPS_MAX:  # each marker of a transaction makes one
+                jumps[:] = [jumps[0]._replace(end=run.offset)]
+            jumps.append(Jump(run.position, account.kills))
         if stream is None:
             due_s = max(account.behind_s.get(place, run.at_s), plan.start)
         else:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
-from itertools import pairwise
+from itertools import chain, pairwise
 from typing import NamedTuple, TypeAlias
 
 from minikafka.bench.clients.events import AckedRun
@@ -49,14 +49,12 @@ def explain(
         row.violations.append("lost-write")
     for index, plan in enumerate(experiment.producers):
         for of in () if plan.command else ("duplicated", "reordered"):
-            cause = seen.of_retry(of, index)
-            if getattr(row.producers[plan.name], of) and cause not in row.causes:
-                row.causes.append(cause)
-    for name, figures in row.groups.items():
-        if figures.skipped:
-            skipped = {key: each["skipped"] for key, each in states.reads[name].items()}
-            row.causes.append(seen.of_skips(name, skipped))
-        row.causes += seen.of_repeats(name)
+            if getattr(row.producers[plan.name], of):
+                row.causes.append(seen.of_retry(of, index))
+    for name, streams in states.reads.items():
+        skips = (seen.of_skips(name, key, own["skipped"]) for key, own in streams.items())
+        row.causes += chain(*skips, seen.of_repeats(name))
+    row.causes = list({repr(cause): cause for cause in row.causes}.values())
     for stall in row.stalls:
         stall.cause = seen.of_pause(stall, [each for each in row.stalls if each.group is None])
     row.story = (
