@@ -46,6 +46,16 @@ cluster.config = {{ "log.retention.check.interval.ms" = 1000, "log.initial.task.
 topics.orders.config = {{ "retention.ms" = 2000, "segment.ms" = 1000 }}
 consumers = [{{ topic = "orders", group = "billing" }}]
 faults = [{{ at = 2, do = "stop", client = "billing-1", seconds = 8 }}]{LOAD}"""
+KILLED = f"""seconds = 14
+topics.orders = {{ records = 30 }}
+faults = [{{ at = 1, do = "crash", client = "billing-1", seconds = 1 }}]
+[[consumers]]
+topic = "orders"
+group = "billing"
+commit = "COMMIT"
+work_ms = 100
+config = {{ "max.poll.records" = 20, "session.timeout.ms" = 6000 }}{LOAD}"""
+SKIPS, REPEATS = (KILLED.replace("COMMIT", commit) for commit in ("auto-300", "every-20"))
 TRANSACTIONS = """seconds = 9
 cluster.config = { "log.retention.check.interval.ms" = 1000, "log.initial.task.delay.ms" = 0 }
 topics.orders.config = { "retention.ms" = 1000, "segment.ms" = 300 }
@@ -66,6 +76,8 @@ faults = [
         pytest.param(POWER, ["unflushed"], id="power loss"),
         pytest.param(UNCLEAN, ["unclean"], id="unclean election"),
         pytest.param(RETENTION, ["retention"], id="retention overtakes a group"),
+        pytest.param(SKIPS, ["auto-commit"], id="a kill after an automatic commit"),
+        pytest.param(REPEATS, ["crash"], id="a kill before the commit"),
         pytest.param(TRANSACTIONS, [], id="refused and aborted transactions"),
     ],
 )
@@ -95,6 +107,15 @@ def test_truth_notices_a_wrong_cause(monkeypatch):
     )
     (difference,) = Truth(experiment_of(FAILOVER)).differences()
     assert difference.endswith("was lost by {'failover'}, but the row names {'unclean'}")
+
+
+@pytest.mark.parametrize(("text", "wrong"), [(SKIPS, "retention"), (REPEATS, "pause")])
+def test_truth_notices_a_wrong_cause_of_a_group(monkeypatch, text, wrong):
+    """This planted bug names one cause for all that a group skips or repeats."""
+    real = causes._only_cause
+    monkeypatch.setattr(causes, "_only_cause", lambda *of: real(*of[:2], {wrong: ("why", "")}))
+    (difference,) = Truth(experiment_of(text)).differences()
+    assert difference.endswith(f"but the row names {{'{wrong}'}}")
 
 
 @pytest.mark.parametrize(

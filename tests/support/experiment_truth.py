@@ -22,6 +22,7 @@ from minikafka.bench.run.cluster_watch import ClusterWatch
 from minikafka.bench.run.row_run import run_virtually
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.wire.versions import ApiKey
+from tests.support.experiment_group_truth import GroupTruth
 
 QUIET_S = 15
 """How long the cluster runs on after the count. A record that appears then was not lost."""
@@ -55,8 +56,10 @@ class Truth:
         self.generations = defaultdict(dict)
         self.ever_committed = set()
         self.starts = []
+        self.groups = GroupTruth(self)
         with ExitStack() as stack:
             self._spy_on_clients(stack)
+            self.groups.spy(stack)
             self.row = run_virtually(experiment, self._progress, self._observe)
 
     # --- observing ---------------------------------------------------------------------------
@@ -87,11 +90,12 @@ class Truth:
             self.acked.update(open_records.pop(producer, ()))
 
         async def spied_process(member, records):
-            members[asyncio.current_task()] = member._plan
+            members[asyncio.current_task()] = member
             await process(member, records)
 
         def spied_runs(records, at_s):
-            plan = members[asyncio.current_task()]
+            plan = (member := members[asyncio.current_task()])._plan
+            self.groups.on_processed(member, records)
             self.processed[plan.group] += [
                 (plan.topic, p, f"{of}-{n}") for p, _, of, n in records
             ]
@@ -116,6 +120,7 @@ class Truth:
         for hook in ("appended", "led", "applied", "watermark"):
             simulation.invariants.add("truth", hook, getattr(self, f"_on_{hook}"))
         simulation.invariants.on_answer.append(self._on_answer)
+        simulation.invariants.on_answer.append(self.groups.on_answer)
         simulation.on_fault.append(self._on_fault)
 
         async def look_and_end():
@@ -264,6 +269,9 @@ class Truth:
         rest = stored - set(processed)
         counts = {"processed": len(processed), "repeated": len(processed) - len(set(processed))}
         yield from _unequal(plan.group, figures, counts)
+        yield from _unequal(plan.group, figures, self.groups.revocations())
+        yield from self.groups.of_repeats(plan)
+        yield from self.groups.of_skips(plan, rest - ahead, starts)
         counts = {"skipped": len(rest - ahead), "pending": len(rest & ahead)}
         yield from _outside(plan.group, figures.states, counts, figures.unknown)
         if not self.row.unknown and not self._has_unread_records():
