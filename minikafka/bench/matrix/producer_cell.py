@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Mapping, Sequence
 from random import Random
-from typing import Any, cast
 
 from minikafka.bench.matrix.producer_rows import ProducerRow
 from minikafka.bench.matrix.retrying_producer import RetryingProducer
@@ -16,7 +14,6 @@ from minikafka.bench.matrix.table import LETTERS, CellOutcome, CellScenario, Col
 from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
 from minikafka.core.histories.anomalies import tally
 from minikafka.core.histories.history import History, Place
-from minikafka.core.metadata.image import MetadataImage
 from minikafka.sim.placed_topic import create_placed_topic
 from minikafka.sim.simulation import Simulation
 
@@ -40,6 +37,9 @@ _FAILURES_MAX = 3
 def producer_scenario(row: ProducerRow, fault: Column) -> CellScenario:
     """Return how to run a cell."""
     options = {"brokers": len(REPLICAS) + 1, "voters": 1, "config": BROKER_CONFIG}
+    if not row.elr:
+        # Kafka 4.0 has ELRs only after `kafka-features.sh upgrade`. The invariants assume them.
+        options |= {"version": "4.0", "check_invariants": False}
     return CellScenario(_ProducerCell(row, fault).run, options)
 
 
@@ -54,14 +54,6 @@ class _ProducerCell:
     async def run(self, simulation: Simulation) -> CellOutcome:
         """Write records while the fault happens; return their outcome."""
         logging.getLogger("minikafka").setLevel(logging.CRITICAL)  # it logs damaged files
-        if self._row.elr:
-            return await self._run(simulation)
-        for checks in simulation.invariants.hooks.values():
-            checks.clear()  # the invariants assume ELRs
-        with _without_elr():
-            return await self._run(simulation)
-
-    async def _run(self, simulation: Simulation) -> CellOutcome:
         await self._create_topic(simulation)
         producer = await self._producer(simulation)
         host = simulation.host("producer")
@@ -204,19 +196,3 @@ def record_story(
     found = f"at offset {' and '.join(offsets)}" if offsets else "not there"
     lines.append((end_s, f"in the end, {name} is {found}"))
     return lines
-
-
-@contextmanager
-def _without_elr() -> Iterator[None]:
-    """Run the block with controllers that do not use ELRs, as in a cluster upgraded to Kafka 4.
-
-    The last in-sync replica then stays in the ISR, even if it has lost records. New clusters have
-    ELRs since Kafka 4.1 (KIP-966). An upgraded one needs `kafka-features.sh upgrade --feature
-    eligible.leader.replicas.version=1`.
-    """
-    images, real = cast("Any", MetadataImage), MetadataImage.has_elr
-    images.has_elr = property(lambda _: False)
-    try:
-        yield
-    finally:
-        images.has_elr = real
