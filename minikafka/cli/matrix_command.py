@@ -24,8 +24,8 @@ from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 
 if TYPE_CHECKING:
-    from minikafka.bench.matrix.all_tables import Cell
     from minikafka.bench.matrix.results import CellResult
+    from minikafka.bench.matrix.table import Cell
 
 COMMAND = "minikafka matrix"
 SEEDS_MAX = 25

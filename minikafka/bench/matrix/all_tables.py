@@ -6,63 +6,17 @@ import json
 from collections.abc import Sequence
 from dataclasses import asdict, replace
 from functools import cache
-from typing import NamedTuple
 
-from minikafka.bench.matrix.broker_faults import BROKER_FAULTS
-from minikafka.bench.matrix.consumer_cell import (
-    CONSUMER_FAULTS,
-    CONSUMER_ROWS,
-    consumer_loss,
-    consumer_scenario,
-)
-from minikafka.bench.matrix.producer_cell import producer_scenario
-from minikafka.bench.matrix.producer_rows import PRODUCER_ROWS, producer_loss
-from minikafka.bench.matrix.table import Column, Expected, MatrixTable, Row
-from minikafka.bench.matrix.transaction_cell import (
-    TRANSACTION_FAULTS,
-    TRANSACTION_ROWS,
-    transaction_scenario,
-)
+from minikafka.bench.matrix.broker_faults import PRODUCERS
+from minikafka.bench.matrix.consumer_cell import CONSUMERS
+from minikafka.bench.matrix.table import Cell, CellOutcome, Row
+from minikafka.bench.matrix.transaction_cell import TRANSACTIONS
 from minikafka.sim.runner.job import Report
 from minikafka.sim.scenario import run
+from minikafka.sim.simulation import Simulation
 
-TABLES = (
-    MatrixTable(
-        "Producer and topic", PRODUCER_ROWS, BROKER_FAULTS, producer_scenario, producer_loss
-    ),
-    MatrixTable(
-        "Transactions",
-        TRANSACTION_ROWS,
-        TRANSACTION_FAULTS,
-        transaction_scenario,
-        lambda row, fault: "",
-    ),
-    MatrixTable("Consumers", CONSUMER_ROWS, CONSUMER_FAULTS, consumer_scenario, consumer_loss),
-)
+TABLES = (PRODUCERS, TRANSACTIONS, CONSUMERS)
 """All tables, in the order of the page."""
-
-
-class Cell(NamedTuple):
-    """One cell of a table."""
-
-    table: MatrixTable
-    row: Row
-    column: Column
-
-    @property
-    def key(self) -> tuple[str, str]:
-        """The names of the row and the column, which identify the cell."""
-        return self.row.name, self.column.name
-
-    @property
-    def expected(self) -> Expected:
-        """The expected letters."""
-        return self.table.expected(self.row, self.column)
-
-    @property
-    def main(self) -> bool:
-        """True if the cell matters to most users."""
-        return self.row.main and self.column.main
 
 
 @cache
@@ -77,13 +31,8 @@ def all_cells() -> tuple[Cell, ...]:
 
 
 def cell_of(key: tuple[str, str]) -> Cell:
-    """Return the cell with these names of row and column; raise KeyError if there is none."""
-    return _cells_by_key()[key]
-
-
-@cache
-def _cells_by_key() -> dict[tuple[str, str], Cell]:
-    return {cell.key: cell for cell in all_cells()}
+    """Return the cell with these names of row and column."""
+    return next(cell for cell in all_cells() if cell.key == key)
 
 
 def chosen_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -> list[Cell]:
@@ -132,8 +81,15 @@ def run_numbered(
 
 def run_cell(cell: Cell, seed: int) -> Report:
     """Run one cell; the report's text is the outcome as JSON."""
-    scenario = cell.table.scenario(cell.row, cell.column)
-    result = run(scenario.run, seed=seed, keep_trace=False, **scenario.options)
+
+    async def scenario(simulation: Simulation) -> CellOutcome:
+        cell_run = cell.table.new_run(simulation, cell.row)
+        await cell_run.run(cell.column)
+        return cell_run.outcome
+
+    result = run(
+        scenario, seed=seed, keep_trace=False, **cell.table.options, **cell.row.options
+    )
     text = result.text() if result.error is not None else json.dumps(asdict(result.value))
     return Report(
         seed,

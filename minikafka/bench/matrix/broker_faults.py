@@ -1,16 +1,22 @@
 """Faults of brokers, arranged so that the settings of a producer show what they can lose.
 
-Each fault takes a `Situation` and returns when the cluster has had time to react. The damage
+Each fault takes a `ProducerRun` and returns when the cluster has had time to react. The damage
 remains, so the cell can check whether the topic accepts records. The cell then repairs
 everything, except brokers that are permanently gone.
 """
 
 from __future__ import annotations
 
-from minikafka.bench.matrix.situation import SETTLED_S, TOPIC, Situation
-from minikafka.bench.matrix.table import Column
+from asyncio import sleep
+
+from minikafka.bench.matrix.producer_cell import BROKER_CONFIG, REPLICAS, TOPIC, ProducerRun
+from minikafka.bench.matrix.producer_rows import PRODUCER_ROWS, producer_loss
+from minikafka.bench.matrix.table import Column, MatrixTable
 from minikafka.broker.requests.fault_rule import FaultRule
 
+_SETTLED_S = 8.0
+"""Virtual seconds in which the cluster reacts to a fault: a broker's session ends, or a follower
+leaves the ISR, another leader is elected, and the producer finds it."""
 _REPEATS = 3
 _HISTORY_S = 1.5
 """Seconds of writing before a fault. A power loss destroys a random part of the log, so a
@@ -20,133 +26,136 @@ _PAUSE_S = 2.6
 """Longer than a broker's session, and shorter than a producer waits for a response."""
 
 
-async def _nothing(at: Situation) -> None:
-    await at.sleep(2.0)
+async def _nothing(run: ProducerRun) -> None:
+    await sleep(2.0)
 
 
-async def _restart(at: Situation) -> None:
-    await at.unreplicated_record()
-    at.add_step("broker 2, the leader, shuts down cleanly")
-    await at.leader.shut_down()
-    at.leader.restart()
-    await at.sleep(SETTLED_S)
+async def _restart(run: ProducerRun) -> None:
+    await run.unreplicated_record()
+    run.add_step("broker 2, the leader, shuts down cleanly")
+    await run.leader.stop()
+    run.leader.restart()
+    await sleep(_SETTLED_S)
 
 
-async def _kill(at: Situation) -> None:
-    await at.unreplicated_record()
-    at.add_step("broker 2, the leader, is killed")
-    at.leader.crash("kill")
-    await at.sleep(SETTLED_S)
+async def _kill(run: ProducerRun) -> None:
+    await run.unreplicated_record()
+    run.add_step("broker 2, the leader, is killed")
+    run.leader.crash("kill")
+    await sleep(_SETTLED_S)
 
 
-async def _power_loss(at: Situation) -> None:
-    await at.unreplicated_record()
-    at.add_step("broker 2, the leader, loses power")
-    at.leader.crash("power")
-    await at.sleep(SETTLED_S)
+async def _power_loss(run: ProducerRun) -> None:
+    await run.unreplicated_record()
+    run.add_step("broker 2, the leader, loses power")
+    run.leader.crash("power")
+    await sleep(_SETTLED_S)
 
 
-async def _cut_follower(at: Situation) -> None:
-    await at.some_time()
-    at.add_step("broker 3, a follower, is cut off")
-    at.cut(at.followers[0])
-    await at.sleep(SETTLED_S)
+async def _cut_follower(run: ProducerRun) -> None:
+    await run.some_time()
+    run.add_step("broker 3, a follower, is cut off")
+    run.cut(run.followers[0])
+    await sleep(_SETTLED_S)
 
 
-async def _cut_leader(at: Situation) -> None:
-    await at.some_time()
-    at.add_step(
+async def _cut_leader(run: ProducerRun) -> None:
+    await run.some_time()
+    run.add_step(
         "broker 2, the leader, is cut off from all other brokers, but not from the producer"
     )
-    at.cut(at.leader)
-    await at.sleep(SETTLED_S)
+    run.cut(run.leader)
+    await sleep(_SETTLED_S)
 
 
-async def _leave_leader_alone(at: Situation) -> None:
+async def _leave_leader_alone(run: ProducerRun) -> None:
     """Cut the followers off, and let the leader write as the only in-sync replica."""
-    await at.sleep(_HISTORY_S)
-    await at.some_time()
-    at.add_step("both followers are cut off")
-    for follower in at.followers:
-        at.cut(follower)
-    await at.until(lambda: at.isr() == {at.leader.id})
-    at.add_step("broker 2, the leader, is the only in-sync replica")
-    await at.some_time()
+    await sleep(_HISTORY_S)
+    await run.some_time()
+    run.add_step("both followers are cut off")
+    for follower in run.followers:
+        run.cut(follower)
+    cluster = run.simulation.cluster
+    await run.simulation.wait_until(
+        lambda: cluster.describe(TOPIC, 0).isr == {run.leader.id}, 15.0
+    )
+    run.add_step("broker 2, the leader, is the only in-sync replica")
+    await run.some_time()
 
 
-async def _lose_last_replica(at: Situation) -> None:
-    await _leave_leader_alone(at)
-    at.add_step("broker 2 is lost for good, and the followers are connected again")
-    at.leader.crash("power")
-    at.heal()
-    await at.sleep(SETTLED_S)
+async def _lose_last_replica(run: ProducerRun) -> None:
+    await _leave_leader_alone(run)
+    run.add_step("broker 2 is lost for good, and the followers are connected again")
+    run.leader.crash("power")
+    run.simulation.network.heal()
+    await sleep(_SETTLED_S)
 
 
-async def _cut_power_of_last_replica(at: Situation) -> None:
-    await _leave_leader_alone(at)
-    at.add_step("broker 2 loses power")
-    at.leader.crash("power")
-    await at.sleep(0.5)
-    at.add_step("broker 2 is back, with what its disk had stored")
-    at.leader.restart()
-    await at.sleep(SETTLED_S / 2)
-    at.add_step("the followers are connected again")
-    at.heal()
-    await at.sleep(SETTLED_S)
+async def _cut_power_of_last_replica(run: ProducerRun) -> None:
+    await _leave_leader_alone(run)
+    run.add_step("broker 2 loses power")
+    run.leader.crash("power")
+    await sleep(0.5)
+    run.add_step("broker 2 is back, with what its disk had stored")
+    run.leader.restart()
+    await sleep(_SETTLED_S / 2)
+    run.add_step("the followers are connected again")
+    run.simulation.network.heal()
+    await sleep(_SETTLED_S)
 
 
-async def _lose_responses(at: Situation) -> None:
+async def _lose_responses(run: ProducerRun) -> None:
     for _ in range(_REPEATS):
-        await at.some_time()
-        at.add_step("the connection breaks after a write, before the response")
-        at.simulation.cluster.lose_response("Produce", topic=TOPIC)
-    await at.sleep(1.0)
+        await run.some_time()
+        run.add_step("the connection breaks after a write, before the response")
+        run.simulation.cluster.lose_response("Produce", topic=TOPIC)
+    await sleep(1.0)
 
 
-async def _refuse_batch(at: Situation) -> None:
+async def _refuse_batch(run: ProducerRun) -> None:
     for _ in range(_REPEATS):
-        await at.some_time()
-        at.add_step("the leader refuses one of several batches with an error that passes")
+        await run.some_time()
+        run.add_step("the leader refuses one of several batches with an error that passes")
         rule = FaultRule("Produce", error="NOT_LEADER_OR_FOLLOWER", times=1)
-        at.simulation.cluster.faults.add(rule)
-    await at.sleep(1.0)
+        run.simulation.cluster.faults.add(rule)
+    await sleep(1.0)
 
 
-async def _pause(at: Situation) -> None:
-    await at.some_time()
-    at.add_step("broker 2, the leader, stands still for longer than its session")
-    at.leader.pause(_PAUSE_S)
-    await at.sleep(_PAUSE_S + SETTLED_S)
+async def _pause(run: ProducerRun) -> None:
+    await run.some_time()
+    run.add_step("broker 2, the leader, stands still for longer than its session")
+    run.leader.pause(_PAUSE_S)
+    await sleep(_PAUSE_S + _SETTLED_S)
 
 
-async def _cut_all_power(at: Situation) -> None:
-    await at.some_time()
-    at.add_step("all replicas lose power at once")
-    for broker in (at.leader, *at.followers):
+async def _cut_all_power(run: ProducerRun) -> None:
+    await run.some_time()
+    run.add_step("all replicas lose power at once")
+    for broker in (run.leader, *run.followers):
         broker.crash("power")
-    await at.sleep(0.5)
-    at.add_step("all are back, with what their disks had stored")
-    for broker in (at.leader, *at.followers):
+    await sleep(0.5)
+    run.add_step("all are back, with what their disks had stored")
+    for broker in (run.leader, *run.followers):
         broker.restart()
-    await at.sleep(SETTLED_S)
+    await sleep(_SETTLED_S)
 
 
-async def _two_down(at: Situation) -> None:
-    await at.unreplicated_record()
-    at.add_step("broker 2, the leader, and broker 3 are killed")
-    at.leader.crash("kill")
-    at.followers[0].crash("kill")
-    await at.sleep(SETTLED_S)
+async def _two_down(run: ProducerRun) -> None:
+    await run.unreplicated_record()
+    run.add_step("broker 2, the leader, and broker 3 are killed")
+    run.leader.crash("kill")
+    run.followers[0].crash("kill")
+    await sleep(_SETTLED_S)
 
 
-async def _no_controller(at: Situation) -> None:
-    await at.some_time()
-    at.add_step("the controller is killed")
-    at.controller.crash("kill")
-    await at.sleep(SETTLED_S)
+async def _no_controller(run: ProducerRun) -> None:
+    await run.some_time()
+    run.add_step("the controller is killed")
+    run.controller.crash("kill")
+    await sleep(_SETTLED_S)
 
 
-BROKER_FAULTS = (
+_FAULTS = (
     Column("leader-killed", "The leader's process is killed", _kill),
     Column("leader-power-loss", "The leader's machine loses power", _power_loss),
     Column(
@@ -180,3 +189,7 @@ BROKER_FAULTS = (
     Column("controller-killed", "The controller is down", _no_controller, main=False),
 )
 """All columns, in the order of the page."""
+_OPTIONS = {"brokers": len(REPLICAS) + 1, "voters": 1, "config": BROKER_CONFIG}
+PRODUCERS = MatrixTable(
+    "Producer and topic", PRODUCER_ROWS, _FAULTS, ProducerRun, _OPTIONS, producer_loss
+)

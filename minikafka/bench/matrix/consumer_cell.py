@@ -5,17 +5,14 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable, Coroutine, Mapping, Sequence
-from dataclasses import dataclass
-from random import Random
 from typing import Any
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka import TopicPartition as ClientPartition
 from aiokafka.errors import KafkaError as ClientError
 
-from minikafka.bench.matrix.table import CellOutcome, CellScenario, Column
+from minikafka.bench.matrix.table import CellRun, Column, MatrixTable, Row
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.histories.anomalies import tally
@@ -46,52 +43,45 @@ _QUIET_S = 5.0
 _DONE_S = 30.0
 
 
-@dataclass(frozen=True, slots=True)
-class ConsumerRow:
-    """An order of processing records and committing their offsets.
-
-    Args:
-        commit: when offsets are committed.
-        title: the description of `commit`.
-        expected: see `MatrixTable`.
-    """
-
-    commit: str
-    title: str
-    expected: str
-    main: bool = True
-
-    @property
-    def name(self) -> str:
-        """Return the setting in one word."""
-        return f"commit={self.commit}"
-
-    @property
-    def settings(self) -> Mapping[str, str]:
-        """Return the only setting."""
-        return {"commit": self.commit}
-
-
-class _Billing:
+class _Billing(CellRun):
     """An application that reads orders and writes an invoice for each; all its processes.
 
     Attributes:
-        story: what happened, as (virtual seconds, text).
         last_step_s: virtual time of the last invoice.
         tasks: the main task of each process.
     """
 
-    def __init__(self, simulation: Simulation, commit: str) -> None:
-        self.simulation = simulation
-        self.commit = commit
-        self.draws = Random(f"{simulation.seed}:billing")  # noqa: S311 - reproducible
-        self.story: list[tuple[float, str]] = []
+    def __init__(self, simulation: Simulation, row: Row) -> None:
+        super().__init__(simulation, row, APPLICATION)
+        self.commit = row.settings["commit"]
         self.last_step_s = 0.0
         self.tasks: list[asyncio.Task[Any]] = []
 
-    def add_step(self, text: str) -> None:
-        """Add a line to the story."""
-        self.story.append((self.simulation.now, text))
+    async def run(self, fault: Column) -> None:
+        """Let the application work through the orders; each must have one invoice."""
+        logging.getLogger("aiokafka").setLevel(logging.CRITICAL)  # it logs each fault
+        simulation = self.simulation
+        for topic in (ORDERS, INVOICES):
+            await simulation.cluster.create_topic(topic)
+        orders = [b"order-%d" % number for number in range(1, _COUNT + 1)]
+        for at in range(0, _COUNT, _AT_ONCE):
+            await simulation.cluster.client().produce(ORDERS, 0, orders[at : at + _AT_ONCE])
+        await fault.cause(self)
+        await simulation.wait_until(
+            lambda: simulation.now - self.last_step_s > _QUIET_S, _DONE_S
+        )
+        for host in list(simulation.network.hosts.values()):
+            if host.name.startswith(APPLICATION):
+                host.program = None
+                host.crash()
+        invoices = [(each.offset, each.value or b"") for each in simulation.records(INVOICES)]
+        history = History(final={(INVOICES, 0): invoices})
+        for order in orders:
+            history.ok(history.invoke_send(APPLICATION, INVOICES, 0, order, -1, 0), None, 0)
+        self.outcome.add_all("L", tally(history).lost)
+        self.outcome.add_all("D", tally(history).duplicated)
+        for letter, name in self.outcome.examples.items():
+            self.add_step(f"{name} has {'no' if letter == 'L' else 'more than one'} invoice")
 
     def start(self, name: str) -> Host:
         """Start a process of the application on a new host."""
@@ -101,7 +91,7 @@ class _Billing:
 
     async def some_orders(self) -> None:
         """Wait until the application has begun, and then for a random time."""
-        await self.simulation.until(lambda: self.last_step_s > 0)
+        await self.simulation.wait_until(lambda: self.last_step_s > 0)
         await asyncio.sleep(self.draws.uniform(0, _COUNT * _WORK_S / 2))
 
 
@@ -134,7 +124,7 @@ class _Process:
 
     async def _connect(self) -> None:
         billing = self._billing
-        bootstrap = billing.simulation.bootstrap
+        bootstrap = billing.simulation.bootstrap_servers
         if billing.commit == "transaction":
             self._producer = OwnProducer(bootstrap, APPLICATION, [INVOICES], billing.draws, 2)
             await self._producer.begin(10_000)
@@ -228,18 +218,17 @@ _ORDERS_OF_WORK: Mapping[
     "transaction": _Process.transact,
 }
 
-CONSUMER_ROWS = (
-    ConsumerRow("first", "offsets are committed before the records are processed", "L ."),
-    ConsumerRow("last", "offsets are committed after the records are processed", "D D"),
-    ConsumerRow("automatic", "enable.auto.commit=true, processing between polls", "D D"),
-    ConsumerRow(
-        "automatic-other-thread",
+_ROWS = (
+    Row({"commit": "first"}, "offsets are committed before the records are processed", "L ."),
+    Row({"commit": "last"}, "offsets are committed after the records are processed", "D D"),
+    Row({"commit": "automatic"}, "enable.auto.commit=true, processing between polls", "D D"),
+    Row(
+        {"commit": "automatic-other-thread"},
         "enable.auto.commit=true, processing in another thread",
         "Ld d",
     ),
-    ConsumerRow("transaction", "results and offsets are written in one transaction", ". ."),
+    Row({"commit": "transaction"}, "results and offsets are written in one transaction", ". ."),
 )
-"""All rows."""
 
 
 async def _kill(billing: _Billing) -> None:
@@ -263,7 +252,7 @@ async def _pause(billing: _Billing) -> None:
     billing.add_step("the first one continues")
 
 
-CONSUMER_FAULTS = (
+_FAULTS = (
     Column("consumer-killed", "The application is killed and started again", _kill),
     Column(
         "consumer-paused",
@@ -272,53 +261,16 @@ CONSUMER_FAULTS = (
         _pause,
     ),
 )
-"""All columns."""
 
-
-def consumer_loss(row: ConsumerRow, _fault: str) -> str:
-    """Return why records are lost; empty if they are not."""
-    if row.commit == "first":
-        return "The offset was committed, so no consumer reads the record again."
-    if row.commit == "automatic-other-thread":
-        return "A poll commits the records of earlier polls, although they still wait."
-    return ""
-
-
-def consumer_scenario(row: ConsumerRow, fault: Column) -> CellScenario:
-    """Return how to run a cell."""
-
-    async def scenario(simulation: Simulation) -> CellOutcome:
-        logging.getLogger("aiokafka").setLevel(logging.CRITICAL)  # it logs each fault
-        for topic in (ORDERS, INVOICES):
-            await simulation.cluster.create_topic(topic)
-        orders = [b"order-%d" % number for number in range(1, _COUNT + 1)]
-        for at in range(0, _COUNT, _AT_ONCE):
-            await simulation.cluster.client().produce(ORDERS, 0, orders[at : at + _AT_ONCE])
-        billing = _Billing(simulation, row.commit)
-        await fault.cause(billing)
-        await simulation.until(lambda: simulation.now - billing.last_step_s > _QUIET_S, _DONE_S)
-        for host in list(simulation.network.hosts.values()):
-            if host.name.startswith("billing"):
-                host.program = None
-                host.crash()
-        outcome = _outcome(orders, simulation.records(INVOICES))
-        outcome.story = billing.story
-        for letter, name in outcome.examples.items():
-            count = "no invoice" if letter == "L" else "more than one invoice"
-            billing.add_step(f"{name} has {count}")
-        return outcome
-
-    return CellScenario(scenario, {"brokers": 1, "config": CONFIG})
-
-
-def _outcome(orders: Sequence[bytes], invoices: Sequence[Record]) -> CellOutcome:
-    """Find the orders without an invoice, and those with several. Their order does not matter."""
-    history = History(
-        final={(INVOICES, 0): [(each.offset, each.value or b"") for each in invoices]}
-    )
-    for order in orders:
-        history.ok(history.invoke_send(APPLICATION, INVOICES, 0, order, -1, 0), None, 0)
-    found, outcome = tally(history), CellOutcome()
-    outcome.add_all("L", found.lost)
-    outcome.add_all("D", found.duplicated)
-    return outcome
+_REASONS = {
+    "commit=first": "The offset was committed, so no consumer reads the record again.",
+    "commit=automatic-other-thread": "A poll commits the records of earlier polls, although they still wait.",
+}
+CONSUMERS = MatrixTable(
+    "Consumers",
+    _ROWS,
+    _FAULTS,
+    _Billing,
+    {"brokers": 1, "config": CONFIG},
+    lambda row, fault: _REASONS.get(row.name, ""),
+)

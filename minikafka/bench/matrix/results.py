@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from minikafka.bench.matrix.all_tables import Cell, cell_of
-from minikafka.bench.matrix.table import LETTERS
+from minikafka.bench.matrix.all_tables import cell_of
+from minikafka.bench.matrix.table import LETTERS, Cell
 from minikafka.core.base.words import counted, listed
 from minikafka.sim.runner.job import Report
 
@@ -57,7 +57,7 @@ class CellResult:
     @property
     def missing(self) -> str:
         """The letters that must appear in some run and have not."""
-        return self.cell.expected.missing(self.first_seeds)
+        return "".join(each for each in self.cell.required if each not in self.first_seeds)
 
     def problems(self) -> list[str]:
         """Return how the runs contradict Kafka's rules; empty if they do not."""
@@ -68,7 +68,8 @@ class CellResult:
             found.append(f"{name}: {_runs(len(self.errors))} failed, first seed {seed}: {why}")
         found += [
             f"{name}: {PHRASES[letter]} with seed {self.first_seeds[letter]}, which Kafka rules out"
-            for letter in self.cell.expected.forbidden(self.first_seeds)
+            for letter in self.first_seeds
+            if letter not in self.cell.expected.upper()
         ]
         found += [
             f"{name}: no run shows that {PHRASES[letter]}, and some must ({_runs(self.runs)})"

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple, Protocol
+from random import Random
+from typing import Any, NamedTuple
+
+from minikafka.sim.simulation import Simulation
 
 LETTERS: Mapping[str, str] = {
     "L": "lost",
@@ -16,33 +20,30 @@ LETTERS: Mapping[str, str] = {
 """All outcomes, worst first."""
 
 
-class Row(Protocol):
-    """Settings whose effect the matrix shows."""
+@dataclass(frozen=True, eq=False)
+class Row:
+    """Settings whose effect the matrix shows.
+
+    Args:
+        settings: by Kafka's names.
+        title: the settings as text.
+        expected: a group of letters for each column, separated by spaces. An upper-case letter
+            must appear in some run, and a lower-case letter may appear. Any other letter is a
+            bug in minikafka.
+        main: the row matters to most users.
+        options: arguments of `sim.run`, in addition to those of the table.
+    """
+
+    settings: Mapping[str, str]
+    title: str
+    expected: str
+    main: bool = True
+    options: Mapping[str, Any] = field(default_factory=dict)
 
     @property
     def name(self) -> str:
         """The settings in one word, unique in all tables."""
-        ...
-
-    @property
-    def title(self) -> str:
-        """The settings as text."""
-        ...
-
-    @property
-    def expected(self) -> str:
-        """The expected letters of each column, separated by spaces."""
-        ...
-
-    @property
-    def main(self) -> bool:
-        """True if the row matters to most users."""
-        ...
-
-    @property
-    def settings(self) -> Mapping[str, str]:
-        """The settings by Kafka's names."""
-        ...
+        return ",".join(f"{key}={value}" for key, value in self.settings.items())
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +53,7 @@ class Column:
     Args:
         name: the name on the command line.
         title: the description of the fault.
-        cause: arranges and causes the fault; its argument depends on the table.
+        cause: arranges and causes the fault; it gets the table's `CellRun`.
         gone: the first leader never comes back.
         main: the column matters to most users.
     """
@@ -62,21 +63,6 @@ class Column:
     cause: Callable[[Any], Coroutine[Any, Any, None]]
     gone: bool = False
     main: bool = True
-
-
-class Expected(NamedTuple):
-    """The letters that a cell must have in some run, and those that it may have besides."""
-
-    must: str
-    may: str
-
-    def missing(self, found: Mapping[str, Any]) -> str:
-        """Return the letters that must appear and have not."""
-        return "".join(letter for letter in self.must if letter not in found)
-
-    def forbidden(self, found: Mapping[str, Any]) -> str:
-        """Return the letters that have appeared but are not permitted."""
-        return "".join(letter for letter in found if letter not in self.must + self.may)
 
 
 @dataclass
@@ -104,40 +90,70 @@ class CellOutcome:
             self.add(letter, record.decode())
 
 
-class CellScenario(NamedTuple):
-    """The scenario of a cell, and the options of its run.
+class CellRun(ABC):
+    """One run of a cell: the clients of a table, on which its faults act.
 
-    Args:
-        run: gets the `Simulation` and returns the outcome.
-        options: arguments of `sim.run`.
+    Attributes:
+        draws: the random numbers of this run.
     """
 
-    run: Callable[[Any], Coroutine[Any, Any, CellOutcome]]
-    options: Mapping[str, Any]
+    def __init__(self, simulation: Simulation, row: Row, generator: str) -> None:
+        self.simulation = simulation
+        self.settings = row.settings
+        self.draws = Random(f"{simulation.seed}:{generator}")  # noqa: S311 - reproducible
+        self.outcome = CellOutcome()
+
+    def add_step(self, text: str) -> None:
+        """Add a line to the story."""
+        self.outcome.story.append((self.simulation.now, text))
+
+    @abstractmethod
+    async def run(self, fault: Column) -> None:
+        """Run the clients while the fault happens, and fill in the outcome."""
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class MatrixTable:
     """One table.
 
-    The rows hold the expected letters, a group for each column. An upper-case letter must
-    appear in some run, and a lower-case letter may appear. Any other letter is a bug in
-    minikafka.
-
     Args:
         title: heading of the table.
-        scenario: returns how to run the cell of a row and a column.
-        reason: returns the cause of a cell's worst outcome, for a row and a column.
+        new_run: returns a run of a row.
+        options: arguments of `sim.run`.
+        reason: returns why a row loses records under a fault; empty if it loses none.
     """
 
     title: str
     rows: Sequence[Row]
     columns: Sequence[Column]
-    scenario: Callable[[Any, Any], CellScenario]
-    reason: Callable[[Any, str], str]
+    new_run: Callable[[Simulation, Row], CellRun]
+    options: Mapping[str, Any]
+    reason: Callable[[Row, str], str] = lambda row, fault: ""
 
-    def expected(self, row: Row, column: Column) -> Expected:
-        """Return the expected letters of a cell."""
-        letters = row.expected.split()[self.columns.index(column)].strip(".")
-        must = "".join(letter for letter in letters if letter.isupper())
-        return Expected(must, "".join(letter.upper() for letter in letters if letter.islower()))
+
+class Cell(NamedTuple):
+    """One cell of a table."""
+
+    table: MatrixTable
+    row: Row
+    column: Column
+
+    @property
+    def key(self) -> tuple[str, str]:
+        """The names of the row and the column, which identify the cell."""
+        return self.row.name, self.column.name
+
+    @property
+    def expected(self) -> str:
+        """The expected letters, as `Row.expected` writes them."""
+        return self.row.expected.split()[self.table.columns.index(self.column)].strip(".")
+
+    @property
+    def required(self) -> str:
+        """The letters that must appear in some run."""
+        return "".join(filter(str.isupper, self.expected))
+
+    @property
+    def main(self) -> bool:
+        """True if the cell matters to most users."""
+        return self.row.main and self.column.main

@@ -22,7 +22,7 @@ def expected_runs(job: Job, numbers: Sequence[int], **_: Any) -> Iterator[Report
     cells = job.options["cells"]
     for number in numbers:
         row, column = cells[number % len(cells)]
-        letters = cell_of((row, column)).expected.must
+        letters = cell_of((row, column)).required
         outcome = {"examples": dict.fromkeys(letters, "order-1"), "counts": {}, "story": []}
         yield Report(number, text=json.dumps(outcome))
 

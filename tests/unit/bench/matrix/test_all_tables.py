@@ -20,8 +20,7 @@ def test_every_cell_has_expected_letters() -> None:
 def test_every_loss_has_a_reason() -> None:
     """The page explains each loss that must or may appear."""
     for cell in all_cells():
-        expected = cell.expected
-        if "L" in expected.must + expected.may:
+        if "L" in cell.expected.upper():
             assert cell.table.reason(cell.row, cell.column.name), cell.key
 
 

@@ -11,7 +11,7 @@ def results() -> list[CellResult]:
     """Return a run of each cell, in which exactly the letters appear that must."""
     made = []
     for cell in all_cells():
-        letters = dict.fromkeys(cell.expected.must, 0)
+        letters = dict.fromkeys(cell.required, 0)
         made.append(CellResult(cell, 1, letters, dict.fromkeys(letters, 1)))
     return made
 
