@@ -24,6 +24,7 @@ def letters(settings: str, fault: str, seed: int = 0) -> str:
         ("acks=all", "leader-killed", ""),
         ("acks=all,min.insync.replicas=1", "last-replica-power-loss", "L"),
         ("acks=all,min.insync.replicas=2", "last-replica-power-loss", ""),
+        ("eligible.leader.replicas.version=0", "last-replica-power-loss", "L"),
         ("acks=all,unclean.leader.election.enable=false", "last-replica-lost", "U"),
         ("acks=all,unclean.leader.election.enable=true", "last-replica-lost", "L"),
         ("acks=all,enable.idempotence=false", "response-lost", "DR"),
@@ -33,6 +34,15 @@ def letters(settings: str, fault: str, seed: int = 0) -> str:
 def test_setting_decides_what_is_lost(settings: str, fault: str, expected: str) -> None:
     """The same fault has another outcome with another setting."""
     assert letters(settings, fault) == expected
+
+
+def test_story_follows_the_record_with_the_worst_outcome() -> None:
+    """It has the record's acknowledgement and its fate, among the other steps in order of time."""
+    outcome = json.loads(run_cell(chosen_cells(["acks=1"], ["leader-power-loss"])[0], 0).text)
+    name, (times, texts) = outcome["examples"]["L"], zip(*outcome["story"], strict=True)
+    assert list(times) == sorted(times)
+    assert any(f"a broker reports that it has written {name} at offset" in t for t in texts)
+    assert texts[-1] == f"in the end, {name} is not there"
 
 
 def test_run_can_be_seen_again() -> None:

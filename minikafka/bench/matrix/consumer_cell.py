@@ -11,12 +11,17 @@ from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka import TopicPartition as ClientPartition
 from aiokafka.errors import KafkaError as ClientError
 
-from minikafka.bench.matrix.table import CellRun, Column, MatrixTable, Row
+from minikafka.bench.matrix.table import (
+    CellRun,
+    Column,
+    MatrixTable,
+    Row,
+    order_name,
+    order_number,
+)
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.histories.anomalies import tally
-from minikafka.core.histories.history import History
 from minikafka.sim.clients.own_producer import OwnProducer
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.simulation import Simulation
@@ -63,7 +68,8 @@ class _Billing(CellRun):
         simulation = self.simulation
         for topic in (ORDERS, INVOICES):
             await simulation.cluster.create_topic(topic)
-        orders = [b"order-%d" % number for number in range(1, _COUNT + 1)]
+        numbers = range(1, _COUNT + 1)
+        orders = [order_name(number).encode() for number in numbers]
         for at in range(0, _COUNT, _AT_ONCE):
             await simulation.cluster.client().produce(ORDERS, 0, orders[at : at + _AT_ONCE])
         await fault.cause(self)
@@ -74,12 +80,8 @@ class _Billing(CellRun):
             if host.name.startswith(APPLICATION):
                 host.program = None
                 host.crash()
-        invoices = [(each.offset, each.value or b"") for each in simulation.records(INVOICES)]
-        history = History(final={(INVOICES, 0): invoices})
-        for order in orders:
-            history.ok(history.invoke_send(APPLICATION, INVOICES, 0, order, -1, 0), None, 0)
-        self.outcome.add_all("L", tally(history).lost)
-        self.outcome.add_all("D", tally(history).duplicated)
+        invoices = [order_number(record.value) for record in simulation.records(INVOICES)]
+        self.outcome.count_orders(numbers, invoices, "LD")  # their order does not matter
         for letter, name in self.outcome.examples.items():
             self.add_step(f"{name} has {'no' if letter == 'L' else 'more than one'} invoice")
 

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Mapping, Sequence
 from random import Random
 
 from minikafka.bench.matrix.producer_rows import ACKS, IDEMPOTENCE, MIN_ISR, UNCLEAN
 from minikafka.bench.matrix.retrying_producer import RetryingProducer
-from minikafka.bench.matrix.table import LETTERS, CellOutcome, CellRun, Column, Row
+from minikafka.bench.matrix.table import (
+    LETTERS,
+    CellRun,
+    Column,
+    Row,
+    order_number,
+)
 from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
-from minikafka.core.histories.anomalies import tally
-from minikafka.core.histories.history import History, Place
 from minikafka.sim.placed_topic import create_placed_topic
 from minikafka.sim.simulation import BrokerHost, Simulation
 
@@ -34,8 +37,6 @@ _REPAIRED_S = 20.0
 _LAG_S = (0.05, 0.15)
 _LEADER_POLL_S = 0.02
 _SUCCESS_POLL_S = 0.002
-_FAILURES_MAX = 3
-"""The most failed attempts that the story of a record shows."""
 
 
 class ProducerRun(CellRun):
@@ -51,7 +52,6 @@ class ProducerRun(CellRun):
         super().__init__(simulation, row, "fault")
         self.leader, *self.followers = map(simulation.broker, REPLICAS)
         self.controller = simulation.broker(1)
-        self._history = History()
 
     async def run(self, fault: Column) -> None:
         """Write records while the fault happens, and compare the results with the log."""
@@ -73,16 +73,7 @@ class ProducerRun(CellRun):
         sending.cancel()
         watching.cancel()
         if self._leader_id() is not None:  # the records of an offline partition are not lost
-            records = simulation.cluster.records(TOPIC, 0, isolation="read_uncommitted")
-            self._history.final[TOPIC, 0] = [
-                (each.offset, each.value or b"") for each in records
-            ]
-        for letter, values in zip("LDR", tally(self._history), strict=True):
-            self.outcome.add_all(letter, values)
-        self.outcome.story += record_story(
-            self.outcome, self._history, (TOPIC, 0), producer.failures, simulation.now
-        )
-        self.outcome.story.sort(key=lambda line: line[0])
+            self._count()
 
     async def some_time(self) -> None:
         """Let the producer write for a while, until a random moment."""
@@ -113,7 +104,6 @@ class ProducerRun(CellRun):
         return RetryingProducer(
             parse_bootstrap_servers(simulation.bootstrap_servers),
             TOPIC,
-            self._history,
             Random(f"{simulation.seed}:producer"),  # noqa: S311 - reproducible
             acks=int(self.settings[ACKS].replace("all", "-1")),
             producer_id=producer_id,
@@ -125,7 +115,7 @@ class ProducerRun(CellRun):
         while True:
             for _ in range(_BURST):
                 number += 1
-                self._producer.produce(b"order-%d" % number)
+                self._producer.produce(number)
             await asyncio.sleep(_GAP_S)
 
     async def _watch_leader(self) -> None:
@@ -148,6 +138,20 @@ class ProducerRun(CellRun):
         if not fault.gone or self._leader_id() is not None:
             await self.simulation.wait_until(self._is_settled, _REPAIRED_S)
 
+    def _count(self) -> None:
+        """Count the outcomes, and add the story of the record with the worst one."""
+        outcome = self.outcome
+        records = self.simulation.cluster.records(TOPIC, 0, isolation="read_uncommitted")
+        stored = [order_number(record.value) for record in records]
+        outcome.count_orders(self._producer.written, stored, "LDR")
+        if name := next(filter(None, map(outcome.examples.get, LETTERS)), None):
+            value = name.encode()
+            outcome.story += self._producer.stories[order_number(value)]
+            outcome.story.sort(key=lambda line: line[0])
+            offsets = [str(record.offset) for record in records if record.value == value]
+            where = f"at offset {' and '.join(offsets)}" if offsets else "not there"
+            self.add_step(f"in the end, {name} is {where}")
+
     def _is_settled(self) -> bool:
         """Return True if every record has a result, and consumers can read the whole log."""
         state = self.simulation.cluster.describe(TOPIC, 0)
@@ -157,54 +161,3 @@ class ProducerRun(CellRun):
 
     def _leader_id(self) -> int | None:
         return self.simulation.cluster.leader(TOPIC, 0)
-
-
-def producer_outcome(history: History, *, available: bool) -> CellOutcome:
-    """Find lost, duplicated and reordered records of one producer.
-
-    If the final content is unknown, because the partition is offline, no record counts as lost.
-
-    Args:
-        available: the topic accepted records at the end of the fault.
-    """
-    outcome = CellOutcome()
-    if not available:
-        outcome.add("U")
-    for letter, records in zip("LDR", tally(history), strict=True):
-        outcome.add_all(letter, records)
-    return outcome
-
-
-def record_story(
-    outcome: CellOutcome,
-    history: History,
-    place: Place,
-    failures: Mapping[bytes, Sequence[tuple[float, str]]],
-    end_s: float,
-) -> list[tuple[float, str]]:
-    """Return the story of the record with the worst outcome, as (virtual seconds, text).
-
-    Args:
-        failures: by record, the failed attempts with their errors.
-        end_s: when the final content was read.
-    """
-    name = next((outcome.examples[each] for each in LETTERS if outcome.examples.get(each)), "")
-    send = next((each for each in history.sends if each.value.decode() == name), None)
-    if send is None:
-        return []
-    lines = [
-        (at_s, f"{name} failed with {error}: the producer sends it again")
-        for at_s, error in failures.get(send.value, ())[:_FAILURES_MAX]
-    ]
-    if send.outcome == "ok":
-        if not send.acks:
-            text = f"the producer sends {name} and does not wait for a response"
-        elif send.offset is None:
-            text = f"a broker reports that it has {name} already"
-        else:
-            text = f"a broker reports that it has written {name} at offset {send.offset}"
-        lines.append((send.completed_ms / 1000, text))
-    offsets = [str(at) for at, value in history.final[place] if value == send.value]
-    found = f"at offset {' and '.join(offsets)}" if offsets else "not there"
-    lines.append((end_s, f"in the end, {name} is {found}"))
-    return lines

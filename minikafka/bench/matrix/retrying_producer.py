@@ -15,15 +15,15 @@ How it differs from sending each batch once
 from __future__ import annotations
 
 import asyncio
-from collections import deque
+from collections import defaultdict, deque
 from dataclasses import dataclass
 from random import Random
 
+from minikafka.bench.matrix.table import order_name
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.histories.history import History, Send
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.wire.produce import (
@@ -44,6 +44,8 @@ RETRY_S_MAX = 1.0
 """`retry.backoff.max.ms`."""
 CONNECT_S = 1.0
 """`socket.connection.setup.timeout.ms`, a tenth of the default."""
+_FAILURES_MAX = 3
+"""The most failed attempts that the story of a record shows."""
 _VERSION = 11  # the last version with topic names and without the rules of KIP-890
 _GAPS = (ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, ErrorCode.UNKNOWN_PRODUCER_ID)
 _TAKEN = (ErrorCode.NONE, ErrorCode.DUPLICATE_SEQUENCE_NUMBER)
@@ -60,7 +62,7 @@ class _Batch:
         link: the connection of the last request.
     """
 
-    send: Send
+    number: int
     sequence: int = -1
     retry_at_s: float = 0.0
     attempts: int = 0
@@ -77,24 +79,24 @@ class RetryingProducer:
 
     Attributes:
         last_success_s: virtual time of the last record that was reported as written.
-        failures: for each record, its failed attempts as (virtual seconds, error).
+        written: the numbers of the records that were reported as written.
+        stories: by number, what happened to a record, as (virtual seconds, text).
     """
 
     def __init__(
         self,
         bootstrap: list[tuple[str, int]],
         topic: str,
-        history: History,
         draws: Random,
         *,
         acks: int,
         producer_id: int,
     ) -> None:
         self.last_success_s = 0.0
-        self.failures: dict[bytes, list[tuple[float, str]]] = {}
+        self.written: list[int] = []
+        self.stories: dict[int, list[tuple[float, str]]] = defaultdict(list)
         self._bootstrap = bootstrap
         self._topic = topic
-        self._history = history
         self._draws = draws
         self._acks = acks
         self._producer_id = producer_id
@@ -115,12 +117,9 @@ class RetryingProducer:
         """True if every record has a result."""
         return not self._queue and not self._in_flight
 
-    def produce(self, value: bytes) -> None:
+    def produce(self, number: int) -> None:
         """Add a record to the queue."""
-        send = self._history.invoke_send(
-            "producer", self._topic, 0, value, self._acks, self._now_ms()
-        )
-        self._queue.append(_Batch(send))
+        self._queue.append(_Batch(number))
         self._ready.set()
 
     async def run(self) -> None:
@@ -197,9 +196,9 @@ class RetryingProducer:
             batch.sequence = self._next_sequence
             self._next_sequence += 1
         batch.attempts += 1
-        now_ms = self._now_ms()
+        now_ms = int(self._loop.time() * 1000)
         built = build_batch(
-            [DecodedRecord(0, now_ms, None, batch.send.value)],
+            [DecodedRecord(0, now_ms, None, order_name(batch.number).encode())],
             producer_id=self._producer_id,
             producer_epoch=self._epoch if self._producer_id >= 0 else -1,
             base_sequence=batch.sequence,
@@ -212,7 +211,7 @@ class RetryingProducer:
         )
         link.send(ApiKey.PRODUCE, _VERSION, request)
         if not self._acks:
-            self._succeeded(batch, None)
+            self._succeeded(batch, "the producer sends {} and does not wait for a response")
             return
         self._in_flight.append(batch)
         batch.link = link
@@ -242,10 +241,12 @@ class RetryingProducer:
         code = ErrorCode.NETWORK_EXCEPTION if result is None else ErrorCode(result.error_code)
         if result is not None and code in _TAKEN:
             self._acknowledged = max(self._acknowledged, batch.sequence)
-            self._succeeded(batch, result.base_offset if result.base_offset >= 0 else None)
+            offset = result.base_offset
+            news = f"written {{}} at offset {offset}" if offset >= 0 else "{} already"
+            self._succeeded(batch, f"a broker reports that it has {news}")
             return
-        failures = self.failures.setdefault(batch.send.value, [])
-        failures.append((self._loop.time(), code.name))
+        if batch.attempts <= _FAILURES_MAX:
+            self._add_step(batch, f"{{}} failed with {code.name}: the producer sends it again")
         backoff_s = min(RETRY_S * 2 ** (batch.attempts - 1), RETRY_S_MAX)
         batch.retry_at_s = self._loop.time() + backoff_s
         self._requeue(batch)
@@ -255,9 +256,15 @@ class RetryingProducer:
         elif not link.is_closed and code != ErrorCode.NOT_ENOUGH_REPLICAS:
             self._leader = -1  # the leader may have changed
 
-    def _succeeded(self, batch: _Batch, offset: int | None) -> None:
+    def _succeeded(self, batch: _Batch, step: str) -> None:
         self.last_success_s = self._loop.time()
-        self._history.ok(batch.send, offset, self._now_ms())
+        self.written.append(batch.number)
+        self._add_step(batch, step)
+
+    def _add_step(self, batch: _Batch, text: str) -> None:
+        """Add a line to the story of a record; `{}` stands for its name."""
+        line = self._loop.time(), text.format(order_name(batch.number))
+        self.stories[batch.number].append(line)
 
     def _requeue(self, batch: _Batch) -> None:
         self._queue.appendleft(batch)
@@ -276,6 +283,3 @@ class RetryingProducer:
         for sequence, batch in enumerate(numbered):
             batch.sequence = sequence
         self._next_sequence = len(numbered)
-
-    def _now_ms(self) -> int:
-        return int(self._loop.time() * 1000)

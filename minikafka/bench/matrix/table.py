@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 from random import Random
 from typing import Any, NamedTuple
 
+from minikafka.bench.run.ledger import StoredRecords
+from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.sim.simulation import Simulation
 
 LETTERS: Mapping[str, str] = {
@@ -84,10 +87,36 @@ class CellOutcome:
         self.examples.setdefault(letter, record)
         self.counts[letter] = self.counts.get(letter, 0) + 1
 
-    def add_all(self, letter: str, records: Sequence[bytes]) -> None:
-        """Count the records of one field of a `Tally`."""
-        for record in records:
-            self.add(letter, record.decode())
+    def count_orders(
+        self, promised: Iterable[int], stored: Sequence[int], letters: str
+    ) -> None:
+        """Count lost, duplicated and reordered records with the ledger of experiments.
+
+        Args:
+            promised: the numbers of the records that must be in the log.
+            stored: the numbers in the log, in the order of their offsets.
+            letters: the outcomes that matter.
+        """
+        log, reordered = StoredRecords(), list[int]()
+        for offset, number in enumerate(stored):
+            log.add([(offset, 0, number)])
+            if log.reordered[0] > len(reordered):
+                reordered.append(number)
+        lost = NumberRanges(range(each, each + 1) for each in promised) - log.numbers[0]
+        numbers = {"L": chain(*lost), "D": chain(*log.copies[0]), "R": iter(reordered)}
+        for letter in letters:
+            for number in numbers[letter]:
+                self.add(letter, order_name(number))
+
+
+def order_name(number: int) -> str:
+    """Return the value of a numbered record, which is also its name in a story."""
+    return f"order-{number}"
+
+
+def order_number(value: bytes | None) -> int:
+    """Return the number in a record's value."""
+    return int((value or b"").removeprefix(b"order-"))
 
 
 class CellRun(ABC):

@@ -29,28 +29,12 @@ class Anomaly(NamedTuple):
     Args:
         place: partition of the example; None if it is unknown.
         offset: of the example's record; -1 if it is unknown.
-        value: of the record that is lost, duplicated or reordered; else empty.
     """
 
     name: str
     text: str
     place: Place | None = None
     offset: int = -1
-    value: bytes = b""
-
-
-class Tally(NamedTuple):
-    """The values of all records with an anomaly, whatever the settings allow.
-
-    Args:
-        lost: reported as written, also with acks=0, and missing in the end.
-        duplicated: stored more than once.
-        reordered: stored behind a record that the same process sent later; both were acknowledged.
-    """
-
-    lost: list[bytes]
-    duplicated: list[bytes]
-    reordered: list[bytes]
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,19 +96,6 @@ def find_anomalies(history: History, rules: Rules) -> list[Anomaly]:
         passes.append(_reordered_sends(known, rules))
     passes.append(_nonmonotonic_polls(known))
     return [anomaly for one in passes for anomaly in islice(one, FOUND_MAX)]
-
-
-def tally(history: History) -> Tally:
-    """Return the lost, duplicated and reordered records, without a limit of their number.
-
-    Raises:
-        ValueError: two sends to one topic have the same value.
-    """
-    known = _Known(history)
-    # With `loss_allowed`, only the final content shows duplicates.
-    rules = Rules(loss_allowed=True, acks1_loss_allowed=False, acks0_loss_allowed=False)
-    checks = (_lost_writes, _duplicates, _reordered_sends)
-    return Tally(*([anomaly.value for anomaly in check(known, rules)] for check in checks))
 
 
 class _Known:
@@ -252,11 +223,11 @@ def _lost_writes(known: _Known, rules: Rules) -> Iterator[Anomaly]:
             text = f"{send.value!r} of {send.process} was acknowledged"
             if send.offset is None:
                 text = f"{text} at an unknown offset of {_named(send.place)}"
-                yield Anomaly("lost-write", text, value=send.value)
+                yield Anomaly("lost-write", text)
             else:
                 around = known.around(send.place, send.offset)
                 text = f"{text} at offset {send.offset}; {around}"
-                yield Anomaly("lost-write", text, _known_place(send), send.offset, send.value)
+                yield Anomaly("lost-write", text, _known_place(send), send.offset)
     # Consumers read only below the high watermark, so even a record with acks=0 must stay.
     for poll in known.history.polls:
         there = known.first.get(poll.place)
@@ -270,7 +241,7 @@ def _lost_writes(known: _Known, rules: Rules) -> Iterator[Anomaly]:
                 reported.add(key)
                 text = f"{value!r} was read by {poll.process} at offset {offset}"
                 text = f"{text}; {known.around(poll.place, offset)}"
-                yield Anomaly("lost-write", text, poll.place, offset, value)
+                yield Anomaly("lost-write", text, poll.place, offset)
 
 
 def _duplicates(known: _Known, rules: Rules) -> Iterator[Anomaly]:
@@ -295,7 +266,7 @@ def _duplicates(known: _Known, rules: Rules) -> Iterator[Anomaly]:
                 )
                 around = known.around(place, offset)
                 text = f"{text} of {_named(place)} for {who}; {around}"
-                yield Anomaly("duplicate", text, place, offset, value)
+                yield Anomaly("duplicate", text, place, offset)
 
 
 def _reordered_sends(known: _Known, rules: Rules) -> Iterator[Anomaly]:
@@ -313,7 +284,7 @@ def _reordered_sends(known: _Known, rules: Rules) -> Iterator[Anomaly]:
             if number < latest_number:
                 text = f"{ahead_value!r} at {ahead} was sent after {value!r} at {offset}"
                 text = f"{text}; {known.around(place, ahead)}"
-                yield Anomaly("nonmonotonic-send", text, place, ahead, value)
+                yield Anomaly("nonmonotonic-send", text, place, ahead)
 
 
 def _nonmonotonic_polls(known: _Known) -> Iterator[Anomaly]:

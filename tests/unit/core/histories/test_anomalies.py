@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 
-from minikafka.core.histories.anomalies import FOUND_MAX, Rules, find_anomalies, tally
+from minikafka.core.histories.anomalies import FOUND_MAX, Rules, find_anomalies
 from minikafka.core.histories.history import History, Send
 from tests.support.work import worked
 
@@ -362,36 +362,3 @@ def test_fifty_thousand_operations_are_judged_in_a_second() -> None:
     history.final["t", 0] = []
     seconds, found = worked(lambda: find_anomalies(history, STRICT))
     assert (len(found), seconds < 1) == (FOUND_MAX, True), seconds
-
-
-@pytest.mark.parametrize("acks", [-1, 0, 1])
-@pytest.mark.parametrize(
-    ("final", "lost", "duplicated", "reordered"),
-    [
-        ("abcd", "", "", ""),
-        ("ad", "bc", "", ""),
-        ("abbcdb", "", "b", ""),
-        ("bcda", "", "", "a"),
-        ("dabc", "", "", "abc"),
-        ("cxacd", "b", "c", "a"),
-    ],
-)
-def test_tally_names_each_record_once(
-    acks: int, final: str, lost: str, duplicated: str, reordered: str
-) -> None:
-    """The settings do not matter. The records x and y were not acknowledged."""
-    history = History()
-    for name in "xy":
-        history.info(history.invoke_send("p", "t", 0, name.encode(), acks, 0), 0)
-    for offset, name in enumerate("abcd"):
-        history.ok(history.invoke_send("p", "t", 0, name.encode(), acks, 0), offset, 0)
-    history.final["t", 0] = [(offset, name.encode()) for offset, name in enumerate(final)]
-    assert [b"".join(each).decode() for each in tally(history)] == [lost, duplicated, reordered]
-
-
-def test_tally_has_no_limit() -> None:
-    """`find_anomalies` stops at `FOUND_MAX`."""
-    history = History(final={("t", 0): []})
-    for number in range(FOUND_MAX + 5):
-        history.ok(history.invoke_send("p", "t", 0, b"%d" % number, -1, 0), number, 0)
-    assert len(tally(history).lost) == FOUND_MAX + 5

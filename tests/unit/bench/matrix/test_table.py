@@ -1,0 +1,37 @@
+"""The outcome of a run: lost, duplicated and reordered records."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.bench.matrix.table import CellOutcome
+
+
+@pytest.mark.parametrize(
+    ("stored", "expected"),
+    [
+        ([1, 2, 3, 4], {}),
+        ([1, 4], {"L": ("order-2", 2)}),
+        ([1, 2, 2, 3, 4, 2], {"D": ("order-2", 1)}),
+        ([2, 3, 4, 1], {"R": ("order-1", 1)}),
+        ([4, 1, 2, 3], {"R": ("order-1", 3)}),
+        ([3, 1, 3, 4], {"L": ("order-2", 1), "D": ("order-3", 1), "R": ("order-1", 1)}),
+        ([1, 2, 3, 4, 6], {}),
+    ],
+)
+def test_outcome_compares_the_promised_records_with_the_log(
+    stored: list[int], expected: dict[str, tuple[str, int]]
+) -> None:
+    """Each letter has an example and counts a record once. Only a promised record can be lost."""
+    outcome = CellOutcome()
+    outcome.count_orders([1, 2, 3, 4], stored, "LDR")
+    assert {
+        letter: (name, outcome.counts[letter]) for letter, name in outcome.examples.items()
+    } == expected
+
+
+def test_only_the_given_letters_count() -> None:
+    """The order of a consumer's results does not matter."""
+    outcome = CellOutcome()
+    outcome.count_orders([1, 2, 3], [2, 1], "LD")
+    assert outcome.examples == {"L": "order-3"}
