@@ -24,14 +24,14 @@ from minikafka.broker.replicas import log_cleaner
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.histories.anomalies import Anomaly, Rules, find_anomalies
-from minikafka.core.histories.history import History
 from minikafka.core.log.damage.holes import Hole
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.selftest.admin.admin_workload import AdminWorkload
 from minikafka.selftest.faults.group import GROUP_KINDS
 from minikafka.selftest.faults.quorum import QUORUM_KINDS, no_node_can_lead, restore_voters
 from minikafka.selftest.faults.transaction import TRANSACTION_KINDS
+from minikafka.selftest.histories.anomalies import Anomaly, Rules, find_anomalies
+from minikafka.selftest.histories.history import History
 from minikafka.selftest.mutations.all_mutations import planted_bug
 from minikafka.selftest.profiles import (
     PROFILES,

@@ -40,7 +40,7 @@ def test_every_folder_has_a_layer() -> None:
     assert without_aiohttp == {f"minikafka.{name}" for name in packages(ROOT)} - above | {
         "minikafka.pytest_plugin"
     }
-    assert without_kio == core - {"minikafka.core.wire", "minikafka.core.histories"}
+    assert without_kio == core - {"minikafka.core.wire"}
 
 
 def test_tiers_name_paths_that_exist() -> None:

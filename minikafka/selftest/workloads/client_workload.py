@@ -20,12 +20,12 @@ from minikafka.cluster.fetched_records import FETCH_VERSION, fetch_request
 from minikafka.cluster.waiting import cancel_and_wait
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.histories.history import History
 from minikafka.core.wire.fetch import (
     FetchPartitionResponse,
     FetchResponse,
 )
 from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.histories.history import History
 from minikafka.sim.engine.sim_errors import SimError
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.core.histories.history import History
+from minikafka.selftest.histories.history import History
 from minikafka.selftest.workloads.client_workload import ClientWorkload
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.core.histories.history import NO_PARTITION, History
+from minikafka.selftest.histories.history import NO_PARTITION, History
 
 
 def test_send_is_open_until_it_is_known_how_it_ended() -> None:

@@ -9,8 +9,8 @@ from random import Random
 
 import pytest
 
-from minikafka.core.histories.anomalies import FOUND_MAX, Rules, find_anomalies
-from minikafka.core.histories.history import History, Send
+from minikafka.selftest.histories.anomalies import FOUND_MAX, Rules, find_anomalies
+from minikafka.selftest.histories.history import History, Send
 from tests.support.work import worked
 
 STRICT = Rules()

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from itertools import islice, pairwise
 from typing import NamedTuple, TypeAlias
 
-from minikafka.core.histories.history import NO_PARTITION, History, Place, Send
+from minikafka.selftest.histories.history import NO_PARTITION, History, Place, Send
 
 FOUND_MAX = 100
 """The maximum number of anomalies that each check reports."""
@@ -50,7 +50,6 @@ class Rules:
             election or by a power loss that only KIP-966 prevents.
         acks1_loss_allowed: a record that only the leader acknowledged may be lost, and another
             may get its offset, because leadership can move.
-        acks0_loss_allowed: a record that no broker acknowledged may be lost.
     """
 
     duplicates_allowed: bool = False
@@ -58,7 +57,6 @@ class Rules:
     idempotent: frozenset[str] = frozenset()
     loss_allowed: bool = False
     acks1_loss_allowed: bool = True
-    acks0_loss_allowed: bool = True
 
     def may_repeat(self, process: str) -> bool:
         """Return True if a record that a process sent once may be in the log twice."""
@@ -72,8 +70,7 @@ class Rules:
         """Return True if a record must stay at the offset that was acknowledged."""
         if send.outcome != "ok":
             return False
-        may_be_lost = self.acks1_loss_allowed if send.acks else self.acks0_loss_allowed
-        return send.acks == -1 or not may_be_lost
+        return send.acks == -1 or (send.acks == 1 and not self.acks1_loss_allowed)
 
 
 def find_anomalies(history: History, rules: Rules) -> list[Anomaly]:
