@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import tomllib
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -20,12 +19,55 @@ from minikafka.cli.failures import failures_of
 from minikafka.cli.parsing import one_of, parse_pairs
 from minikafka.report.passwords import masked_values, password_mask
 
-_ACKS = ("0", "1", "all", "-1")
+_CLIENTS = ("aiokafka", "confluent-kafka", "kafka-python")
 _FAULTS = ("kill", "power", "pause", "cut", "cut-in", "cut-out", "alone")
-_SWITCH = ("on", "off")
-_CLIENTS = ("aiokafka", "confluent-kafka", "kafka-python", "confluent")
-_ALIASES = {"-1": "all", "confluent": "confluent-kafka", "shutdown": "shut down"}
 _MIN_ISR = "cluster.config.min.insync.replicas"
+_PRODUCER_KEYS = {
+    "sweep.producers.config.acks": "acks",
+    "producers.client": "client",
+    "producers.rate": "rate",
+}
+_FAILOVER_KEYS = {
+    "sweep.unclean elections": "unclean",
+    "sweep.client": "client",
+    "rounds": "faults",
+    "producers.rate": "rate",
+}
+_KEYS: dict[str, dict[str, str]] = {
+    "failover": {
+        **_FAILOVER_KEYS,
+        f"sweep.{_MIN_ISR}": "min_insync_replicas",
+        "sweep.fault": "fault",
+        "sweep.target": "target",
+        "sweep.idempotence": "idempotence",
+    },
+    "unclean": _FAILOVER_KEYS,
+    "slow-follower": {**_PRODUCER_KEYS, "faults.measure.seconds": "seconds"},
+    "rolling-restart": {**_PRODUCER_KEYS, "sweep.brokers are": "how"},
+    "coordinator": {"consumers.client": "client", "rounds": "faults"},
+    "rebalance": {"sweep.protocol": "protocol"},
+    "commit-frequency": {
+        "producers.client": "client",
+        "consumers.client": "client",
+        "producers.rate": "rate",
+        "faults.crash.repeat": "crashes",
+        "topics.minikafka-bench-backlog.records": "records",
+        "cluster.bootstrap_servers": "bootstrap",
+    },
+}
+"""For each experiment, the keys of its file that take the value of a flag, and that flag."""
+_CHOICES: dict[str, dict[str, str | int]] = {
+    "acks": {"0": "0", "1": "1", "all": "all", "-1": "all"},
+    "client": {**{name: name for name in _CLIENTS}, "confluent": "confluent-kafka"},
+    "fault": {name: name for name in _FAULTS},
+    "how": {"shutdown": "shut down", "kill": "killed"},
+    "idempotence": {"on": "on", "off": "off"},
+    "min_insync_replicas": {"1": 1, "2": 2, "3": 3},
+    "protocol": {name: name for name in ("eager", "cooperative", "consumer")},
+    "target": {name: name for name in ("leader", "controller", "both")},
+    "unclean": {"on": "on", "off": "off"},
+}
+"""The words that a flag accepts, and their values in the file. A sweep takes several words."""
 _UNCLEAN_SETTING = {
     "acks": "all",
     "min.insync.replicas": "1",
@@ -52,203 +94,114 @@ def changes_of(settings: Sequence[str]) -> dict[str, Any]:
     return {key: typed_value(text) for key, text in parse_pairs("--set", settings).items()}
 
 
-@dataclass(frozen=True, slots=True)
-class BuiltIn:
-    """A built-in experiment with the options that all of them have.
-
-    Each method takes the other options as typed, runs the experiment, and returns the exit code.
-    """
-
-    name: str
-    seed: int
-    settings: Sequence[str]
-    files: BenchFiles
-
-    def failover(self, typed: Mapping[str, Any]) -> int:
-        """Break leaders and controllers; `typed` has the options by their names."""
-        with failures_of(self._command):
-            has_processes = typed["processes"]
-            option = "--fault with --processes" if has_processes else "--fault"
-            faults = _list(
-                option, typed["fault"], ("kill", "pause") if has_processes else _FAULTS
-            )
-            targets = _list("--target", typed["target"], ("leader", "controller", "both"))
-            idempotence = _list("--idempotence", typed["idempotence"], _SWITCH)
-            default = "all" if "on" in idempotence else "0,1,all"
-            acks = _list("--acks", typed["acks"] or default, _ACKS)
-            if "alone" in faults and targets != ["leader"]:
-                raise ValueError("--fault alone needs --target leader")
-            if "on" in idempotence and acks != ["all"]:
-                raise ValueError("--idempotence on needs --acks all")
-            mins = _list("--min-insync-replicas", typed["min_insync_replicas"], ("1", "2", "3"))
-            configs = parse_pairs("--config", typed["config"] or ())
-            changes: dict[str, Any] = {
-                "sweep.producers.config.acks": acks,
-                f"sweep.{_MIN_ISR}": [int(each) for each in mins],
-                "sweep.unclean elections": _list("--unclean", typed["unclean"], _SWITCH),
-                "sweep.fault": faults,
-                "sweep.target": targets,
-                "sweep.client": _list("--client", typed["client"], _CLIENTS),
-                "sweep.idempotence": idempotence,
-                "rounds": typed["faults"],
-                "producers.rate": typed["rate"],
-                "faults.lag.latency": typed["lag"] / 1000,
-                **{f"cluster.config.{name}": value for name, value in configs.items()},
-            }
-        if has_processes:
-            changes |= {
-                "cluster.processes": True,
-                "faults.lag.repeat": 0,
-                "faults.heal.repeat": 0,
-            }
-        return self._run_failovers(changes)
-
-    def unclean(self, unclean: str, faults: int, client: str, rate: int) -> int:
-        """Lose the last replica in sync."""
-        with failures_of(self._command):
-            changes = {
-                "sweep.unclean elections": _list("--unclean", unclean, _SWITCH),
-                "sweep.client": _list("--client", client, _CLIENTS),
-            }
-        return self._run_failovers(changes | {"producers.rate": rate, "rounds": faults})
-
-    def slow_follower(
-        self, acks: str, delays: str, seconds: float, client: str, rate: int
-    ) -> int:
-        """Delay one follower."""
-        with failures_of(self._command):
-            changes, names = _of_producer(acks, client, rate), []
-            for text in delays.split(","):
-                if not text.strip().isdecimal() or (delay_ms := int(text)) > 900:
-                    fix = "must be 0 to 900 ms, for example 0,50,200"
-                    raise ValueError(f"--delay {fix}, not {text!r}")
-                names.append(f"{delay_ms} ms away" if delay_ms else "quick")
-                link = {
-                    "do": "set_link",
-                    "a": "leader",
-                    "b": "follower",
-                    "latency": delay_ms / 1000,
-                }
-                changes[f"choices.one follower.{names[-1]}"] = {"faults.slow": link}
-        changes["sweep.one follower"] = [*names, "cut off"]
-        return self._run(changes | {"faults.measure.seconds": seconds})
-
-    def rolling_restart(self, acks: str, how: str, client: str, rate: int) -> int:
-        """Restart every broker in turn."""
-        with failures_of(self._command):
-            kinds = _list("--how", how, ("shutdown", "kill"))
-            changes = _of_producer(acks, client, rate)
-        return self._run(
-            changes | {"sweep.brokers are": [k.replace("kill", "killed") for k in kinds]}
-        )
-
-    def coordinator(self, commits: str, faults: int, client: str, rate: int) -> int:
-        """Kill the coordinator of a group."""
-        with failures_of(self._command):
-            changes = {
-                "sweep.consumers.commit": list(_commits(commits)),
-                "consumers.client": _client(client),
-                "consumers.work_ms": 1000 / rate,
-                "topics.orders.records": min(rate, 1_000) * 30 * (faults + 1),
-            }
-        return self._run(changes | {"rounds": faults})
-
-    def rebalance(self, protocols: str) -> int:
-        """Let a member join a group."""
-        with failures_of(self._command):
-            names = _list("--protocol", protocols, ("eager", "cooperative", "consumer"))
-        return self._run({"sweep.protocol": names})
-
-    def commit_frequency(self, typed: Mapping[str, Any]) -> int:
-        """Measure what commits cost; `typed` has the options by their names."""
-        rate, speed_s = typed["rate"], typed["seconds"] + 0.5
-        with failures_of(self._command):
-            rules, client = _commits(typed["commit"]), _client(typed["client"])
-        changes: dict[str, Any] = {"sweep.commit": list(rules)}
-        spans = {}
-        for name, rule in rules.items():
-            spans[name] = rule.every or max(1, rate * rule.interval_ms // 1000)
-            span_s = max(0.5, spans[name] / rate)
-            choice = {"consumers.commit": name, "faults.crash.after": [span_s, 2 * span_s]}
-            changes[f"choices.commit.{name}"] = choice
-        changes |= {
-            "producers.client": client,
-            "consumers.client": client,
-            "producers.rate": rate,
+def run_built_in(
+    seed: int, settings: Sequence[str], files: BenchFiles, name: str, flags: Mapping[str, Any]
+) -> int:
+    """Run a built-in experiment with the values of its own flags; return the exit code."""
+    command, file = f"minikafka bench {name}", built_in_files()[name]
+    with failures_of(command):
+        derived = _DERIVED[name](flags) if name in _DERIVED else {}
+        plain = {
+            key: _value(flag, flags[flag], is_list=key.startswith("sweep."))
+            for key, flag in _KEYS[name].items()
+            if flags[flag] is not None
         }
-        changes |= dict.fromkeys(
-            ("consumers.fast.stop", "producers.start", "faults.speed.seconds"), speed_s
-        )
-        changes["faults.crash.repeat"] = typed["crashes"]
-        changes["topics.minikafka-bench-backlog.records"] = typed["records"]
-        if typed["bootstrap"] is not None:
-            changes["cluster.bootstrap_servers"] = typed["bootstrap"]
-        results = self._results(changes)
-        for row in results.rows:
-            title = f"records between two commits at {rate}/s"
-            row.figures[title] = str(spans.get(row.setting["commit"], "-"))
-        return self._finish(results, changes)
-
-    @property
-    def _command(self) -> str:
-        return f"minikafka bench {self.name}"
-
-    def _with_settings(self, changes: Mapping[str, Any]) -> dict[str, Any]:
-        with failures_of(self._command):
-            return {"seed": self.seed, **changes, **changes_of(self.settings)}
-
-    def _results(self, changes: Mapping[str, Any]) -> ExperimentResults:
-        file = built_in_files()[self.name]
-        return run_file(self._command, file, self._with_settings(changes), self.files)
-
-    def _run(self, changes: Mapping[str, Any]) -> int:
-        return self._finish(self._results(changes), changes)
-
-    def _finish(self, results: ExperimentResults, changes: Mapping[str, Any]) -> int:
-        client = changes.get(
-            "producers.client", changes.get("consumers.client", "confluent-kafka")
-        )
-        content = self._content(results) | {"client": client}
-        return finish(self._command, results, self.files, content, has_bars=True)
-
-    def _run_failovers(self, changes: Mapping[str, Any]) -> int:
-        results = self._results(changes)
-        for row in results.rows:
-            must_resume = row.settings.get(_MIN_ISR, 1) < 3 and _fault(row) != "alone"
-            if must_resume and any(each.resumed_s is None for each in _strikes(row)):
-                row.violations.append("not-resumed")
-                row.sentence += " Writes did not resume during the fault."
-            known = row.setting | row.figures
-            row.figures |= {k: v for k, v in _failover_columns(row).items() if k not in known}
-        content = self._content(results)
+        # Later changes win: `--config` replaces a sweep of the same config.
+        changes = {"seed": seed, **plain, **derived, **changes_of(settings)}
+    results = run_file(command, file, changes, files)
+    is_failover = name in ("failover", "unclean")
+    for row in results.rows:
+        if is_failover:
+            _judge_failover(row)
+        elif name == "commit-frequency":
+            span = _commit_spans(flags).get(row.setting["commit"], "-")
+            row.figures[f"records between two commits at {flags['rate']}/s"] = str(span)
+    content = msgspec.to_builtins(results) | {
+        "python": results.versions["python"],
+        "seed": seed,
+    }
+    if is_failover:
         for data, row in zip(content["rows"], results.rows, strict=True):
             data |= _failover_keys(row)
-        content |= _conditions(
-            results, built_in_files()[self.name], self._with_settings(changes)
-        )
-        return finish(self._command, results, self.files, content)
-
-    def _content(self, results: ExperimentResults) -> dict[str, Any]:
-        content: dict[str, Any] = msgspec.to_builtins(results)
-        return content | {"python": results.versions["python"], "seed": self.seed}
+        content |= _conditions(results, file, changes)
+    else:
+        content["client"] = _value("client", flags.get("client", "confluent-kafka"))
+    return finish(command, results, files, content, has_bars=not is_failover)
 
 
-def _list(option: str, text: str, choices: Sequence[str]) -> list[str]:
-    """Return the distinct choices of `A,B`."""
-    found = (one_of(option, each.strip(), choices) for each in text.split(","))
-    return list(dict.fromkeys(_ALIASES.get(each, each) for each in found))
+def _value(flag: str, typed: Any, *, is_list: bool = False) -> Any:
+    """Return the value of a flag in the file; for `A,B`, the list of the distinct values."""
+    if is_list:
+        return list(dict.fromkeys(_value(flag, word) for word in typed.split(",")))
+    if (choices := _CHOICES.get(flag)) is None:
+        return typed
+    return choices[one_of(f"--{flag.replace('_', '-')}", typed.strip(), list(choices))]
 
 
-def _client(text: str) -> str:
-    name = one_of("--client", text.strip(), _CLIENTS)
-    return _ALIASES.get(name, name)
+def _failover(flags: Mapping[str, Any]) -> dict[str, Any]:
+    for word in flags["fault"].split(",") if flags["processes"] else ():
+        one_of("--fault with --processes", word.strip(), ("kill", "pause"))
+    faults, targets, idempotence = (
+        _value(flag, flags[flag], is_list=True) for flag in ("fault", "target", "idempotence")
+    )
+    default = "all" if "on" in idempotence else "0,1,all"
+    acks = _value("acks", flags["acks"] or default, is_list=True)
+    if "alone" in faults and targets != ["leader"]:
+        raise ValueError("--fault alone needs --target leader")
+    if "on" in idempotence and acks != ["all"]:
+        raise ValueError("--idempotence on needs --acks all")
+    changes = {"sweep.producers.config.acks": acks, "faults.lag.latency": flags["lag"] / 1000}
+    for name, value in parse_pairs("--config", flags["config"] or ()).items():
+        changes[f"cluster.config.{name}"] = value
+    if flags["processes"]:
+        changes |= {"cluster.processes": True, "faults.lag.repeat": 0, "faults.heal.repeat": 0}
+    return changes
 
 
-def _of_producer(acks: str, client: str, rate: int) -> dict[str, Any]:
+def _slow_follower(flags: Mapping[str, Any]) -> dict[str, Any]:
+    changes, names = {}, []
+    for text in flags["delay"].split(","):
+        if not text.strip().isdecimal() or (delay_ms := int(text)) > 900:
+            raise ValueError(f"--delay must be 0 to 900 ms, for example 0,50,200, not {text!r}")
+        names.append(f"{delay_ms} ms away" if delay_ms else "quick")
+        link = {"do": "set_link", "a": "leader", "b": "follower", "latency": delay_ms / 1000}
+        changes[f"choices.one follower.{names[-1]}"] = {"faults.slow": link}
+    return {**changes, "sweep.one follower": [*names, "cut off"]}
+
+
+def _coordinator(flags: Mapping[str, Any]) -> dict[str, Any]:
     return {
-        "sweep.producers.config.acks": _list("--acks", acks, _ACKS),
-        "producers.client": _client(client),
-        "producers.rate": rate,
+        "sweep.consumers.commit": list(_commits(flags["commit"])),
+        "consumers.work_ms": 1000 / flags["rate"],
+        "topics.orders.records": min(flags["rate"], 1_000) * 30 * (flags["faults"] + 1),
+    }
+
+
+def _commit_frequency(flags: Mapping[str, Any]) -> dict[str, Any]:
+    spans = _commit_spans(flags)
+    changes: dict[str, Any] = {"sweep.commit": list(spans)}
+    for name, records in spans.items():
+        span_s = max(0.5, records / flags["rate"])
+        choice = {"consumers.commit": name, "faults.crash.after": [span_s, 2 * span_s]}
+        changes[f"choices.commit.{name}"] = choice
+    after_speed = ("consumers.fast.stop", "producers.start", "faults.speed.seconds")
+    return changes | dict.fromkeys(after_speed, flags["seconds"] + 0.5)
+
+
+_DERIVED = {
+    "failover": _failover,
+    "slow-follower": _slow_follower,
+    "coordinator": _coordinator,
+    "commit-frequency": _commit_frequency,
+}
+"""Functions that return the further changes of a file, which are computed from the flags."""
+
+
+def _commit_spans(flags: Mapping[str, Any]) -> dict[str, int]:
+    """Return the number of records between two commits, for each word of `--commit`."""
+    return {
+        name: rule.every or max(1, flags["rate"] * rule.interval_ms // 1000)
+        for name, rule in _commits(flags["commit"]).items()
     }
 
 
@@ -266,6 +219,16 @@ def _fault(row: ExperimentRow) -> str:
 def _strikes(row: ExperimentRow) -> list[FaultSpan]:
     kinds = ("crash",) if _fault(row) == "alone" else _STRIKES
     return [each for each in row.faults if each.do in kinds]
+
+
+def _judge_failover(row: ExperimentRow) -> None:
+    """Add a violation if writes should have resumed and did not, and add the further columns."""
+    must_resume = row.settings.get(_MIN_ISR, 1) < 3 and _fault(row) != "alone"
+    if must_resume and any(each.resumed_s is None for each in _strikes(row)):
+        row.violations.append("not-resumed")
+        row.sentence += " Writes did not resume during the fault."
+    known = row.setting | row.figures
+    row.figures |= {k: v for k, v in _failover_columns(row).items() if k not in known}
 
 
 def _conditions(

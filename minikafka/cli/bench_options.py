@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
 from typing import Annotated, Any
 
 import typer
@@ -43,6 +45,8 @@ Commits = Annotated[
     ),
 ]
 Rate = Annotated[int, typer.Option(min=1, max=20_000, help="Records per second.")]
+Rounds = Annotated[int, typer.Option(min=1, max=100, help="Faults per combination.")]
+Unclean = Annotated[str, typer.Option(metavar="on,off", help="Allow unclean leader elections.")]
 Seed = Annotated[int, typer.Option(help="Determines what is random.")]
 JsonFile = Annotated[
     str | None, typer.Option("--json", metavar="FILE", help="Write the results to FILE.")
@@ -142,13 +146,12 @@ def _built_in(
     json_file: JsonFile = None,
     report: ReportFile = None,
     chart: ChartFile = None,
-) -> Any:
-    """Return a function that makes the `BuiltIn` of a name."""
+) -> Callable[[str, dict[str, Any]], int]:
+    """Return a function that runs the built-in experiment of a name with its own flags."""
     from minikafka.cli.bench import BenchFiles
-    from minikafka.cli.bench_built_in import BuiltIn
+    from minikafka.cli.bench_built_in import run_built_in
 
-    files = BenchFiles(json_file, report, chart)
-    return lambda name: BuiltIn(name, seed, settings or (), files)
+    return partial(run_built_in, seed, settings or (), BenchFiles(json_file, report, chart))
 
 
 @bench_app.command("failover")
@@ -164,9 +167,7 @@ def bench_failover(
     min_insync_replicas: Annotated[
         str, typer.Option(metavar="1,2", help="The topic's min.insync.replicas, 1 to 3.")
     ] = "2",
-    unclean: Annotated[
-        str, typer.Option(metavar="on,off", help="Allow unclean leader elections.")
-    ] = "off",
+    unclean: Unclean = "off",
     fault: Faults = "kill",
     target: Annotated[
         str, typer.Option(metavar="leader,controller,both", help="Brokers to hit.")
@@ -179,8 +180,8 @@ def bench_failover(
         bool,
         typer.Option("--processes", help="One process per broker; only for kill and pause."),
     ] = False,
-    faults: Annotated[int, typer.Option(min=1, max=100, help="Faults per combination.")] = 3,
-    rate: Annotated[int, typer.Option(min=1, max=20_000, help="Records per second.")] = 500,
+    faults: Rounds = 3,
+    rate: Rate = 500,
     lag: Lag = 150,
     idempotence: Annotated[
         str, typer.Option(metavar="on,off", help="The producer's enable.idempotence.")
@@ -196,7 +197,7 @@ def bench_failover(
     acknowledged records were lost, duplicated or reordered. Exits with 1 if a row violates
     Kafka's guarantees for its settings, or if writes did not resume.
     """
-    return int(built_in("failover").failover(locals()))
+    return int(built_in("failover", locals()))
 
 
 @bench_app.command("slow-follower")
@@ -212,7 +213,7 @@ def bench_slow_follower(
     rate: Rate = 300,
 ) -> int:
     """Delay one follower, then cut it off: what does it cost a producer?"""
-    return int(built_in("slow-follower").slow_follower(acks, delay, seconds, client, rate))
+    return int(built_in("slow-follower", locals()))
 
 
 @bench_app.command("rolling-restart")
@@ -230,22 +231,20 @@ def bench_rolling_restart(
     rate: Rate = 300,
 ) -> int:
     """Restart all brokers, one after the other: how long do writes pause?"""
-    return int(built_in("rolling-restart").rolling_restart(acks, how, client, rate))
+    return int(built_in("rolling-restart", locals()))
 
 
 @bench_app.command("unclean")
 @with_options_of(_built_in)
 def bench_unclean(
     built_in: Any,
-    unclean: Annotated[
-        str, typer.Option(metavar="on,off", help="Allow unclean leader elections.")
-    ] = "off,on",
-    faults: Annotated[int, typer.Option(min=1, max=100, help="Faults per combination.")] = 1,
+    unclean: Unclean = "off,on",
+    faults: Rounds = 1,
     client: Client = "aiokafka",
     rate: Rate = 300,
 ) -> int:
     """Lose the last replica in sync: are records lost, or do writes wait?"""
-    return int(built_in("unclean").unclean(unclean, faults, client, rate))
+    return int(built_in("unclean", locals()))
 
 
 @bench_app.command("coordinator")
@@ -258,7 +257,7 @@ def bench_coordinator(
     rate: Rate = 200,
 ) -> int:
     """Kill the coordinator of a consumer group: how long does its consumer pause?"""
-    return int(built_in("coordinator").coordinator(commit, faults, client, rate))
+    return int(built_in("coordinator", locals()))
 
 
 @bench_app.command("rebalance")
@@ -274,7 +273,7 @@ def bench_rebalance(
     ] = "eager,cooperative,consumer",
 ) -> int:
     """Let a member join a consumer group: which partitions pause? Uses confluent-kafka."""
-    return int(built_in("rebalance").rebalance(protocol))
+    return int(built_in("rebalance", locals()))
 
 
 @bench_app.command("commit-frequency")
@@ -302,4 +301,4 @@ def bench_commit_frequency(
     client: Client = "aiokafka",
 ) -> int:
     """Commit often or rarely: what does it cost, and what does a crash repeat?"""
-    return int(built_in("commit-frequency").commit_frequency(locals()))
+    return int(built_in("commit-frequency", locals()))
