@@ -223,7 +223,7 @@ def _strikes(row: ExperimentRow) -> list[FaultSpan]:
 
 def _judge_failover(row: ExperimentRow) -> None:
     """Add a violation if writes should have resumed and did not, and add the further columns."""
-    must_resume = row.settings.get(_MIN_ISR, 1) < 3 and _fault(row) != "alone"
+    must_resume = int(row.settings.get(_MIN_ISR, 1)) < 3 and _fault(row) != "alone"
     if must_resume and any(each.resumed_s is None for each in _strikes(row)):
         row.violations.append("not-resumed")
         row.sentence += " Writes did not resume during the fault."

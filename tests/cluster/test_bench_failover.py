@@ -91,6 +91,13 @@ def test_killed_and_stopped_processes_lose_nothing(failover, fault, target, clie
     check(failover, fault, target, client, "--processes")
 
 
+def test_config_replaces_the_sweep_of_the_same_setting(failover):
+    """`--config` is not overridden by the default of `--min-insync-replicas`."""
+    options = ("--fault=pause", "--acks=all", "--lag=0", "--config=min.insync.replicas=1")
+    (row,) = failover("aiokafka", *options, virtual=True)
+    assert row["setting"]["min_insync_replicas"] == 1
+
+
 def test_command_writes_table_json_and_chart(failover, tmp_path, capsys):
     """A pipe gets plain lines; the JSON has the keys of earlier releases."""
     options = ("--fault=pause", "--idempotence=on", "--config=broker.session.timeout.ms=1500")
