@@ -9,7 +9,6 @@ ShareUpdateKey, ShareUpdateValue. KIP-932.
 from __future__ import annotations
 
 import struct
-from collections.abc import Sequence
 from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
@@ -17,15 +16,22 @@ from msgspec import Struct
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import Offset, TopicId, short_id
 from minikafka.core.shares.state_batches import StateBatch
-from minikafka.core.wire.primitives import INT16, INT32, FrameError, legacy_string, uvarint
-from minikafka.core.wire.record_reader import INT64, RecordReader
+from minikafka.core.wire.field_codecs import (
+    BYTE,
+    INT,
+    LONG,
+    SHORT,
+    TaggedField,
+    array_of,
+    converted,
+    struct_of,
+    tuple_of,
+)
+from minikafka.core.wire.primitives import INT16, INT32, FrameError, legacy_string
+from minikafka.core.wire.record_reader import RecordReader
 
 _SNAPSHOT, _UPDATE = 0, 1
 _VERSION = INT16.pack(0)
-_NO_TAGS = b"\0"
-# One tagged field: number 0, 4 bytes.
-_COUNT_TAG = b"\1\0\4"
-_BATCH = struct.Struct(">qqbh")
 
 
 class ShareKey(NamedTuple):
@@ -82,39 +88,37 @@ class ShareUpdate(Struct, frozen=True):
 
 ShareRecord: TypeAlias = ShareSnapshot | ShareUpdate
 
+_BATCHES = array_of(converted(tuple_of(LONG, LONG, BYTE, SHORT), tuple, StateBatch._make))
+# Records before Kafka 4.2 do not have the count.
+_COUNT = TaggedField(0, INT, omitted=-1)
+_SNAPSHOT_VALUE = struct_of(
+    StoredShare,
+    snapshot_epoch=INT,
+    state_epoch=INT,
+    leader_epoch=INT,
+    start_offset=LONG,
+    create_timestamp_ms=LONG,
+    write_timestamp_ms=LONG,
+    batches=_BATCHES,
+    complete_count=_COUNT,
+)
+_UPDATE_VALUE = struct_of(
+    StoredUpdate,
+    snapshot_epoch=INT,
+    leader_epoch=INT,
+    start_offset=LONG,
+    batches=_BATCHES,
+    complete_count=_COUNT,
+)
+
 
 def encode_share_record(record: ShareRecord) -> tuple[bytes, bytes | None]:
     """Return the key and the value of a record."""
     kind = _SNAPSHOT if isinstance(record, ShareSnapshot) else _UPDATE
     group_id, topic_id, partition = record.key
     key = INT16.pack(kind) + legacy_string(group_id) + topic_id.bytes + INT32.pack(partition)
-    match record.value:
-        case None:
-            return key, None
-        case StoredShare() as whole:
-            parts = [
-                INT32.pack(whole.snapshot_epoch),
-                INT32.pack(whole.state_epoch),
-                INT32.pack(whole.leader_epoch),
-                INT64.pack(whole.start_offset),
-                INT64.pack(whole.create_timestamp_ms),
-                INT64.pack(whole.write_timestamp_ms),
-            ]
-        case StoredUpdate() as change:
-            parts = [
-                INT32.pack(change.snapshot_epoch),
-                INT32.pack(change.leader_epoch),
-                INT64.pack(change.start_offset),
-            ]
-    tags = _NO_TAGS
-    if record.value.complete_count != -1:
-        tags = _COUNT_TAG + INT32.pack(record.value.complete_count)
-    return key, b"".join((_VERSION, *parts, _batches(record.value.batches), tags))
-
-
-def _batches(batches: Sequence[StateBatch]) -> bytes:
-    packed = [_BATCH.pack(*each) + _NO_TAGS for each in batches]
-    return uvarint(len(batches) + 1) + b"".join(packed)
+    codec = _SNAPSHOT_VALUE if kind == _SNAPSHOT else _UPDATE_VALUE
+    return key, None if record.value is None else _VERSION + codec.write(record.value)
 
 
 def decode_share_record(key: bytes | None, value: bytes | None) -> ShareRecord | None:
@@ -142,26 +146,5 @@ def _decode(key: bytes, value: bytes | None) -> ShareRecord | None:
     reader = RecordReader(value)
     reader.version(0)
     if kind == _UPDATE:
-        fields = (reader.int32(), reader.int32(), reader.int64())
-        change = StoredUpdate(*fields, _read_batches(reader), _read_count(reader))
-        return ShareUpdate(share_key, change)
-    epochs = (reader.int32(), reader.int32(), reader.int32())
-    offset, created_ms, written_ms = reader.int64(), reader.int64(), reader.int64()
-    times = (created_ms, written_ms)
-    stored = StoredShare(*epochs, offset, *times, _read_batches(reader), _read_count(reader))
-    return ShareSnapshot(share_key, stored)
-
-
-def _read_batches(reader: RecordReader) -> tuple[StateBatch, ...]:
-    batches = []
-    for _ in range(reader.compact_count()):
-        first, last, state = reader.int64(), reader.int64(), reader.int8()
-        batches.append(StateBatch(first, last, state, reader.int16()))
-        reader.skip_tagged_fields()
-    return tuple(batches)
-
-
-def _read_count(reader: RecordReader) -> int:
-    """Return the complete count; -1 if the record has none, as before Kafka 4.2."""
-    found = reader.tagged_fields().get(0)
-    return -1 if found is None else INT32.unpack(found)[0]
+        return ShareUpdate(share_key, _UPDATE_VALUE.read(reader))
+    return ShareSnapshot(share_key, _SNAPSHOT_VALUE.read(reader))

@@ -19,6 +19,7 @@ from minikafka.core.transactions.metadata import (
     TransactionMetadata,
     TransactionState,
 )
+from minikafka.core.wire.field_codecs import NO_TAGS, tags_bytes
 from minikafka.core.wire.primitives import (
     INT16,
     INT32,
@@ -34,7 +35,6 @@ _KEY_VERSION = INT16.pack(0)
 _PREVIOUS_ID, _NEXT_ID, _CLIENT_VERSION = 0, 1, 2
 _HEAD = struct.Struct(">qhib")
 _TIMES = struct.Struct(">qq")
-_NO_TAGS = b"\0"
 
 
 class TransactionRecord(Struct, frozen=True):
@@ -66,7 +66,7 @@ def _partitions(known: TransactionMetadata, *, flexible: bool) -> bytes:
     for topic, group in groupby(known.topic_partitions, key=lambda each: each.topic):
         numbers = [INT32.pack(each.partition) for each in group]
         name = compact_bytes(topic) if flexible else legacy_string(topic)
-        end = _NO_TAGS if flexible else b""
+        end = NO_TAGS if flexible else b""
         topics.append(b"".join((name, _count(len(numbers), flexible), *numbers, end)))
     return _count(len(topics), flexible) + b"".join(topics)
 
@@ -76,15 +76,14 @@ def _count(count: int, flexible: bool) -> bytes:
 
 
 def _tags(known: TransactionMetadata) -> bytes:
-    tags: list[tuple[int, bytes]] = []
+    tags: dict[int, bytes] = {}
     if known.previous_producer_id != NO_PRODUCER_ID:
-        tags.append((_PREVIOUS_ID, INT64.pack(known.previous_producer_id)))
+        tags[_PREVIOUS_ID] = INT64.pack(known.previous_producer_id)
     if known.next_producer_id != NO_PRODUCER_ID:
-        tags.append((_NEXT_ID, INT64.pack(known.next_producer_id)))
+        tags[_NEXT_ID] = INT64.pack(known.next_producer_id)
     if known.client_transaction_version:
-        tags.append((_CLIENT_VERSION, INT16.pack(known.client_transaction_version)))
-    parts = [uvarint(tag) + uvarint(len(data)) + data for tag, data in tags]
-    return uvarint(len(tags)) + b"".join(parts)
+        tags[_CLIENT_VERSION] = INT16.pack(known.client_transaction_version)
+    return tags_bytes(tags)
 
 
 def decode_transaction(key: bytes | None, value: bytes | None) -> TransactionRecord | None:

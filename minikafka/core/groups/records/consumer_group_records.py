@@ -9,33 +9,40 @@ ConsumerGroup*Value. KIP-848, KIP-1101, KIP-1251, KIP-1263.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from functools import partial
-from typing import NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from msgspec import Struct
 
 from minikafka.core.base.ids import TopicId
 from minikafka.core.groups.assignable_topics import Partitions, partitions_of
 from minikafka.core.groups.records.record_parts import (
-    NO_TAGS,
+    STRINGS,
+    TARGET,
+    TARGET_EPOCH,
+    Numbered,
     RecordLayout,
     RecordOfGroup,
     RecordOfMember,
     StoredTarget,
-    array_bytes,
-    epoch_value,
-    pair_bytes,
-    read_epoch,
-    read_partitions,
-    read_strings,
-    read_structs,
-    record_value,
-    strings_bytes,
-    tags_bytes,
-    target_value,
+    numbered_by,
 )
-from minikafka.core.wire.primitives import INT32, compact_bytes
-from minikafka.core.wire.record_reader import INT64, RecordReader
+from minikafka.core.wire.field_codecs import (
+    BYTE,
+    DATA,
+    ID,
+    INT,
+    LONG,
+    NULLABLE_STRING,
+    STRING,
+    FieldCodec,
+    TaggedField,
+    array_of,
+    converted,
+    nullable,
+    struct_of,
+    tuple_of,
+)
+from minikafka.core.wire.record_reader import RecordReader
 
 
 class StoredEpoch(NamedTuple):
@@ -141,112 +148,61 @@ ConsumerRecord: TypeAlias = (
 )
 
 
-def _member_value(value: StoredConsumer) -> bytes:
-    tags: dict[int, bytes] = {}
-    if value.classic is not None:
-        protocols = array_bytes(value.classic.protocols, pair_bytes)
-        tags[0] = b"\x01" + INT32.pack(value.classic.session_timeout_ms) + protocols + NO_TAGS
-    return record_value(
-        compact_bytes(value.instance_id),
-        compact_bytes(value.rack_id),
-        compact_bytes(value.client_id),
-        compact_bytes(value.client_host),
-        strings_bytes(value.topic_names),
-        compact_bytes(value.regex),
-        INT32.pack(value.rebalance_timeout_ms),
-        compact_bytes(value.server_assignor),
-        tags=tags_bytes(tags),
-    )
-
-
-def _read_member(reader: RecordReader) -> StoredConsumer:
-    fields = (
-        reader.compact_nullable(),
-        reader.compact_nullable(),
-        reader.compact_string(),
-        reader.compact_string(),
-        read_strings(reader),
-        reader.compact_nullable(),
-        reader.int32(),
-        reader.compact_nullable(),
-    )
-    tag = reader.tagged_fields().get(0)
-    return StoredConsumer(*fields, None if tag is None else _read_classic(RecordReader(tag)))
-
-
-def _read_classic(reader: RecordReader) -> ClassicMemberMetadata | None:
-    if reader.int8() < 0:
-        return None
-    session_ms = reader.int32()
-    protocols = read_structs(reader, lambda each: (each.compact_string(), each.compact_data()))
-    return ClassicMemberMetadata(session_ms, protocols)
-
-
-def _current_value(value: StoredAssignment) -> bytes:
-    return record_value(
-        INT32.pack(value.epoch),
-        INT32.pack(value.previous_epoch),
-        bytes((value.state,)),
-        _with_epochs(value.assigned, value),
-        _with_epochs(value.pending_revocation, value),
-    )
-
-
-def _with_epochs(partitions: Partitions, value: StoredAssignment) -> bytes:
+def _current_fields(value: StoredAssignment) -> tuple[object, ...]:
     known, default = value.assignment_epochs, max(value.epoch, 0)
-
-    def write(topic_id: TopicId) -> bytes:
-        epochs = [known.get((topic_id, number), default) for number in partitions[topic_id]]
-        tags = tags_bytes({0: array_bytes(epochs, INT32.pack)})
-        return topic_id.bytes + array_bytes(partitions[topic_id], INT32.pack) + tags
-
-    return array_bytes(partitions, write)
-
-
-def _read_current(reader: RecordReader) -> StoredAssignment:
-    epoch, previous_epoch, state = reader.int32(), reader.int32(), reader.int8()
-    epochs: dict[tuple[TopicId, int], int] = {}
-    assigned = _read_with_epochs(reader, epochs)
-    revoked = _read_with_epochs(reader, epochs)
-    return StoredAssignment(epoch, previous_epoch, state, assigned, revoked, epochs)
+    assigned, revoked = (
+        [
+            Numbered(topic_id, numbers, [known.get((topic_id, n), default) for n in numbers])
+            for topic_id, numbers in partitions.items()
+        ]
+        for partitions in (value.assigned, value.pending_revocation)
+    )
+    return value.epoch, value.previous_epoch, value.state, assigned, revoked
 
 
-def _read_with_epochs(
-    reader: RecordReader, epochs: dict[tuple[TopicId, int], int]
-) -> Partitions:
-    pairs = []
-    for _ in range(reader.compact_count()):
-        topic_id = reader.uuid()
-        numbers = [reader.int32() for _ in range(reader.compact_count())]
-        tag = reader.tagged_fields().get(0)
-        found = () if tag is None else _read_numbers(RecordReader(tag))
-        # Kafka ignores epochs that do not fit the partitions, too.
-        if len(found) == len(numbers):
-            epochs.update(zip([(topic_id, number) for number in numbers], found, strict=True))
-        pairs.append((topic_id, numbers))
-    return partitions_of(pairs)
-
-
-def _read_numbers(reader: RecordReader) -> tuple[int, ...]:
-    return tuple(reader.int32() for _ in range(reader.compact_nullable_count()))
-
-
-def _expression_value(value: StoredExpression) -> bytes:
-    return record_value(
-        strings_bytes(value.topics), INT64.pack(value.version), INT64.pack(value.timestamp_ms)
+def _current_of(fields: tuple[Any, ...]) -> StoredAssignment:
+    epoch, previous_epoch, state, assigned, revoked = fields
+    return StoredAssignment(
+        epoch,
+        previous_epoch,
+        state,
+        partitions_of((topic.key, topic.numbers) for topic in assigned),
+        partitions_of((topic.key, topic.numbers) for topic in revoked),
+        {
+            (topic.key, number): since
+            for topic in (*assigned, *revoked)
+            for number, since in topic.known_epochs().items()
+        },
     )
 
 
-def _read_expression(reader: RecordReader) -> StoredExpression:
-    return StoredExpression(read_strings(reader), reader.int64(), reader.int64())
-
+_EPOCH = struct_of(StoredEpoch, epoch=INT, metadata_hash=TaggedField(0, LONG, omitted=0))
+# The record keeps its whole value, including the two bytes of the version.
+_UNREAD = FieldCodec(lambda value: value[2:], RecordReader.everything)
+_CLASSIC = struct_of(
+    ClassicMemberMetadata, session_timeout_ms=INT, protocols=array_of(tuple_of(STRING, DATA))
+)
+_MEMBER = struct_of(
+    StoredConsumer,
+    instance_id=NULLABLE_STRING,
+    rack_id=NULLABLE_STRING,
+    client_id=STRING,
+    client_host=STRING,
+    topic_names=STRINGS,
+    regex=NULLABLE_STRING,
+    rebalance_timeout_ms=INT,
+    server_assignor=NULLABLE_STRING,
+    classic=TaggedField(0, nullable(_CLASSIC)),
+)
+_CURRENT = tuple_of(INT, INT, BYTE, numbered_by(ID), numbered_by(ID))
+_EXPRESSION = struct_of(StoredExpression, topics=STRINGS, version=LONG, timestamp_ms=LONG)
 
 CONSUMER_FORMATS = (
-    RecordLayout(GroupEpoch, 3, epoch_value, partial(read_epoch, StoredEpoch)),
-    RecordLayout(PartitionMetadata, 4, bytes, RecordReader.everything),
-    RecordLayout(MemberMetadata, 5, _member_value, _read_member),
-    RecordLayout(TargetEpoch, 6, epoch_value, partial(read_epoch, StoredTarget)),
-    RecordLayout(TargetAssignment, 7, target_value, read_partitions),
-    RecordLayout(CurrentAssignment, 8, _current_value, _read_current),
-    RecordLayout(RegularExpression, 16, _expression_value, _read_expression),
+    RecordLayout(GroupEpoch, 3, _EPOCH),
+    RecordLayout(PartitionMetadata, 4, _UNREAD),
+    RecordLayout(MemberMetadata, 5, _MEMBER),
+    RecordLayout(TargetEpoch, 6, TARGET_EPOCH),
+    RecordLayout(TargetAssignment, 7, TARGET),
+    RecordLayout(CurrentAssignment, 8, converted(_CURRENT, _current_fields, _current_of)),
+    RecordLayout(RegularExpression, 16, _EXPRESSION),
 )

@@ -30,12 +30,12 @@ from minikafka.core.groups.records.consumer_group_records import (
     CONSUMER_FORMATS,
     ConsumerRecord,
 )
-from minikafka.core.groups.records.record_parts import NO_TAGS
 from minikafka.core.groups.records.share_group_records import (
     SHARE_FORMATS,
     ShareGroupRecord,
 )
 from minikafka.core.groups.records.streams_group_records import STREAMS_FORMATS, StreamsRecord
+from minikafka.core.wire.field_codecs import NO_TAGS
 from minikafka.core.wire.primitives import (
     INT16,
     INT32,

@@ -2,20 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from msgspec import Struct
 
-from minikafka.core.base.ids import TopicId
-from minikafka.core.groups.assignable_topics import Partitions, partitions_of
-from minikafka.core.wire.primitives import INT16, INT32, compact_bytes, legacy_string, uvarint
-from minikafka.core.wire.record_reader import INT64, RecordReader
+from minikafka.core.groups.assignable_topics import partitions_of
+from minikafka.core.wire.field_codecs import (
+    ID,
+    INT,
+    LONG,
+    STRING,
+    FieldCodec,
+    TaggedField,
+    array_of,
+    converted,
+    struct_of,
+    tuple_of,
+)
+from minikafka.core.wire.primitives import INT16, legacy_string
+from minikafka.core.wire.record_reader import RecordReader
 
 T = TypeVar("T")
 
 VERSION_0 = INT16.pack(0)
-NO_TAGS = b"\0"
 
 
 class StoredTarget(NamedTuple):
@@ -52,20 +62,18 @@ class RecordLayout(NamedTuple):
 
     Attributes:
         kind: the number at the start of the key.
-        write: encodes a value.
-        read: decodes a value of version 0, starting after the version.
+        codec: of a value of version 0, starting after the version.
     """
 
     record: Any
     kind: int
-    write: Callable[[Any], bytes]
-    read: Callable[[RecordReader], Any]
+    codec: FieldCodec
 
     def encode(self, record: Any) -> tuple[bytes, bytes | None]:
         """Return the key and the value of `record`."""
         names = [getattr(record, name) for name in self.record.__match_args__[:-1]]
         key = INT16.pack(self.kind) + b"".join(legacy_string(name) for name in names)
-        return key, None if record.value is None else self.write(record.value)
+        return key, None if record.value is None else VERSION_0 + self.codec.write(record.value)
 
     def decode(self, key: RecordReader, value: bytes | None) -> Any:
         """Return the record; `key` is read starting after the kind."""
@@ -74,87 +82,32 @@ class RecordLayout(NamedTuple):
             return self.record(*names, None)
         reader = RecordReader(value)
         reader.version(0)
-        return self.record(*names, self.read(reader))
+        return self.record(*names, self.codec.read(reader))
 
 
-def record_value(*parts: bytes, tags: bytes = NO_TAGS) -> bytes:
-    """Return a value of version 0; `tags` is a result of `tags_bytes`."""
-    return VERSION_0 + b"".join(parts) + tags
+class Numbered(NamedTuple):
+    """The partition numbers of a topic or a subtopology, and the epoch in which each was assigned."""
+
+    key: Any
+    numbers: Sequence[int]
+    epochs: Sequence[int] | None = None
+
+    def known_epochs(self) -> dict[int, int]:
+        """Return the epoch of each number. Like Kafka, ignore epochs that do not fit them."""
+        if self.epochs is None or len(self.epochs) != len(self.numbers):
+            return {}
+        return dict(zip(self.numbers, self.epochs, strict=True))
 
 
-def array_bytes(items: Collection[T], write: Callable[[T], bytes]) -> bytes:
-    """Return a compact array; `write` encodes one item."""
-    return uvarint(len(items) + 1) + b"".join(write(item) for item in items)
+def numbered_by(key: FieldCodec) -> FieldCodec:
+    """Return the codec of an array of `Numbered`."""
+    epochs = TaggedField(0, array_of(INT, null_is_empty=True))
+    return array_of(struct_of(Numbered, key=key, numbers=array_of(INT), epochs=epochs))
 
 
-def read_array(reader: RecordReader, read: Callable[[RecordReader], T]) -> tuple[T, ...]:
-    """Return the items of a compact array; `read` decodes one item."""
-    return tuple(read(reader) for _ in range(reader.compact_count()))
-
-
-def read_structs(reader: RecordReader, read: Callable[[RecordReader], T]) -> tuple[T, ...]:
-    """Return the structs of a compact array, and skip the tagged fields after each."""
-    found = []
-    for _ in range(reader.compact_count()):
-        found.append(read(reader))
-        reader.skip_tagged_fields()
-    return tuple(found)
-
-
-def tags_bytes(fields: Mapping[int, bytes]) -> bytes:
-    """Return tagged fields, in the order of `fields`."""
-    parts = [uvarint(tag) + uvarint(len(data)) + data for tag, data in fields.items()]
-    return uvarint(len(fields)) + b"".join(parts)
-
-
-def pair_bytes(pair: tuple[str, str | bytes]) -> bytes:
-    """Return a struct of a name and a value."""
-    return compact_bytes(pair[0]) + compact_bytes(pair[1]) + NO_TAGS
-
-
-def strings_bytes(texts: Sequence[str]) -> bytes:
-    """Return a compact array of strings."""
-    return array_bytes(texts, compact_bytes)
-
-
-def read_strings(reader: RecordReader) -> tuple[str, ...]:
-    """Return the strings of a compact array."""
-    return read_array(reader, RecordReader.compact_string)
-
-
-def partitions_bytes(
-    partitions: Partitions, topic: Callable[[TopicId], bytes] = lambda each: each.bytes
-) -> bytes:
-    """Return partitions as a compact array of topics; `topic` encodes what identifies one."""
-    return array_bytes(
-        partitions,
-        lambda each: topic(each) + array_bytes(partitions[each], INT32.pack) + NO_TAGS,
-    )
-
-
-def read_partitions(
-    reader: RecordReader, topic: Callable[[RecordReader], TopicId] = RecordReader.uuid
-) -> Partitions:
-    """Read the result of `partitions_bytes`."""
-    pairs = read_structs(
-        reader, lambda each: (topic(each), read_array(each, RecordReader.int32))
-    )
-    return partitions_of(pairs)
-
-
-def epoch_value(value: tuple[int, int]) -> bytes:
-    """Return the value of a record with an epoch, and a hash or a time as its tagged field."""
-    epoch, tagged = value
-    tags = tags_bytes({0: INT64.pack(tagged)} if tagged else {})
-    return record_value(INT32.pack(epoch), tags=tags)
-
-
-def read_epoch(kind: Callable[[int, int], T], reader: RecordReader) -> T:
-    """Read the result of `epoch_value`."""
-    epoch, tags = reader.int32(), reader.tagged_fields()
-    return kind(epoch, RecordReader(tags[0]).int64() if 0 in tags else 0)
-
-
-def target_value(partitions: Partitions) -> bytes:
-    """Return the value of the record that has the target assignment of a member."""
-    return record_value(partitions_bytes(partitions))
+STRINGS = array_of(STRING)
+PARTITIONS = converted(
+    array_of(tuple_of(ID, array_of(INT))), lambda partitions: partitions.items(), partitions_of
+)
+TARGET = converted(tuple_of(PARTITIONS), lambda target: (target,), lambda fields: fields[0])
+TARGET_EPOCH = struct_of(StoredTarget, epoch=INT, timestamp_ms=TaggedField(0, LONG, omitted=0))

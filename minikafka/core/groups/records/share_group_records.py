@@ -9,35 +9,37 @@ ShareGroup*Value. KIP-932.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from functools import partial
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 from msgspec import Struct
 
 from minikafka.core.base.ids import TopicId
-from minikafka.core.groups.assignable_topics import Partitions
+from minikafka.core.groups.assignable_topics import Partitions, partitions_of
 from minikafka.core.groups.records.consumer_group_records import StoredEpoch
 from minikafka.core.groups.records.record_parts import (
-    NO_TAGS,
+    PARTITIONS,
+    STRINGS,
+    TARGET,
+    TARGET_EPOCH,
     RecordLayout,
     RecordOfGroup,
     RecordOfMember,
     StoredTarget,
-    array_bytes,
-    epoch_value,
-    partitions_bytes,
-    read_epoch,
-    read_partitions,
-    read_strings,
-    read_structs,
-    record_value,
-    strings_bytes,
-    target_value,
 )
-from minikafka.core.wire.primitives import INT32, compact_bytes
-from minikafka.core.wire.record_reader import INT64, RecordReader
+from minikafka.core.wire.field_codecs import (
+    BYTE,
+    ID,
+    INT,
+    LONG,
+    NULLABLE_STRING,
+    STRING,
+    array_of,
+    converted,
+    struct_of,
+    tuple_of,
+)
 
-_STABLE = b"\0"
+_STABLE = 0
 
 
 class ShareEpoch(RecordOfGroup[StoredEpoch], frozen=True):
@@ -107,71 +109,45 @@ ShareGroupRecord: TypeAlias = (
 )
 
 
-def _state_value(state: StoredStatePartitions) -> bytes:
-    def topic(topic_id: TopicId) -> bytes:
-        return topic_id.bytes + compact_bytes(state.names[topic_id])
+def _state_fields(state: StoredStatePartitions) -> tuple[object, ...]:
+    initializing, initialized = (
+        [(topic_id, state.names[topic_id], numbers) for topic_id, numbers in topics.items()]
+        for topics in (state.initializing, state.initialized)
+    )
+    deleting = [(topic_id, state.names[topic_id]) for topic_id in state.deleting]
+    return initializing, initialized, deleting
 
-    return record_value(
-        partitions_bytes(state.initializing, topic),
-        partitions_bytes(state.initialized, topic),
-        array_bytes(state.deleting, lambda each: topic(each) + NO_TAGS),
+
+def _state_of(fields: tuple[Any, ...]) -> StoredStatePartitions:
+    initializing, initialized, deleting = fields
+    return StoredStatePartitions(
+        partitions_of((topic_id, numbers) for topic_id, _, numbers in initializing),
+        partitions_of((topic_id, numbers) for topic_id, _, numbers in initialized),
+        tuple(topic_id for topic_id, _ in deleting),
+        {topic_id: name for topics in fields for topic_id, name, *_ in topics},
     )
 
 
-def _read_state(reader: RecordReader) -> StoredStatePartitions:
-    names: dict[TopicId, str] = {}
-
-    def topic(reader: RecordReader) -> TopicId:
-        topic_id = reader.uuid()
-        names[topic_id] = reader.compact_string()
-        return topic_id
-
-    initializing, initialized = read_partitions(reader, topic), read_partitions(reader, topic)
-    return StoredStatePartitions(initializing, initialized, read_structs(reader, topic), names)
-
-
-def _read_member(reader: RecordReader) -> StoredShareMember:
-    rack_id, client_id = reader.compact_nullable(), reader.compact_string()
-    return StoredShareMember(rack_id, client_id, reader.compact_string(), read_strings(reader))
-
-
-def _read_current(reader: RecordReader) -> StoredShareAssignment:
-    epoch, previous = reader.int32(), reader.int32()
-    reader.int8()
-    return StoredShareAssignment(epoch, previous, read_partitions(reader))
-
-
-def _read_epoch(reader: RecordReader) -> StoredEpoch:
-    return StoredEpoch(reader.int32(), reader.int64())
-
-
-def _member_value(member: StoredShareMember) -> bytes:
-    return record_value(
-        compact_bytes(member.rack_id),
-        compact_bytes(member.client_id),
-        compact_bytes(member.client_host),
-        strings_bytes(member.topic_names),
-    )
-
-
-def _current_value(current: StoredShareAssignment) -> bytes:
-    return record_value(
-        INT32.pack(current.epoch),
-        INT32.pack(current.previous_epoch),
-        _STABLE,
-        partitions_bytes(current.assigned),
-    )
-
-
-def _epoch_value(epoch: StoredEpoch) -> bytes:
-    return record_value(INT32.pack(epoch.epoch), INT64.pack(epoch.metadata_hash))
-
+_MEMBER = struct_of(
+    StoredShareMember,
+    rack_id=NULLABLE_STRING,
+    client_id=STRING,
+    client_host=STRING,
+    topic_names=STRINGS,
+)
+_CURRENT = converted(
+    tuple_of(INT, INT, BYTE, PARTITIONS),
+    lambda value: (value.epoch, value.previous_epoch, _STABLE, value.assigned),
+    lambda fields: StoredShareAssignment(fields[0], fields[1], assigned=fields[3]),
+)
+_NAMED_PARTITIONS = array_of(tuple_of(ID, STRING, array_of(INT)))
+_STATE = tuple_of(_NAMED_PARTITIONS, _NAMED_PARTITIONS, array_of(tuple_of(ID, STRING)))
 
 SHARE_FORMATS = (
-    RecordLayout(ShareMemberMetadata, 10, _member_value, _read_member),
-    RecordLayout(ShareEpoch, 11, _epoch_value, _read_epoch),
-    RecordLayout(ShareTargetEpoch, 12, epoch_value, partial(read_epoch, StoredTarget)),
-    RecordLayout(ShareTargetAssignment, 13, target_value, read_partitions),
-    RecordLayout(ShareAssignment, 14, _current_value, _read_current),
-    RecordLayout(ShareStatePartitions, 15, _state_value, _read_state),
+    RecordLayout(ShareMemberMetadata, 10, _MEMBER),
+    RecordLayout(ShareEpoch, 11, struct_of(StoredEpoch, epoch=INT, metadata_hash=LONG)),
+    RecordLayout(ShareTargetEpoch, 12, TARGET_EPOCH),
+    RecordLayout(ShareTargetAssignment, 13, TARGET),
+    RecordLayout(ShareAssignment, 14, _CURRENT),
+    RecordLayout(ShareStatePartitions, 15, converted(_STATE, _state_fields, _state_of)),
 )

@@ -8,33 +8,35 @@ StreamsGroup*Value. KIP-1071, KIP-1263, KIP-1331.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from functools import partial
-from typing import NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from msgspec import Struct
 
 from minikafka.core.groups.records.record_parts import (
-    NO_TAGS,
+    STRINGS,
+    TARGET_EPOCH,
+    Numbered,
     RecordLayout,
     RecordOfGroup,
     RecordOfMember,
     StoredTarget,
-    array_bytes,
-    epoch_value,
-    pair_bytes,
-    read_array,
-    read_epoch,
-    read_strings,
-    read_structs,
-    record_value,
-    strings_bytes,
-    tags_bytes,
+    numbered_by,
 )
-from minikafka.core.wire.primitives import INT16, INT32, compact_bytes
-from minikafka.core.wire.record_reader import INT64, RecordReader
-
-_PORT_BITS = 0xFFFF
-
+from minikafka.core.wire.field_codecs import (
+    BYTE,
+    INT,
+    LONG,
+    NULLABLE_STRING,
+    PORT,
+    SHORT,
+    STRING,
+    TaggedField,
+    array_of,
+    converted,
+    nullable,
+    struct_of,
+    tuple_of,
+)
 
 # --- tasks -------------------------------------------------------------------------------
 
@@ -223,212 +225,98 @@ StreamsRecord: TypeAlias = (
 # --- encoding ----------------------------------------------------------------------------
 
 
-def _tasks(tasks: Iterable[TaskId]) -> bytes:
-    def write(item: tuple[str, tuple[int, ...]]) -> bytes:
-        return compact_bytes(item[0]) + array_bytes(item[1], INT32.pack) + NO_TAGS
-
-    return array_bytes(by_subtopology(tasks).items(), write)
+def _numbered(tasks: Iterable[TaskId]) -> list[Numbered]:
+    return [Numbered(key, numbers) for key, numbers in by_subtopology(tasks).items()]
 
 
-def _tasks_with_epochs(tasks: Mapping[TaskId, int]) -> bytes:
-    def write(item: tuple[str, tuple[int, ...]]) -> bytes:
-        epochs = [tasks[TaskId(item[0], number)] for number in item[1]]
-        tags = tags_bytes({0: array_bytes(epochs, INT32.pack)})
-        return compact_bytes(item[0]) + array_bytes(item[1], INT32.pack) + tags
-
-    return array_bytes(by_subtopology(tasks).items(), write)
-
-
-def _read_tasks(reader: RecordReader, epoch: int = 0) -> dict[TaskId, int]:
+def _tasks_of(subtopologies: Iterable[Numbered], epoch: int = 0) -> dict[TaskId, int]:
     """Return tasks with their epochs, which are `epoch` if the record does not have them."""
-    found: dict[TaskId, int] = {}
-    for _ in range(reader.compact_count()):
-        subtopology_id = reader.compact_string()
-        numbers = read_array(reader, RecordReader.int32)
-        tagged = reader.tagged_fields().get(0)
-        epochs = () if tagged is None else read_array(RecordReader(tagged), RecordReader.int32)
-        if len(epochs) != len(numbers):
-            epochs = (epoch,) * len(numbers)
-        for number, each in zip(numbers, epochs, strict=True):
-            found[TaskId(subtopology_id, number)] = each
-    return found
+    tasks: dict[TaskId, int] = {}
+    for subtopology in subtopologies:
+        known = subtopology.known_epochs()
+        for number in subtopology.numbers:
+            tasks[TaskId(subtopology.key, number)] = known.get(number, epoch)
+    return tasks
 
 
-def _target_value(target: TargetTasks) -> bytes:
-    return record_value(_tasks(target.active), _tasks(target.standby), _tasks(target.warmup))
+def _assigned_fields(tasks: AssignedTasks) -> tuple[object, ...]:
+    active = [
+        Numbered(key, numbers, [tasks.active[TaskId(key, number)] for number in numbers])
+        for key, numbers in by_subtopology(tasks.active).items()
+    ]
+    return active, tasks.standby, tasks.warmup
 
 
-def _read_target(reader: RecordReader) -> TargetTasks:
-    return TargetTasks(*(frozenset(_read_tasks(reader)) for _ in range(3)))
+def _current_fields(value: StoredStreamsAssignment) -> tuple[object, ...]:
+    tasks = *_assigned_fields(value.assigned), *_assigned_fields(value.pending_revocation)
+    return value.epoch, value.previous_epoch, value.state, *tasks
 
 
-def _assigned(tasks: AssignedTasks) -> tuple[bytes, ...]:
-    return _tasks_with_epochs(tasks.active), _tasks(tasks.standby), _tasks(tasks.warmup)
-
-
-def _read_assigned(reader: RecordReader, epoch: int) -> AssignedTasks:
-    active = _read_tasks(reader, epoch)
-    return AssignedTasks(active, frozenset(_read_tasks(reader)), frozenset(_read_tasks(reader)))
-
-
-def _assignment_value(current: StoredStreamsAssignment) -> bytes:
-    return record_value(
-        INT32.pack(current.epoch),
-        INT32.pack(current.previous_epoch),
-        bytes((current.state,)),
-        *_assigned(current.assigned),
-        *_assigned(current.pending_revocation),
+def _current_of(fields: tuple[Any, ...]) -> StoredStreamsAssignment:
+    epoch, previous_epoch, state, *tasks = fields
+    assigned, revoked = (
+        AssignedTasks(_tasks_of(active, epoch), standby, warmup)
+        for active, standby, warmup in (tasks[:3], tasks[3:])
     )
+    return StoredStreamsAssignment(epoch, previous_epoch, state, assigned, revoked)
 
 
-def _read_assignment(reader: RecordReader) -> StoredStreamsAssignment:
-    epoch, previous, state = reader.int32(), reader.int32(), reader.int8()
-    assigned, revoked = _read_assigned(reader, epoch), _read_assigned(reader, epoch)
-    return StoredStreamsAssignment(epoch, previous, state, assigned, revoked)
-
-
-def _epoch_value(stored: StoredStreamsEpoch) -> bytes:
-    numbers = {
-        0: stored.validated_topology_epoch,
-        2: stored.described_topology_epoch,
-        3: stored.undescribed_topology_epoch,
-    }
-    tags = {tag: INT32.pack(number) for tag, number in numbers.items() if number != -1}
-    tags[1] = array_bytes(stored.assignment_configs, pair_bytes)
-    fields = INT32.pack(stored.epoch), INT64.pack(stored.metadata_hash)
-    return record_value(*fields, tags=tags_bytes(dict(sorted(tags.items()))))
-
-
-def _read_epoch(reader: RecordReader) -> StoredStreamsEpoch:
-    epoch, metadata_hash = reader.int32(), reader.int64()
-    tags = reader.tagged_fields()
-    configs = tags.get(1, b"\0")
-
-    def number(tag: int) -> int:
-        return RecordReader(tags[tag]).int32() if tag in tags else -1
-
-    return StoredStreamsEpoch(
-        epoch,
-        metadata_hash,
-        number(0),
-        () if configs == b"\0" else _read_pairs(RecordReader(configs)),
-        number(2),
-        number(3),
-    )
-
-
-def _member_value(member: StoredStreamsMember) -> bytes:
-    endpoint = b"\xff"
-    if member.endpoint is not None:
-        host, port = member.endpoint
-        endpoint = b"\x01" + compact_bytes(host) + port.to_bytes(2, "big") + NO_TAGS
-    return record_value(
-        compact_bytes(member.instance_id),
-        compact_bytes(member.rack_id),
-        compact_bytes(member.client_id),
-        compact_bytes(member.client_host),
-        INT32.pack(member.rebalance_timeout_ms),
-        INT32.pack(member.topology_epoch),
-        compact_bytes(member.process_id),
-        endpoint,
-        array_bytes(member.tags, pair_bytes),
-    )
-
-
-def _read_endpoint(reader: RecordReader) -> tuple[str, int] | None:
-    if reader.int8() < 0:
-        return None
-    endpoint = reader.compact_string(), reader.int16() & _PORT_BITS
-    reader.skip_tagged_fields()
-    return endpoint
-
-
-def _read_member(reader: RecordReader) -> StoredStreamsMember:
-    return StoredStreamsMember(
-        instance_id=reader.compact_nullable(),
-        rack_id=reader.compact_nullable(),
-        client_id=reader.compact_string(),
-        client_host=reader.compact_string(),
-        rebalance_timeout_ms=reader.int32(),
-        topology_epoch=reader.int32(),
-        process_id=reader.compact_string(),
-        endpoint=_read_endpoint(reader),
-        tags=_read_pairs(reader),
-    )
-
-
-def _internal_topic(topic: InternalTopic) -> bytes:
-    return b"".join(
-        (
-            compact_bytes(topic.name),
-            INT32.pack(topic.partitions),
-            INT16.pack(topic.replication_factor),
-            array_bytes(topic.configs, pair_bytes),
-            NO_TAGS,
-        )
-    )
-
-
-def _read_pairs(reader: RecordReader) -> tuple[tuple[str, str], ...]:
-    return read_structs(reader, lambda each: (each.compact_string(), each.compact_string()))
-
-
-def _read_internal_topic(reader: RecordReader) -> InternalTopic:
-    name, partitions, factor = reader.compact_string(), reader.int32(), reader.int16()
-    return InternalTopic(name, partitions, factor, _read_pairs(reader))
-
-
-def _copartition_group(group: CopartitionGroup) -> bytes:
-    lists = (group.source_topics, group.source_topic_regex, group.repartition_source_topics)
-    return b"".join(array_bytes(each, INT16.pack) for each in lists) + NO_TAGS
-
-
-def _read_copartition_group(reader: RecordReader) -> CopartitionGroup:
-    return CopartitionGroup(*(read_array(reader, RecordReader.int16) for _ in range(3)))
-
-
-def _subtopology(each: Subtopology) -> bytes:
-    return b"".join(
-        (
-            compact_bytes(each.subtopology_id),
-            strings_bytes(each.source_topics),
-            strings_bytes(each.source_topic_regex),
-            array_bytes(each.state_changelog_topics, _internal_topic),
-            strings_bytes(each.repartition_sink_topics),
-            array_bytes(each.repartition_source_topics, _internal_topic),
-            array_bytes(each.copartition_groups, _copartition_group),
-            NO_TAGS,
-        )
-    )
-
-
-def _read_subtopology(reader: RecordReader) -> Subtopology:
-    return Subtopology(
-        subtopology_id=reader.compact_string(),
-        source_topics=read_strings(reader),
-        source_topic_regex=read_strings(reader),
-        state_changelog_topics=read_structs(reader, _read_internal_topic),
-        repartition_sink_topics=read_strings(reader),
-        repartition_source_topics=read_structs(reader, _read_internal_topic),
-        copartition_groups=read_structs(reader, _read_copartition_group),
-    )
-
-
-def _topology_value(topology: Topology) -> bytes:
-    return record_value(
-        INT32.pack(topology.epoch), array_bytes(topology.subtopologies, _subtopology)
-    )
-
-
-def _read_topology(reader: RecordReader) -> Topology:
-    return Topology(reader.int32(), read_structs(reader, _read_subtopology))
-
+_PAIR = tuple_of(STRING, STRING)
+_TASKS = converted(numbered_by(STRING), _numbered, lambda found: frozenset(_tasks_of(found)))
+_TARGET = struct_of(TargetTasks, active=_TASKS, standby=_TASKS, warmup=_TASKS)
+_ASSIGNED = (numbered_by(STRING), _TASKS, _TASKS)
+_CURRENT = tuple_of(INT, INT, BYTE, *_ASSIGNED, *_ASSIGNED)
+_EPOCH = struct_of(
+    StoredStreamsEpoch,
+    epoch=INT,
+    metadata_hash=LONG,
+    validated_topology_epoch=TaggedField(0, INT, omitted=-1),
+    assignment_configs=TaggedField(1, array_of(_PAIR, null_is_empty=True)),
+    described_topology_epoch=TaggedField(2, INT, omitted=-1),
+    undescribed_topology_epoch=TaggedField(3, INT, omitted=-1),
+)
+_MEMBER = struct_of(
+    StoredStreamsMember,
+    instance_id=NULLABLE_STRING,
+    rack_id=NULLABLE_STRING,
+    client_id=STRING,
+    client_host=STRING,
+    rebalance_timeout_ms=INT,
+    topology_epoch=INT,
+    process_id=STRING,
+    endpoint=nullable(tuple_of(STRING, PORT)),
+    tags=array_of(_PAIR),
+)
+_INTERNAL_TOPIC = struct_of(
+    InternalTopic,
+    name=STRING,
+    partitions=INT,
+    replication_factor=SHORT,
+    configs=array_of(_PAIR),
+)
+_COPARTITION_GROUP = struct_of(
+    CopartitionGroup,
+    source_topics=array_of(SHORT),
+    source_topic_regex=array_of(SHORT),
+    repartition_source_topics=array_of(SHORT),
+)
+_SUBTOPOLOGY = struct_of(
+    Subtopology,
+    subtopology_id=STRING,
+    source_topics=STRINGS,
+    source_topic_regex=STRINGS,
+    state_changelog_topics=array_of(_INTERNAL_TOPIC),
+    repartition_sink_topics=STRINGS,
+    repartition_source_topics=array_of(_INTERNAL_TOPIC),
+    copartition_groups=array_of(_COPARTITION_GROUP),
+)
+_TOPOLOGY = struct_of(Topology, epoch=INT, subtopologies=array_of(_SUBTOPOLOGY))
 
 STREAMS_FORMATS = (
-    RecordLayout(StreamsGroupEpoch, 17, _epoch_value, _read_epoch),
-    RecordLayout(StreamsMemberMetadata, 19, _member_value, _read_member),
-    RecordLayout(StreamsTargetEpoch, 20, epoch_value, partial(read_epoch, StoredTarget)),
-    RecordLayout(StreamsTargetAssignment, 21, _target_value, _read_target),
-    RecordLayout(StreamsAssignment, 22, _assignment_value, _read_assignment),
-    RecordLayout(StreamsGroupTopology, 23, _topology_value, _read_topology),
+    RecordLayout(StreamsGroupEpoch, 17, _EPOCH),
+    RecordLayout(StreamsMemberMetadata, 19, _MEMBER),
+    RecordLayout(StreamsTargetEpoch, 20, TARGET_EPOCH),
+    RecordLayout(StreamsTargetAssignment, 21, _TARGET),
+    RecordLayout(StreamsAssignment, 22, converted(_CURRENT, _current_fields, _current_of)),
+    RecordLayout(StreamsGroupTopology, 23, _TOPOLOGY),
 )
