@@ -14,7 +14,7 @@ import uuid
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from operator import attrgetter
-from typing import Any, TypeAlias
+from typing import Any, TypeAlias, get_args
 
 from msgspec import DecodeError, Struct, msgpack
 
@@ -251,6 +251,7 @@ class AclRemoved(Struct, frozen=True):
     permission: int
 
 
+# The position in this union is the type number in the log, so only append to it.
 MetadataRecord: TypeAlias = (
     BrokerRegistered
     | BrokerFenced
@@ -273,30 +274,7 @@ MetadataRecord: TypeAlias = (
     | AclCreated
     | AclRemoved
 )
-
-# The position in this list is the type number in the log, so only append to it.
-_TYPES: list[type[MetadataRecord]] = [
-    BrokerRegistered,
-    BrokerFenced,
-    BrokerUnfenced,
-    BrokerShuttingDown,
-    BrokerUnregistered,
-    TopicCreated,
-    TopicRemoved,
-    PartitionCreated,
-    PartitionChanged,
-    ConfigChanged,
-    ProducerIdsAllocated,
-    ListenerRegistered,
-    ClientQuotaChanged,
-    ScramCredentialSet,
-    ScramCredentialRemoved,
-    FeatureChanged,
-    DelegationTokenSet,
-    DelegationTokenRemoved,
-    AclCreated,
-    AclRemoved,
-]
+_TYPES: tuple[type[MetadataRecord], ...] = get_args(MetadataRecord)
 
 
 def _getter(record_type: type[MetadataRecord]) -> Callable[[Any], Any]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TypeVar
 
-from msgspec.structs import astuple
+from msgspec.structs import asdict, astuple
 
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image import MetadataImage
@@ -86,20 +86,7 @@ def _of_broker(broker: BrokerImage) -> list[MetadataRecord]:
 
 def _of_topic(topic: TopicImage) -> list[MetadataRecord]:
     partitions = [
-        PartitionCreated(
-            topic.topic_id,
-            number,
-            partition.replicas,
-            partition.isr,
-            partition.leader,
-            partition.leader_epoch,
-            partition.partition_epoch,
-            partition.elr,
-            partition.recovering,
-            partition.last_known_elr,
-            partition.adding,
-            partition.removing,
-        )
+        PartitionCreated(topic.topic_id, number, **asdict(partition))
         for number, partition in enumerate(topic.partitions)
     ]
     return [TopicCreated(topic.name, topic.topic_id), *partitions]
