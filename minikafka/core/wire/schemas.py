@@ -26,6 +26,19 @@ from minikafka.core.wire.primitives import UnsupportedVersion
 EntityClass: TypeAlias = Any
 
 NO_DEFAULT: Any = NODEFAULT
+NUMBER_FORMATS = {
+    "int8": "b",
+    "int16": "h",
+    "int32": "i",
+    "int64": "q",
+    "uint8": "B",
+    "uint16": "H",
+    "uint32": "I",
+    "uint64": "Q",
+    "float64": "d",
+    "bool": "?",
+}
+"""The format character of `struct` for each numeric type of the protocol."""
 
 
 class SchemaField(Struct, frozen=True):

@@ -25,6 +25,7 @@ from minikafka.core.wire.primitives import (
     read_uvarint,
 )
 from minikafka.core.wire.schemas import (
+    NUMBER_FORMATS,
     EntityClass,
     SchemaField,
     error_codes,
@@ -33,18 +34,6 @@ from minikafka.core.wire.schemas import (
 
 Reader: TypeAlias = Callable[[memoryview, int], tuple[Any, int]]
 
-_NUMBERS = {
-    "int8": "b",
-    "int16": "h",
-    "int32": "i",
-    "int64": "q",
-    "uint8": "B",
-    "uint16": "H",
-    "uint32": "I",
-    "uint64": "Q",
-    "float64": "d",
-    "bool": "?",
-}
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
@@ -110,8 +99,8 @@ def _element_reader(item: SchemaField, flexible: bool, nullable: bool) -> Reader
     if item.struct is not None:
         return struct_reader(item.struct)
     assert kind is not None
-    if kind in _NUMBERS:
-        return _number_reader(_NUMBERS[kind])
+    if kind in NUMBER_FORMATS:
+        return _number_reader(NUMBER_FORMATS[kind])
     if kind == "string":
         if flexible:
             return read_nullable_compact_string if nullable else read_compact_string

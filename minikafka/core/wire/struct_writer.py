@@ -23,23 +23,11 @@ from minikafka.core.wire.primitives import (
     legacy_string,
     uvarint,
 )
-from minikafka.core.wire.schemas import EntityClass, SchemaField, schema_fields
+from minikafka.core.wire.schemas import NUMBER_FORMATS, EntityClass, SchemaField, schema_fields
 
 Writer: TypeAlias = Callable[[bytearray, Any], None]
 
-_NUMBERS = {
-    "int8": "b",
-    "int16": "h",
-    "int32": "i",
-    "int64": "q",
-    "uint8": "B",
-    "uint16": "H",
-    "uint32": "I",
-    "uint64": "Q",
-    "float64": "d",
-    "bool": "?",
-    "error_code": "h",
-}
+_NUMBERS = {**NUMBER_FORMATS, "error_code": "h"}
 _INT64 = Struct(">q")
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
