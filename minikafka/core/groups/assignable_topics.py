@@ -9,7 +9,7 @@ KIP-848, KIP-1101.
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TypeAlias
 
 from msgspec import Struct
@@ -120,6 +120,14 @@ Partitions: TypeAlias = Mapping[TopicId, tuple[int, ...]]
 """Partitions by topic, ascending, without empty topics. Equality ignores the order of topics."""
 
 NO_PARTITIONS: Partitions = {}
+
+
+def pairs_of(*sets: Partitions) -> Iterator[tuple[TopicId, int]]:
+    """Yield the topic id and the number of each partition."""
+    for partitions in sets:
+        for topic_id, numbers in partitions.items():
+            for number in numbers:
+                yield topic_id, number
 
 
 def partitions_of(pairs: Iterable[tuple[TopicId, Iterable[int]]]) -> Partitions:

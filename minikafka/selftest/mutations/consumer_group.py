@@ -6,6 +6,7 @@ from functools import partial
 from typing import Any
 
 from minikafka.core.groups import fencing
+from minikafka.core.groups.assignable_topics import pairs_of
 from minikafka.core.groups.consumer import consumer_change, consumer_heartbeat
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_timers import Timers
@@ -15,19 +16,15 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, with_groups
 
 def _grants_what_is_to_be_given_up() -> list[Patch]:
     def claim(self: Any, member: Any) -> None:
-        for place in _assigned(member):
+        for place in pairs_of(member.assigned):
             self.owners[place] = member.member_id
 
     def release(self: Any, member: Any) -> None:
-        for place in () if member is None else _assigned(member):
+        for place in () if member is None else pairs_of(member.assigned):
             if self.owners.get(place) == member.member_id:
                 del self.owners[place]
 
     return [(ConsumerGroup, "_claim", claim), (ConsumerGroup, "_release", release)]
-
-
-def _assigned(member: Any) -> list[Any]:
-    return [(topic, number) for topic, found in member.assigned.items() for number in found]
 
 
 def _takes_away() -> list[Patch]:

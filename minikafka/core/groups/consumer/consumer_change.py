@@ -15,7 +15,7 @@ Rules of this file
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Mapping
 from types import MappingProxyType
 
 from msgspec.structs import replace
@@ -28,6 +28,7 @@ from minikafka.core.groups.assignable_topics import (
     Partitions,
     Topics,
     group_hash,
+    pairs_of,
 )
 from minikafka.core.groups.assignors import (
     Assignor,
@@ -154,7 +155,7 @@ class _Step:
             pending_revocation=NO_PARTITIONS,
             assignment_epochs={
                 **self._epochs(kept),
-                **dict.fromkeys(_places(free), self._target_epoch),
+                **dict.fromkeys(pairs_of(free), self._target_epoch),
             },
         )
 
@@ -193,13 +194,7 @@ class _Step:
 
     def _epochs(self, partitions: Partitions) -> dict[tuple[TopicId, int], int]:
         known = self._member.assignment_epochs
-        return {place: known.get(place, 0) for place in _places(partitions)}
-
-
-def _places(partitions: Partitions) -> Iterator[tuple[TopicId, int]]:
-    for topic_id, numbers in partitions.items():
-        for number in numbers:
-            yield topic_id, number
+        return {place: known.get(place, 0) for place in pairs_of(partitions)}
 
 
 def _put(into: dict[TopicId, tuple[int, ...]], topic_id: TopicId, numbers: list[int]) -> None:

@@ -16,7 +16,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum, IntEnum
 from typing import TypeVar
 
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
@@ -25,6 +25,7 @@ from minikafka.core.groups.assignable_topics import (
     Partitions,
     Topics,
     group_hash,
+    pairs_of,
 )
 from minikafka.core.groups.group_commands import LEAVE_EPOCH, LEAVE_STATIC_EPOCH, OffsetToCommit
 from minikafka.core.groups.records.consumer_group_records import (
@@ -98,11 +99,7 @@ class ConsumerMember(ModernMember, frozen=True):
             self,
             epoch=LEAVE_STATIC_EPOCH,
             pending_revocation=NO_PARTITIONS,
-            assignment_epochs={
-                (topic_id, number): 0
-                for topic_id, numbers in self.assigned.items()
-                for number in numbers
-            },
+            assignment_epochs=dict.fromkeys(pairs_of(self.assigned), 0),
         )
 
     def is_reconciled_to(self, assignment_epoch: int) -> bool:
@@ -140,18 +137,8 @@ class ConsumerMember(ModernMember, frozen=True):
 
     def with_metadata(self, value: StoredConsumer) -> ConsumerMember:
         """Return the member with the subscription and the settings of a record."""
-        return replace(
-            self,
-            instance_id=value.instance_id,
-            rack_id=value.rack_id,
-            client_id=value.client_id,
-            client_host=value.client_host,
-            topic_names=tuple(sorted(value.topic_names)),
-            regex=value.regex,
-            rebalance_timeout_ms=value.rebalance_timeout_ms,
-            server_assignor=value.server_assignor,
-            classic=value.classic,
-        )
+        fields = asdict(value) | {"topic_names": tuple(sorted(value.topic_names))}
+        return replace(self, **fields)
 
     def with_assignment(self, value: StoredAssignment | None) -> ConsumerMember:
         """Return the member with the assignment of a record. The member is deleted after None."""
@@ -179,12 +166,8 @@ class ConsumerMember(ModernMember, frozen=True):
 def _epochs(value: StoredAssignment) -> Mapping[tuple[TopicId, int], int]:
     """Return the epoch of each partition. Records before Kafka 4.3 do not have it."""
     default = max(value.epoch, 0)
-    return {
-        (topic_id, number): value.assignment_epochs.get((topic_id, number), default)
-        for partitions in (value.assigned, value.pending_revocation)
-        for topic_id, numbers in partitions.items()
-        for number in numbers
-    }
+    pairs = pairs_of(value.assigned, value.pending_revocation)
+    return {pair: value.assignment_epochs.get(pair, default) for pair in pairs}
 
 
 T = TypeVar("T")
@@ -413,19 +396,15 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         can be lost in an unclean election. Or compaction removed it, while this replica was down
         and kept the older record (KAFKA-19862).
         """
-        for partitions in (member.assigned, member.pending_revocation):
-            for topic_id, numbers in partitions.items():
-                for number in numbers:
-                    self.owners[topic_id, number] = member.member_id
+        for pair in pairs_of(member.assigned, member.pending_revocation):
+            self.owners[pair] = member.member_id
 
     def _release(self, member: ConsumerMember | None) -> None:
         if member is None:
             return
-        for partitions in (member.assigned, member.pending_revocation):
-            for topic_id, numbers in partitions.items():
-                for number in numbers:
-                    if self.owners.get((topic_id, number)) == member.member_id:
-                        del self.owners[topic_id, number]
+        for pair in pairs_of(member.assigned, member.pending_revocation):
+            if self.owners.get(pair) == member.member_id:
+                del self.owners[pair]
 
     def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[ConsumerRecord, ...]:
         """Return the records that remove members, and begin the next epoch."""
@@ -469,20 +448,13 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         super().check_invariants()
         owned: dict[tuple[TopicId, int], str] = {}
         for member_id, member in self.members.items():
-            for partitions in (member.assigned, member.pending_revocation):
-                for topic_id, numbers in partitions.items():
-                    for number in numbers:
-                        assert (topic_id, number) not in owned, "two owners"
-                        owned[topic_id, number] = member_id
+            for pair in pairs_of(member.assigned, member.pending_revocation):
+                assert pair not in owned, "two owners"
+                owned[pair] = member_id
         assert owned == self.owners
         names = {name for member in self.members.values() for name in member.topic_names}
         assert names == self._topics.keys()
-        given = [
-            (topic_id, number)
-            for target in self.targets.values()
-            for topic_id, numbers in target.items()
-            for number in numbers
-        ]
+        given = list(pairs_of(*self.targets.values()))
         assert len(given) == len(set(given)), "two targets"
 
 

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from enum import IntEnum
 
 from msgspec import Struct
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.assignable_topics import Topics
@@ -124,18 +124,7 @@ class StreamsMember(ModernMember, frozen=True):
 
     def with_metadata(self, stored: StoredStreamsMember) -> StreamsMember:
         """Return the member with the process and the settings of a record."""
-        return replace(
-            self,
-            instance_id=stored.instance_id,
-            rack_id=stored.rack_id,
-            client_id=stored.client_id,
-            client_host=stored.client_host,
-            rebalance_timeout_ms=stored.rebalance_timeout_ms,
-            topology_epoch=stored.topology_epoch,
-            process_id=stored.process_id,
-            endpoint=stored.endpoint,
-            tags=stored.tags,
-        )
+        return replace(self, **asdict(stored))
 
     def with_assignment(self, stored: StoredStreamsAssignment | None) -> StreamsMember:
         """Return the member with the assignment of a record, or without any."""
