@@ -13,7 +13,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.forwarding import forward
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
-from minikafka.core.wire.shapes import Shape, build_request, build_response
+from minikafka.core.wire.shapes import Shape, build_request, build_response, new_topic_shape
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 _OFFSETS_TOPIC = "__consumer_offsets"
@@ -118,16 +118,7 @@ def creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shape:
             factor = min(factor, brokers)
     else:
         partitions, factor = config.num_partitions, config.default_replication_factor
-    return {
-        "name": name,
-        "num_partitions": partitions,
-        "replication_factor": factor,
-        "assignments": [],
-        "configs": [
-            {"name": key, "value": value}
-            for key, value in _configs(name, config, factor).items()
-        ],
-    }
+    return new_topic_shape(name, partitions, factor, _configs(name, config, factor).items())
 
 
 def _configs(name: str, config: BrokerConfig, factor: int) -> Mapping[str, str]:

@@ -14,7 +14,7 @@ from minikafka.core.groups.records.streams_group_records import (
 )
 from minikafka.core.groups.streams.streams_commands import StreamsHeartbeatAnswer
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.shapes import Shape, new_topic_shape
 
 _SHOWN_MAX = 3
 
@@ -71,13 +71,8 @@ async def _create(
 
 
 def _creatable(topic: InternalTopic) -> Shape:
-    return {
-        "name": topic.name,
-        "num_partitions": topic.partitions,
-        "replication_factor": topic.replication_factor or -1,
-        "assignments": [],
-        "configs": [{"name": name, "value": value} for name, value in topic.configs],
-    }
+    factor = topic.replication_factor or -1
+    return new_topic_shape(topic.name, topic.partitions, factor, topic.configs)
 
 
 def task_shapes(tasks: Iterable[TaskId]) -> list[Shape]:

@@ -25,7 +25,7 @@ from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.shares.share_partition import DeadRecords
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.shapes import build_request, new_topic_shape
 from minikafka.core.wire.versions import ApiKey
 
 _ATTEMPTS = 5
@@ -131,15 +131,7 @@ class DeadLetters:
     async def _create(self, name: str) -> None:
         configs = {_ENABLE: "true", "message.timestamp.type": "CreateTime"}
         shape = {
-            "topics": [
-                {
-                    "name": name,
-                    "num_partitions": -1,
-                    "replication_factor": -1,
-                    "assignments": [],
-                    "configs": [{"name": each, "value": configs[each]} for each in configs],
-                }
-            ],
+            "topics": [new_topic_shape(name, -1, -1, configs.items())],
             "timeout": self._services.config.request_timeout_ms,
             "validate_only": False,
         }

@@ -14,7 +14,7 @@ from minikafka.core.base.config import TOPIC_KEYS, config_text
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.shapes import Shape, new_topic_shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CreateTopic, DeleteTopic, Reassign, TopicChange
 
@@ -66,22 +66,9 @@ class TopicAdmin:
             replication_factor = (
                 -1 if self._has_default_factor else min(3, len(self._brokers.ids))
             )
-        shape: Shape = {
-            "topics": [
-                {
-                    "name": name,
-                    "num_partitions": partitions,
-                    "replication_factor": replication_factor,
-                    "assignments": [],
-                    "configs": [
-                        {"name": key, "value": config_text(value)}
-                        for key, value in (config or {}).items()
-                    ],
-                }
-            ],
-            "timeout": TIMEOUT_MS,
-            "validate_only": False,
-        }
+        configs = [(key, config_text(value)) for key, value in (config or {}).items()]
+        topic = new_topic_shape(name, partitions, replication_factor, configs)
+        shape: Shape = {"topics": [topic], "timeout": TIMEOUT_MS, "validate_only": False}
         try:
             answer = await ask_controller(
                 self._view, ApiKey.CREATE_TOPICS, 7, shape, lambda answer: answer.topics

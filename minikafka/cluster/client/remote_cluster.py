@@ -21,7 +21,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse
 from minikafka.core.wire.message_fields import changed
-from minikafka.core.wire.shapes import Shape, build_request, optional
+from minikafka.core.wire.shapes import Shape, build_request, new_topic_shape, optional
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -112,16 +112,13 @@ def topic_creation(
     replicas: Sequence[Sequence[int]] = (),
 ) -> Shape:
     """Return the CreateTopics request of `RemoteCluster.create_topic`."""
-    topic: Shape = {
-        "name": name,
-        "num_partitions": -1 if replicas else partitions,
-        "replication_factor": -1 if replicas else replication_factor,
-        "assignments": [
+    topic = new_topic_shape(name, partitions, replication_factor, config.items())
+    if replicas:
+        placed = [
             {"partition_index": number, "broker_ids": list(brokers)}
             for number, brokers in enumerate(replicas)
-        ],
-        "configs": [{"name": key, "value": value} for key, value in config.items()],
-    }
+        ]
+        topic = {**topic, "num_partitions": -1, "replication_factor": -1, "assignments": placed}
     return {"topics": [topic], "timeout": _TIMEOUT_MS, "validate_only": False}
 
 

@@ -35,6 +35,7 @@ __all__ = [
     "build_request",
     "build_response",
     "by_topic",
+    "new_topic_shape",
     "optional",
     "partition_results",
     "to_ms",
@@ -115,6 +116,19 @@ def build_request(api_key: int, version: int, shape: Shape) -> Any:
     if SERVED[api_key].internal:
         return BrokerMessage(shape, lambda: _request_builder(api_key, version)(shape))
     return _request_builder(api_key, version)(shape)
+
+
+def new_topic_shape(
+    name: str, partitions: int, replication_factor: int, configs: Iterable[tuple[str, object]]
+) -> Shape:
+    """Return a topic of a CreateTopics request whose replicas the controller places."""
+    return {
+        "name": name,
+        "num_partitions": partitions,
+        "replication_factor": replication_factor,
+        "assignments": [],
+        "configs": [{"name": key, "value": value} for key, value in configs],
+    }
 
 
 def by_topic(
