@@ -48,7 +48,7 @@ from minikafka.core.groups.streams.streams_commands import (
     StreamsHeartbeat,
     StreamsHeartbeatAnswer,
 )
-from minikafka.core.metadata.names import check_topic_name, is_internal_topic
+from minikafka.core.metadata.names import is_internal_topic, topic_name_problem
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
@@ -159,21 +159,13 @@ def _check_names(topology: Topology, context: RequestContext) -> None:
             ErrorCode.STREAMS_INVALID_TOPOLOGY,
             f"Use of Kafka internal topics {internal} in a Kafka Streams topology is prohibited.",
         )
-    invalid = ",".join(name for name in names if not _is_valid(name))
+    invalid = ",".join(name for name in names if topic_name_problem(name))
     if invalid:
         raise KafkaError(
             ErrorCode.STREAMS_INVALID_TOPOLOGY,
             f"Topic names {invalid} are not valid topic names.",
         )
     check_subscription(context, names)
-
-
-def _is_valid(name: str) -> bool:
-    try:
-        check_topic_name(name)
-    except KafkaError:
-        return False
-    return True
 
 
 def _owned(request: Any) -> TargetTasks | None:
