@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import Literal
 
 from msgspec import Struct, field
 
 from minikafka.check.application_run import Habits
 from minikafka.check.input_records import record_names
-from minikafka.check.result_fields import all_higher, fingerprint, last_results
+from minikafka.check.result_fields import all_higher, fingerprint, last_results, shape_of
 from minikafka.check.results import COMMAND, LOGS, AppResult, is_own_topic
 
 SOME_RESULT = "*"
@@ -30,6 +30,8 @@ class Baseline(Struct):
         ignored: the fields that are not compared.
         totals: ignored fields that depend on the order of the input, but whose last value for
             each key does not.
+        sums: for `ids`, the totals among the results that have no id.
+        sums_ignored: the fields of those results that are not compared.
         startup: fingerprints of the results that do not come from the input.
         owners: the input record of a result without an id, by its fingerprint.
         overwrites: True if results replace earlier ones.
@@ -49,6 +51,8 @@ class Baseline(Struct):
     results: list[AppResult] = []
     ignored: set[str] = set()
     totals: set[str] = set()
+    sums: list[AppResult] = []
+    sums_ignored: set[str] = set()
     startup: set[str] = set()
     owners: dict[str, str] = {}
     overwrites: bool = False
@@ -77,7 +81,7 @@ class Baseline(Struct):
     def spreadable(self) -> list[str]:
         """The topics with results that a run may give more partitions, because no order counts."""
         fixed = (*self.habits.created, *self.habits.fetched)
-        is_unordered = self.compare == "ids" and not self.totals
+        is_unordered = self.compare == "ids" and not (self.totals or self.sums)
         return [topic for topic in self.outputs if is_unordered and topic not in fixed]
 
     @property
@@ -167,6 +171,31 @@ class Baseline(Struct):
         if totals or self.compare == "last":
             expected, found = last_results(expected), last_results(found)
         return _without(expected, found, ignored), _without(found, expected, ignored)
+
+    def nameless(
+        self, results: Iterable[AppResult], places: Collection[str]
+    ) -> list[AppResult]:
+        """Return the results without an id: all rows of `--results`, or the last one of each key."""
+        found = [each for each in results if each.place in places and not self.names(each)]
+        rows = [each for each in found if each.place == COMMAND]
+        return rows + last_results(each for each in found if each.place != COMMAND)
+
+    def changed_sums(
+        self, results: Iterable[AppResult]
+    ) -> tuple[list[AppResult], list[AppResult]]:
+        """Return the totals without an id that are missing, and those that took their place."""
+        ignored, found = self.sums_ignored, self.nameless(results, {e.place for e in self.sums})
+        missing, extra = (
+            _without(self.sums, found, ignored),
+            _without(found, self.sums, ignored),
+        )
+        old, new = (Counter(shape_of(e, ignored) for e in each) for each in (missing, extra))
+        # A total for each minute or batch can be spread over more results than without faults.
+        shapes = {shape for shape in old if new[shape] <= old[shape]}
+        return (
+            [each for each in missing if shape_of(each, ignored) in shapes],
+            [each for each in extra if shape_of(each, ignored) in shapes],
+        )
 
 
 def _without(

@@ -23,6 +23,7 @@ from minikafka.check.result_fields import (
     fields_of,
     fingerprint,
     has_name,
+    is_total,
     last_results,
 )
 from minikafka.check.results import COMMAND, LOGS, NO_SCHEMA, RECEIVER, AppResult, is_own_topic
@@ -65,14 +66,8 @@ def baseline_of(
         named = {}  # among raw bytes, an id is found only if its neighbours are not letters
     baseline.compare = options.compare or ("ids" if named else "all")
     if baseline.compare == "ids" and named:
-        baseline.remarks += [
-            f"the results in {place} have no ids and are not compared; to check them, "
-            f"name only that topic with --output"
-            for place in baseline.places
-            if place not in named
-        ]
         baseline.places = list(named)
-    given = _given_fields(options, [e for e in first.results if e.place in baseline.places])
+    given = _given_fields(options, [e for e in first.results if e.place in candidates])
     baseline.ignored = set(given)
     baseline.startup = {fingerprint(each, given) for each in first.before}
     if not baseline.relevant(first.results) or _is_guess(options, baseline, first):
@@ -81,6 +76,8 @@ def baseline_of(
         refuse_old_results(baseline, run, first)
     if baseline.compare == "ids":
         _count_results(baseline, runs)
+        if options.compare is None and not baseline.is_log:
+            _find_sums(baseline, runs, candidates, given)
         baseline.keeps_order = not options.program or all(_in_order(baseline, r) for r in runs)
     else:
         _choose_comparison(baseline, runs, is_free=options.compare is None)
@@ -287,6 +284,27 @@ def _count_results(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
         }
 
 
+def _find_sums(
+    baseline: Baseline, runs: Sequence[ObservedRun], places: Sequence[str], given: set[str]
+) -> None:
+    """Set the totals among the results without an id, if all runs agree on them."""
+    found = [baseline.nameless(run.results, set(places) - {*LOGS.values()}) for run in runs]
+    rows = [fields_of(each) for each in found[0]]
+    # Totals can be consecutive by chance, but they do not begin at 1 as serial ids do.
+    serials = {n for n in _serial_fields(found[0]) if any(row[n] == "1" for row in rows)}
+    counts = {name for row in rows for name, text in row.items() if text not in ("0", "1")}
+    attempts = {name for row in rows for name in row} - counts
+    ignored = baseline.sums_ignored = given | serials | attempts | differing_fields(found)
+    old = {fingerprint(each, ignored) for each in runs[0].before}
+    baseline.sums = [
+        each
+        for each in found[0]
+        if is_total(each, ignored) and fingerprint(each, ignored) not in old
+    ]
+    if any(baseline.changed_sums(run.results)[0] for run in runs):
+        baseline.sums = []
+
+
 def _in_order(baseline: Baseline, run: ObservedRun) -> bool:
     """Return True if each partition has the results of each input partition in their order."""
     offsets: dict[object, list[int]] = defaultdict(list)
@@ -464,7 +482,11 @@ def _basis(baseline: Baseline, runs: Sequence[ObservedRun], ignored: set[str]) -
         text = f"{counted(records, 'record')} gave {results} in {where}"
     else:
         text = f"the program wrote {results} to {where}"
-    if baseline.compare == "all":
+    if baseline.sums:
+        text += (
+            f"; the check also compares {counted(len(baseline.sums), 'total')} without an id"
+        )
+    elif baseline.compare == "all":
         text += "; all results are compared"
     elif baseline.compare == "last":
         keys = counted(len(last_results(baseline.results)), "key")
@@ -478,6 +500,13 @@ def _basis(baseline: Baseline, runs: Sequence[ObservedRun], ignored: set[str]) -
 def _remarks(
     options: CheckOptions, baseline: Baseline, run: ObservedRun, candidates: Sequence[str]
 ) -> Iterator[str]:
+    summed = {(each.place, each.key) for each in baseline.sums if each.place != COMMAND}
+    for place in candidates:
+        if place not in baseline.places and all(e.place != place for e in baseline.sums):
+            yield (
+                f"the results in {place} have no ids and are not compared; to check them, "
+                "name only that topic with --output"
+            )
     dead = baseline.dead_letters(run.results)
     if dead:
         topics = listed(dict.fromkeys(each.place for each in dead))
@@ -488,9 +517,9 @@ def _remarks(
             f"the application also wrote to {listed(dict.fromkeys(others))}, which is not judged; "
             "to judge it, add --output"
         )
-    old = {each.value for each in run.before}
+    old = {each.value for each in (*run.before, *baseline.sums)}
     judged = (e for e in run.results if e.place in baseline.places and e.value not in old)
-    nameless = sum(not baseline.names(each) for each in judged)
+    nameless = sum(not baseline.names(e) and (e.place, e.key) not in summed for e in judged)
     if nameless and baseline.compare == "ids" and not baseline.is_log:
         yield f"the check ignores {counted(nameless, 'result')} without an id; add --compare all"
     without = sum(not _has_result(each) for each in baseline.counts.values()) - len(dead)

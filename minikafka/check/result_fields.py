@@ -118,6 +118,16 @@ def all_higher(
     return True
 
 
+def shape_of(result: AppResult, ignored: Collection[str]) -> object:
+    """Return a value that is the same for two results if they differ only in numbers."""
+    return _numbers(result, ignored)[0]
+
+
+def is_total(result: AppResult, ignored: Collection[str]) -> bool:
+    """Return True if a result has a number other than 0 and 1, which a count of attempts has."""
+    return bool(set(_numbers(result, ignored)[1]) - {0, 1})
+
+
 def _numbers(result: AppResult, ignored: Collection[str]) -> tuple[object, list[float]]:
     """Return the fields that are not numbers, and the sizes of the numbers."""
     shape: list[tuple[str, str | None]] = [("", result.place)]

@@ -126,6 +126,12 @@ class _Judge:
             ignored -= {KEY, *baseline.totals}
             same = {fingerprint(each, ignored) for each in extra}
             missing = [each for each in missing if fingerprint(each, ignored) not in same]
+        # Nothing tells the share of spare records in a total without an id.
+        if not missing and baseline.names_in(self._run.results) <= self._run.inputs.keys():
+            (missing, extra), ignored = (
+                baseline.changed_sums(self._run.results),
+                baseline.sums_ignored,
+            )
         if missing:
             yield self._of_values(missing, extra, ignored)
 

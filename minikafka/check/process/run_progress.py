@@ -131,7 +131,8 @@ class RunProgress:
             names = [name for name in self._inputs() if name not in found]
             return names if self._recorder.inputs else [SOME_RESULT], True
         lacking = baseline.lacking(results.results, self._inputs())
-        return lacking, baseline.is_log or not baseline.differences(results.results)[0]
+        is_same = baseline.is_log or not baseline.differences(results.results)[0]
+        return lacking, is_same and not baseline.changed_sums(results.results)[0]
 
     @property
     def is_whole(self) -> bool:

@@ -34,12 +34,17 @@ def baseline(*runs: ObservedRun, **options: Any) -> Baseline:
     return baseline_of(CheckOptions(program=("worker",), **options), ["orders"], runs)
 
 
-def test_totals_among_results_with_ids_are_said_to_be_ignored() -> None:
+def test_totals_among_results_with_ids_are_compared_or_said_to_be_ignored() -> None:
     """A header that the command prints from the start is no result."""
     rows = run(["id|count", *INPUTS, "north|20", "south|30"], COMMAND)
     rows.before = rows.results[:1]
     remark = "the check ignores 2 results without an id; add --compare all"
-    assert remark in baseline(rows, rows, results="cat").remarks
+    other = run([*INPUTS, "north|21", "south|29"], COMMAND)
+    steady = baseline(rows, rows, results="cat")
+    assert steady.basis.endswith("the check also compares 2 totals without an id")
+    assert not steady.remarks
+    assert remark in baseline(rows, other, results="cat").remarks
+    assert remark in baseline(rows, rows, results="cat", compare="ids").remarks
     assert remark not in baseline(rows, rows, results="cat", compare="all").remarks
 
 

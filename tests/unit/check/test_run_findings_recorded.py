@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
 from msgspec.structs import replace
 
 from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.application_run import Position
 from minikafka.check.baseline_reading import baseline_of
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.results import COMMAND, AppResult
 from minikafka.check.run_findings import run_findings
 from tests.support.recorded_checks import CHECKS, options_of, recorded_runs
 
@@ -76,3 +81,69 @@ def test_order_is_judged_only_if_the_program_keeps_it_without_faults(is_parallel
     found = [each.anomaly for each in run_findings(backwards, baseline, "worker", 0)]
     assert found == ([] if is_parallel else ["reordered"])
     assert any("order of the results" in each for each in baseline.remarks) == is_parallel
+
+
+def causes_of_rows(place: str, *texts: str, **options: Any) -> list[AnomalyCause]:
+    """Return the causes for an idempotent write that is repeated, beside results without ids.
+
+    Args:
+        texts: those results in two runs without faults and in the run with a kill.
+    """
+    calm, faulty = recorded_runs("commit-last")
+    faulty.results = calm.results
+
+    def with_rows(run: ObservedRun, text: str) -> ObservedRun:
+        partition = -1 if place == COMMAND else 0
+        rows = [
+            AppResult(Position(place, partition, 100 + n), None, row)
+            for n, row in enumerate(text.split())
+        ]
+        return replace(run, results=[*run.results, *rows])
+
+    *runs, last = map(with_rows, (calm, calm, faulty), texts)
+    if place == COMMAND:
+        options |= {"results": "cat", "output": ("invoices",)}
+    baseline = baseline_of(replace(options_of("commit-last"), **options), ["orders"], runs)
+    found = {each.cause for each in run_findings(last, baseline, "worker", 0)}
+    return [each for each in AnomalyCause if each.sentence in found]
+
+
+@pytest.mark.parametrize("place", [COMMAND, "invoices", "totals"])
+@pytest.mark.parametrize(
+    ("first", "second", "faulty", "cause"),
+    [
+        ("a|4 b|6", "b|6 a|4", "a|5 b|6", "COUNTED_TWICE"),
+        ("a|4 b|5", "a|4 b|5", "a|4 b|6", "COUNTED_TWICE"),
+        ("a|10|1700", "a|10|1800", "a|11|1900", "COUNTED_TWICE"),
+        ("a|4 b|6", "a|4 b|6", "a|3 b|6", "STATE_LOST"),
+        ("a|4 b|6", "a|4 b|6", "b|6", "STATE_LOST"),
+        ("a|4 b|6", "a|4 b|6", "b|6 a|4 started|2", None),
+        ("a|10|1700", "a|10|1800", "a|10|1900", None),  # a time as a number
+        ("a|10|12:00:01", "a|10|12:00:01", "a|10|12:00:09", None),
+        ("1|a|4 2|b|6", "1|a|4 2|b|6", "1|a|4 34|b|6", None),  # serial ids
+        ("a|10|1", "a|10|1", "a|10|2", None),  # attempts
+        ("a|10 starts|1", "a|10 starts|1", "a|10 starts|2", None),
+    ],
+)
+def test_total_without_an_id_must_be_as_without_faults(
+    place: str, first: str, second: str, faulty: str, cause: str | None
+) -> None:
+    """Each record has its one result, so only the total shows that it was processed twice."""
+    expected = [AnomalyCause[cause]] if cause else []
+    assert causes_of_rows(place, first, second, faulty) == expected
+
+
+def test_total_that_is_spread_over_two_minutes_is_not_wrong() -> None:
+    """The runs without faults are short enough for one row."""
+    assert not causes_of_rows(COMMAND, "12:00|10", "12:00|10", "12:00|9 12:01|1")
+
+
+@pytest.mark.parametrize("options", [{"compare": "ids"}, {"ignore": ("2",)}])
+def test_options_leave_a_total_without_an_id_out(options: dict[str, Any]) -> None:
+    """`--compare ids` judges only results with ids."""
+    assert not causes_of_rows(COMMAND, "a|10", "a|10", "a|11", **options)
+
+
+def test_spare_records_excuse_a_total_without_an_id() -> None:
+    """The run has more input than the runs without faults."""
+    assert not causes_of_rows(COMMAND, "a|10", "a|10", "a|11 order-11")
