@@ -192,8 +192,16 @@ class _Known:
         """Return the kind of an early commit, as far as requests show it."""
         if (last := self._last_of(commit)) != record and self._run.outputs.get(last):
             return AnomalyCause.HIGHEST_OFFSET
-        is_timed = self._run.habits.commit_s is not None
+        is_timed = self._run.habits.commit_s is not None and not self._may_be_closing(commit)
         return AnomalyCause.COMMITTED_BY_TIMER if is_timed else AnomalyCause.COMMITTED_EARLY
+
+    def _may_be_closing(self, commit: RunStep) -> bool:
+        """Return True if the process ended after a commit, as after that of a consumer's `close`."""
+        end = self._end_after(commit)
+        if end is None or _between(self._of_kind["received"], commit.at_s, end.at_s):
+            return False
+        signals = _between(self._of_kind["signalled"], self._start_before(commit), commit.at_s)
+        return end.kind == "stopped" or bool(signals)
 
     def _last_of(self, commit: RunStep) -> str:
         """Return the last record that a commit covers; empty if it is not judged."""

@@ -242,3 +242,23 @@ def test_only_the_process_that_met_a_failure_has_dropped_the_write(
     given = steps(RECEIVED, ("failed", None), *restart, COMMITTED)
     run = ApplicationRun(given, INPUTS, {"order-2": [OTHER]}, habits=Habits(sees_calls=False))
     assert causes(run) == [("lost", "order-1", cause)]
+
+
+@pytest.mark.parametrize(
+    ("given", "is_timed"),
+    [
+        ([COMMITTED, ("killed", None)], True),
+        ([COMMITTED, ("signalled", None), ("killed", None)], True),
+        ([COMMITTED, ("received", "order-2"), ("stopped", None)], True),
+        ([COMMITTED, ("stopped", None)], False),
+        ([("signalled", None), COMMITTED, ("killed", None)], False),
+    ],
+)
+def test_timer_is_not_blamed_for_a_commit_that_may_be_that_of_close(
+    given: list[tuple[StepKind, object]], is_timed: bool
+) -> None:
+    """A consumer with auto-commit also commits when an error or SIGTERM closes it."""
+    habits = Habits(sees_calls=False, commits=1, commit_s=5.0)
+    run = ApplicationRun(steps(RECEIVED, *given), {"order-1": FIRST}, {}, habits=habits)
+    cause = AnomalyCause.COMMITTED_BY_TIMER if is_timed else AnomalyCause.COMMITTED_EARLY
+    assert causes(run) == [("lost", "order-1", cause)]
