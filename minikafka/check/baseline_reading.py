@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from minikafka.check.application_run import Habits
 from minikafka.check.baseline import Baseline
-from minikafka.check.check_impossible import CheckImpossible, SharedState
+from minikafka.check.check_impossible import OWN_INPUT, CheckImpossible, SharedState, error_fix
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import record_names
 from minikafka.check.observed_run import ObservedRun
@@ -35,10 +35,6 @@ EPOCH_MIN = 1e9
 """A greater number may be a time, which is higher in each run."""
 
 SHARED_STATE = "give each run a file or a database of its own with {dir} or {run}, or empty it with --before"
-_OWN_INPUT = (
-    "give it records in its own format with --input, --schema or --feed, "
-    """for example --input '{"order_id": "{id}", "cents": {n}}'"""
-)
 
 
 def baseline_of(
@@ -152,15 +148,16 @@ def _refuse_errors(options: CheckOptions, baseline: Baseline, run: ObservedRun) 
     has_results = not baseline.is_log and any(e.place in baseline.places for e in run.results)
     if dead and not has_results and 2 * len(dead) >= len(run.inputs):
         topics = listed(dict.fromkeys(each.place for each in dead))
+        fix = error_fix(run.output) if run.errors else f"if it cannot read them, {OWN_INPUT}"
         raise CheckImpossible(
-            f"without faults, the application wrote only dead letters, to {topics}: {_OWN_INPUT}; "
+            f"without faults, the application wrote only dead letters, to {topics}: {fix}; "
             "if these records are its results, name the topic with --output",
             run.output,
         )
     if not has_results and run.inputs and 2 * run.errors >= len(run.inputs):
         raise CheckImpossible(
             f"without faults, the application printed {counted(run.errors, 'error')} for "
-            f"{counted(len(run.inputs), 'record')}: {_OWN_INPUT}",
+            f"{counted(len(run.inputs), 'record')}: {error_fix(run.output)}",
             run.output,
         )
 
@@ -197,7 +194,7 @@ def _why_nothing(options: CheckOptions, baseline: Baseline, run: ObservedRun) ->
             "a command that prints the stored results, or --results stdout if its lines are the results"
         )
     if ends and not options.program:
-        why = f"it ended: {ends[0]}; {_OWN_INPUT}"
+        why = f"it ended: {ends[0]}; {error_fix([*run.output, ends[0]])}"
     elif baseline.topics and not any(step.kind == "received" for step in run.steps):
         why = f"it received no record of {listed(baseline.topics)}; name the topic that it reads with --topic"
     elif baseline.compare == "ids" and options.compare:
@@ -210,24 +207,25 @@ def _why_nothing(options: CheckOptions, baseline: Baseline, run: ObservedRun) ->
         why = (
             "it wrote to no topic; if its lines on stderr are the results, add --results stderr"
         )
+    elif run.errors:
+        why = f"it wrote to no topic{_what_was_seen(options, run)}"
     else:
-        why = f"it wrote to no topic; name the place of its results with --results, or {_OWN_INPUT}"
+        why = f"it wrote to no topic; name the place of its results with --results, or {OWN_INPUT}"
     return f"the {what} processed nothing without faults: {why}"
 
 
 def _what_was_seen(options: CheckOptions, run: ObservedRun) -> str:
     """Return what an application without results did instead, and the option that fits that."""
-    if run.errors or not options.program:
-        printed = f", and printed {counted(run.errors, 'error')}" if run.errors else ""
-        return f"{printed}; {_OWN_INPUT}"
-    if run.unreached is not None:
+    if run.errors:
+        return f", and printed {counted(run.errors, 'error')}; {error_fix(run.output)}"
+    if run.unreached is not None and options.program:
         return (
             f", and had not committed {run.unreached} when the wait ended; if it writes its "
             "results rarely, raise --timeout"
         )
     return (
         ", although it read all records without printing an error; check where --results or "
-        f"--output looks. If it skips records that it does not know, {_OWN_INPUT}"
+        f"--output looks. If it skips records that it does not know, {OWN_INPUT}"
     )
 
 

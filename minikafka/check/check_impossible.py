@@ -2,7 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
+
+OWN_INPUT = (
+    "give it records in its own format with --input, --schema or --feed, "
+    """for example --input '{"order_id": "{id}", "cents": {n}}'"""
+)
+_UNREADABLE = re.compile(
+    r"KeyError|(decode|parse|validation|serialization|mapping|zod)(Error|Exception)|unmarshal"
+    r"|not valid JSON|Unexpected token|invalid character|magic byte|missing field|not.null constraint",
+    re.IGNORECASE,
+)
 
 
 class CheckImpossible(ValueError):
@@ -23,3 +34,14 @@ class SharedState(CheckImpossible):
 
 class TopicsMissing(Exception):
     """The program needs topics that it does not create. The argument has their names."""
+
+
+def error_fix(output: Sequence[str]) -> str:
+    """Return the fix for the errors that a program printed for its input.
+
+    The input is blamed only if an error is that of a parser or of a missing field.
+    """
+    seen = next(filter(_UNREADABLE.search, reversed(output)), None)
+    if seen is None:
+        return "correct the error in its last output" if output else "it printed no reason"
+    return f"its output has `{seen.strip()[:200]}`, so {OWN_INPUT}"

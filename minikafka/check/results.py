@@ -39,7 +39,7 @@ _DEAD_LETTER_HEADER = re.compile(
     r"^[^=\n]*(exception|dlt|dlq|error)[^=\n]*=", re.IGNORECASE | re.MULTILINE
 )
 _OWN_TOPICS = re.compile(r"^_|^(changelog|repartition)__|-(changelog|repartition|__leader)$")
-_ERROR = re.compile(r"Traceback|\b\w+(?:Error|Exception)\b|\b(?:ERROR|FATAL|CRITICAL)\b")
+ERROR = re.compile(r"Traceback|\b\w+(?:Error|Exception)\b|\b(?:ERROR|FATAL|CRITICAL)\b")
 _ERROR_LINES = 6
 """Indented lines belong to an error for this many lines after it."""
 
@@ -123,7 +123,7 @@ class LogResults:
 
     def __init__(self, place: str, inputs: Iterable[bytes] = ()) -> None:
         self.place = place
-        self._own = {word for each in inputs for word in _ERROR.findall(each.decode("latin-1"))}
+        self._own = {word for each in inputs for word in ERROR.findall(each.decode("latin-1"))}
         self._results: list[AppResult] = []
         self._count = 0
         self._error_at = -_ERROR_LINES - 1
@@ -132,7 +132,7 @@ class LogResults:
     def add(self, line: str) -> AppResult | None:
         """Add a line; return its result, or None if it is empty or belongs to an error."""
         self._count += 1
-        if set(_ERROR.findall(line)) - self._own:
+        if set(ERROR.findall(line)) - self._own:
             self._error_at = self._count
             self.errors += 1
             return None

@@ -13,6 +13,7 @@ from minikafka.check.process.broker_view import BrokerView, Place
 from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.run_surroundings import OUTPUT_LINES, Surroundings
 from minikafka.check.process.work_clock import WorkClock
+from minikafka.check.results import ERROR
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.system import LOOK_S
 
@@ -84,9 +85,11 @@ class ProgramSupervisor:
         return not self._instances or any(each.is_ended_by_check for each in self._instances)
 
     def output(self) -> list[str]:
-        """Return the last lines of stderr, or else of stdout, and the errors of the relays."""
+        """Return the last lines of a stream with errors, stderr first, and those of the relays."""
+        streams = [self._lines[2] or self._lines[1], self._lines[1]]
+        lines = next((each for each in streams if any(map(ERROR.search, each))), streams[0])
         errors = dict.fromkeys(relay.error for relay in self._around.relays.values())
-        return [*(self._lines[2] or self._lines[1]), *filter(None, errors)]
+        return [*lines, *filter(None, errors)]
 
     async def start(self) -> None:
         """Start the program, or one more instance of it.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_impossible import CheckImpossible, error_fix
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.run_surroundings import ADDRESS, Surroundings
@@ -29,10 +29,7 @@ def crashed(
     if view.unserved:
         why = f"{ended}: {view.unserved}"
     elif has_input:
-        why = (
-            f"{ended} on its input, also after a restart: give it records in its own format with "
-            "--input, --schema or --feed, and its settings with --env"
-        )
+        why = f"{ended} on its input, also after a restart: {error_fix(output)}"
     elif any(map(_PORT_IN_USE.search, output)):
         why = f"{ended}, because its port is in use: give it {{free_port}}, or add --jobs 1"
     elif view.connected_s is None and output and not _other_address(around, output):
@@ -42,8 +39,10 @@ def crashed(
         )
     elif view.connected_s is None:
         why = f"{ended} before it read a record: {_address_fix(around, output)}"
+    elif supervisor.exits[-1]:
+        why = f"{ended} before it read a record: correct the error in its last output"
     else:
-        why = f"{ended} before it read a record: give it its settings with --env, --file or --before"
+        why = f"{ended} before it read a record: if it ends without input, add --topic"
     return CheckImpossible(why, output)
 
 

@@ -72,7 +72,7 @@ def test_basis_says_how_few_records_have_a_result() -> None:
             {"results": "cat"},
             "not committed order-0.*--timeout$",
         ),
-        ([run([], errors=2)], {"results": "cat"}, "printed 2 errors.*--input"),
+        ([run([], errors=2)], {"results": "cat"}, "printed 2 errors"),
         ([run([], errors=50)], {}, "50 errors for 50 records"),
         ([run([], sinks=["shop.db"])], {}, "it uses shop.db: add --results"),
         ([run(INPUTS), run([])], {}, "the runs share state"),
@@ -133,3 +133,25 @@ def test_raw_bytes_that_hide_some_ids_are_compared_as_a_whole() -> None:
     plain = run(f"\x0e{name}{'x' if n % 2 else '!'}" for n, name in enumerate(INPUTS))
     binary = replace(plain, results=[replace(r, undecoded=NO_SCHEMA) for r in plain.results])
     assert len(baseline(binary, binary).differences(binary.results[:-1])[0]) == 1
+
+
+@pytest.mark.parametrize("errors", [2, 50])
+@pytest.mark.parametrize("options", [{}, {"results": "cat"}])
+@pytest.mark.parametrize(
+    ("line", "is_of_input"),
+    [
+        ("KeyError: 'cents'", True),
+        ("json.decoder.JSONDecodeError: Expecting value", True),
+        ("ERROR json: cannot unmarshal string into Go value", True),
+        ("psycopg.OperationalError: connection refused", False),
+        ('ERROR relation "orders" does not exist', False),
+    ],
+)
+def test_input_is_blamed_only_for_an_error_about_it(
+    errors: int, options: dict[str, Any], line: str, is_of_input: bool
+) -> None:
+    """Other records would not help a program whose database is missing."""
+    with pytest.raises(CheckImpossible) as raised:
+        baseline(run([], errors=errors, output=[line]), **options)
+    assert ("--input" in str(raised.value)) == is_of_input
+    assert raised.value.output == [line]
