@@ -80,8 +80,8 @@ class Baseline(Struct):
     @property
     def spreadable(self) -> list[str]:
         """The topics with results that a run may give more partitions, because no order counts."""
-        fixed = (*self.habits.created, *self.habits.fetched)
-        is_unordered = self.compare == "ids" and not (self.totals or self.sums)
+        fixed = {*self.habits.created, *self.habits.fetched, *(e.place for e in self.sums)}
+        is_unordered = self.compare == "ids" and not self.totals
         return [topic for topic in self.outputs if is_unordered and topic not in fixed]
 
     @property
