@@ -9,6 +9,8 @@ from typing import Any, Literal
 
 from msgspec import Struct, field
 
+from minikafka.harness.story import Story
+
 
 class Latency(Struct):
     """Milliseconds from the planned time of a record; the percentiles are within 2 %."""
@@ -220,7 +222,7 @@ class RowStory(Struct):
 
     kind: Literal["lost", "duplicated", "skipped", "repeated"]
     title: str
-    steps: list[tuple[float | None, str]]
+    steps: Story
     cause: str
 
 

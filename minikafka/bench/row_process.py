@@ -11,11 +11,9 @@ from __future__ import annotations
 import asyncio
 import gc
 import os
-import subprocess
 import sys
-import tempfile
 import threading
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -24,7 +22,8 @@ from msgspec import DecodeError, convert, json
 
 from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.results import ExperimentRow
-from minikafka.system import apart, how_it_ended, interrupting_signals, on_signals
+from minikafka.harness.child_process import ChildProcess
+from minikafka.system import how_it_ended, interrupting_signals, on_signals
 
 if TYPE_CHECKING:
     from minikafka.bench.run.row_run import Progress
@@ -42,45 +41,32 @@ def run_row(
         ExperimentFailed: with the reason.
     """
     command = [sys.executable, "-m", __name__, *([_VIRTUAL] if is_virtual else [])]
-    with (
-        tempfile.TemporaryFile() as errors,
-        subprocess.Popen(
-            command,
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=errors,
-            env={**os.environ, "PYTHONHASHSEED": "0"},
-            **apart(),
-        ) as process,
-    ):
-        assert process.stdin is not None
-        assert process.stdout is not None
-        try:
-            process.stdin.write(json.encode(experiment) + b"\n")
-            process.stdin.flush()
-            if (outcome := _outcome(process.stdout, progress)) is not None:
-                return _row(outcome)
-        finally:
-            try:  # after a signal, wait until the run has repaired its faults
-                with suppress(OSError):
-                    process.stdin.close()
-                _outcome(process.stdout, progress)
-            except KeyboardInterrupt:
-                process.kill()
-                raise
-        errors.seek(0)
-        said = errors.read().decode(errors="replace").strip()[-4_000:]
-    raise ExperimentFailed(f"the run ended early, {how_it_ended(process.returncode)}:\n{said}")
+    outcome: dict[str, Any] = {}
 
-
-def _outcome(lines: Iterable[bytes], progress: Progress) -> dict[str, Any] | None:
-    """Pass the progress of a run on, until its row or its failure."""
-    for line in lines:
+    def read(_: int, line: str) -> None:
         with suppress(DecodeError):  # a library may print
             if isinstance(found := _LINES.decode(line), dict):
-                return found
-            progress(found)
-    return None
+                outcome.update(found)
+                process.write(None)
+            else:
+                progress(found)
+
+    process = ChildProcess(command, {"PYTHONHASHSEED": "0"}, os.curdir, read, streams=(1,))
+    with asyncio.Runner() as runner:
+        runner.run(process.start())
+        try:
+            process.write(json.encode(experiment))
+            runner.run(process.wait())
+        finally:
+            try:  # after a signal, wait until the run has repaired its faults
+                process.write(None)
+                runner.run(process.wait())
+            finally:
+                process.abandon()
+    if not outcome:
+        ending = how_it_ended(process.exit_code or 0)
+        raise ExperimentFailed(f"the run ended early, {ending}:\n{process.tail}")
+    return _row(outcome)
 
 
 def _row(outcome: dict[str, Any]) -> ExperimentRow:

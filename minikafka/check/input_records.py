@@ -9,10 +9,8 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
-from hashlib import sha256
 from itertools import cycle, islice
 from typing import Any
-from uuid import UUID
 
 from msgspec import Struct
 
@@ -20,6 +18,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, TOPIC, CheckOptions
 from minikafka.check.user_files import read_text
 from minikafka.cluster.client.values import partition_for_key
+from minikafka.harness.template import from_template
 
 RECORDS = 50
 """The number of records from templates, if the user gives none."""
@@ -277,12 +276,7 @@ class _Maker:
         name = record_name(topic, number)
 
         def fill(template: str) -> bytes:
-            filled = template.replace("{id}", name).replace("{n}", str(number))
-            if "{uuid}" in filled:  # the same in each run, and valid as a random UUID
-                uuid = UUID(bytes=sha256(name.encode()).digest()[:16], version=4)
-                filled = filled.replace("{uuid}", str(uuid))
-            filled = re.sub(r"\{n%([1-9]\d{0,5})\}", lambda n: str(number % int(n[1])), filled)
-            return filled.encode(errors="surrogateescape")
+            return from_template(template.encode(errors="surrogateescape"), number, name)
 
         key = fill(self._key) or None
         partition = self._counts[topic] % partitions

@@ -7,9 +7,8 @@ from collections.abc import Sequence
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_anomalies import ApplicationAnomaly
 from minikafka.check.application_run import ApplicationRun, RunStep
+from minikafka.harness.story import STORY_LINES_MAX, Story, story_lines
 
-STORY_LINES_MAX = 15
-_INDENT = " " * 11
 _SENTENCES = {
     "stored": "{text} stored {record} as {position}",
     "answered": "{name} answered the request for {record} with {text}",
@@ -99,7 +98,7 @@ def _lines(
     anomaly: ApplicationAnomaly | None,
     name: str,
 ) -> list[str]:
-    lines = [f"{step.at_s:7.3f} s  {_sentence(step, anomaly, name)}" for step in steps]
+    lines: Story = [(step.at_s, _sentence(step, anomaly, name)) for step in steps]
     room = STORY_LINES_MAX - len(ending)
     if len(lines) > room:
         left_out, half = len(lines) - room + 1, (room - 1) // 2
@@ -107,8 +106,8 @@ def _lines(
         fault = next((n for n, step in enumerate(steps) if step.kind in _FAULTS), None)
         if fault is not None and fault in cut:
             lines[half - 1] = lines[fault]  # in place of the line before the cut
-        lines[half : half + left_out] = [f"{_INDENT}({left_out} more events)"]
-    return [*lines, *(_INDENT + line for line in ending)]
+        lines[half : half + left_out] = [(None, f"({left_out} more events)")]
+    return story_lines(lines, ending)
 
 
 def _sentence(step: RunStep, anomaly: ApplicationAnomaly | None, name: str) -> str:

@@ -14,8 +14,8 @@ from minikafka.check.application_run import Habits
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import input_of
-from minikafka.check.record_story import STORY_LINES_MAX
 from minikafka.check.simulated.application_trial import TrialSetup, run_application
+from minikafka.harness.story import STORY_LINES_MAX
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 

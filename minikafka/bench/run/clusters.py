@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import inspect
 import socket
 import sys
@@ -12,12 +11,11 @@ from contextlib import ExitStack, asynccontextmanager
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from subprocess import DEVNULL, STDOUT
 from typing import Any
 
 from msgspec import structs
 
-from minikafka.bench.clients.handles import ChildProcess
+from minikafka.bench.clients.handles import BenchProcess
 from minikafka.bench.experiment import ClusterPlan, Experiment, ExperimentFailed
 from minikafka.bench.run.cluster_watch import PATIENCE_S
 from minikafka.cluster.cluster import AsyncCluster
@@ -115,21 +113,16 @@ def command_for(plan: ClusterPlan, fault: Fault) -> str:
 async def _run_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
     """Run the user's command for a fault in the system's shell, and wait for its end."""
     command = command_for(plan, fault)
-    # A file, because a broker that the command starts would keep a pipe open.
-    with tempfile.TemporaryFile() as output:
-        process = await asyncio.create_subprocess_shell(
-            command, stdin=DEVNULL, stdout=output, stderr=STDOUT, cwd=folder
+    process = BenchProcess(command, {}, folder)
+    await process.start()
+    if not await process.wait(PATIENCE_S):
+        process.abandon()  # a broker that the command has started must run on
+        raise ExperimentFailed(f"`{command}` did not end within {PATIENCE_S:g} s")
+    if process.exit_code:
+        said = " | ".join(process.tail[-2_000:].splitlines())
+        raise ExperimentFailed(
+            f"`{command}` failed with {how_it_ended(process.exit_code)}: {said}"
         )
-        try:
-            code = await asyncio.wait_for(process.wait(), PATIENCE_S)
-        except TimeoutError:
-            process.kill()
-            await process.wait()
-            raise ExperimentFailed(f"`{command}` did not end within {PATIENCE_S:g} s") from None
-        if code:
-            output.seek(0)
-            said = " | ".join(output.read(2_000).decode(errors="replace").strip().splitlines())
-            raise ExperimentFailed(f"`{command}` failed with {how_it_ended(code)}: {said}")
 
 
 class _Processes:
@@ -141,7 +134,7 @@ class _Processes:
         ids = range(1, plan.brokers + 1)
         self._addresses = {each: f"{_HOST}:{ports.pop()}" for each in ids}
         self._voters = ",".join(f"{each}@{_HOST}:{ports.pop()}" for each in ids)
-        self._running: dict[int, ChildProcess] = {}
+        self._running: dict[int, BenchProcess] = {}
         self.servers = ",".join(self._addresses.values())
 
     async def start(self) -> None:
@@ -164,7 +157,8 @@ class _Processes:
             self._running[broker].pause(fault.name == "pause")
         else:
             if fault.name == "stop":
-                await self._running[broker].end(PATIENCE_S)
+                self._running[broker].ask_to_end()
+                await self._running[broker].wait(PATIENCE_S)
             await self._running.pop(broker).kill()
 
     async def _start(self, broker: int) -> None:
@@ -173,5 +167,5 @@ class _Processes:
         command += ["--data", str(Path(self._folder, str(broker)))]
         for name, value in self._plan.config.items():
             command += ["--set", f"{name}={config_text(value)}"]
-        self._running[broker] = ChildProcess(command, {}, ".")
+        self._running[broker] = BenchProcess(command, {}, ".")
         await self._running[broker].start()

@@ -25,7 +25,7 @@ from minikafka.bench.clients.events import (
     SentRun,
 )
 from minikafka.bench.clients.handles import (
-    ChildProcess,
+    BenchProcess,
     ClientHandle,
     LibraryProcess,
     SimulatedClient,
@@ -293,7 +293,7 @@ class Load:
         }
         variables = {name: filled(value, values) for name, value in plan.env.items()}
         words = [filled(word, values, foreign=True) for word in plan.command]
-        return ChildProcess(words, variables, self._experiment.folder)
+        return BenchProcess(words, variables, self._experiment.folder)
 
     def _report(self, client: LoadClient, events: list[ClientEvent]) -> None:
         plan = client.plan

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from itertools import chain, pairwise
-from typing import NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from minikafka.bench.clients.events import AckedRun
 from minikafka.bench.experiment import Experiment
@@ -20,8 +20,8 @@ from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.ledger import STALL_S, Ledger, StallList, StreamKey
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.core.base.words import counted, listed
+from minikafka.harness.story import Story, in_order
 
-_Steps: TypeAlias = list[tuple[float | None, str]]
 _STEPS_MAX = 12
 _AROUND_S = 1.0
 
@@ -205,10 +205,6 @@ def _of_delays(
         yield f"It was {counted(figures.lag, 'record')} behind at the end of the load."
 
 
-def _cause_text(row: ExperimentRow, of: str, group: str | None = None) -> str:
-    return f"Records were {of}{_why(row, of, group)}"
-
-
 def _roles(row: ExperimentRow, of: str, from_s: float, to_s: float) -> list[RoleChange]:
     """Return the state of a partition at a time, and its changes until another."""
     changes = [each for each in row.roles if each.of == of]
@@ -216,9 +212,9 @@ def _roles(row: ExperimentRow, of: str, from_s: float, to_s: float) -> list[Role
     return [each for each in changes[first:] if each.at_s <= to_s or each is changes[first]]
 
 
-def _events(row: ExperimentRow, of: str, from_s: float, to_s: float) -> _Steps:
+def _events(row: ExperimentRow, of: str, from_s: float, to_s: float) -> Story:
     """Return the faults and the new leaders of a partition in a time."""
-    steps: list[tuple[float, str]] = [
+    steps: Story = [
         (each.at_s, _sentence(each.text))
         for each in row.faults
         if each.at_s <= to_s
@@ -229,7 +225,7 @@ def _events(row: ExperimentRow, of: str, from_s: float, to_s: float) -> _Steps:
         if new.leader != old.leader:
             text = f"Broker {new.leader} became the leader of {of}."
             steps.append((new.at_s, text if new.leader is not None else f"{of} had no leader."))
-    return list(steps[:_STEPS_MAX])
+    return steps[:_STEPS_MAX]
 
 
 def _sentence(text: str) -> str:
@@ -240,18 +236,22 @@ def _sentence(text: str) -> str:
     )
 
 
+def _story(
+    row: ExperimentRow,
+    kind: Literal["lost", "duplicated", "skipped", "repeated"],
+    title: str,
+    steps: Story,
+    group: str | None = None,
+) -> RowStory:
+    return RowStory(
+        kind, title, in_order(steps), f"Records were {kind}{_why(row, kind, group)}"
+    )
+
+
 def _title(experiment: Experiment, key: StreamKey, number: int) -> str:
     if key[0] < 0:
         return f"The record at offset {number} of {key[1]}"
     return f"Record {number} of {experiment.producers[key[0]].name} in {key[1]}"
-
-
-def _in_order(steps: _Steps) -> _Steps:
-    timed = [(round(at_s, 3), text) for at_s, text in steps if at_s is not None]
-    return [
-        *sorted(timed, key=lambda each: each[0]),
-        *(each for each in steps if each[0] is None),
-    ]
 
 
 def _lost(row: ExperimentRow, experiment: Experiment, ledger: Ledger, loss: _Loss) -> RowStory:
@@ -259,7 +259,7 @@ def _lost(row: ExperimentRow, experiment: Experiment, ledger: Ledger, loss: _Los
     planned_s = ledger.streams[loss.key].planned_s(loss.number)
     at_s = planned_s if loss.acked is None else loss.acked.at_s
     before, *later = _roles(row, of, at_s, math.inf)
-    steps: _Steps = [(planned_s, f"{name} was due to send the record.")]
+    steps: Story = [(planned_s, f"{name} was due to send the record.")]
     if loss.acked is not None and loss.acked.offset < 0:
         steps.append((at_s, f"{name} counted it as written, without a response."))
     elif loss.acked is not None:
@@ -272,7 +272,7 @@ def _lost(row: ExperimentRow, experiment: Experiment, ledger: Ledger, loss: _Los
     steps += _events(row, of, planned_s - _AROUND_S, next(elected, row.seconds))
     steps.append((None, f"{of} does not have the record."))
     title = f"{_title(experiment, loss.key, loss.number)} was lost"
-    return RowStory("lost", title, _in_order(steps), _cause_text(row, "lost"))
+    return _story(row, "lost", title, steps)
 
 
 def _duplicated(row: ExperimentRow, experiment: Experiment, ledger: Ledger) -> RowStory | None:
@@ -282,7 +282,7 @@ def _duplicated(row: ExperimentRow, experiment: Experiment, ledger: Ledger) -> R
             continue
         stream, name = ledger.streams[key], experiment.producers[copy.producer].name
         planned_s = stream.planned_s(copy.number)
-        steps: _Steps = [(planned_s, f"{name} was due to send the record.")]
+        steps: Story = [(planned_s, f"{name} was due to send the record.")]
         acks = (run.at_s for run in stream.samples if 0 <= copy.number - run.first < run.count)
         if (acked_s := next(acks, None)) is not None:
             steps.append((acked_s, f"{name} got the acknowledgement."))
@@ -294,14 +294,14 @@ def _duplicated(row: ExperimentRow, experiment: Experiment, ledger: Ledger) -> R
             (None, f"{place} has the record {first}, and again at offset {copy.offset}.")
         )
         title = f"{_title(experiment, key, copy.number)} was stored twice"
-        return RowStory("duplicated", title, _in_order(steps), _cause_text(row, "duplicated"))
+        return _story(row, "duplicated", title, steps)
     return None
 
 
 def _of_group(
     row: ExperimentRow, experiment: Experiment, ledger: Ledger, states: RecordStates
 ) -> RowStory | None:
-    def due(key: StreamKey, number: int) -> tuple[float, _Steps]:
+    def due(key: StreamKey, number: int) -> tuple[float, Story]:
         if key not in ledger.streams:
             return 0.0, []
         planned_s = ledger.streams[key].planned_s(number)
@@ -314,16 +314,12 @@ def _of_group(
                 steps += _events(row, str(key[1]), from_s - _AROUND_S, from_s + 10)
                 steps.append((None, f"{group} is past the record's offset in {key[1]}."))
                 title = f"{_title(experiment, key, first.start)} was skipped by {group}"
-                return RowStory(
-                    "skipped", title, _in_order(steps), _cause_text(row, "skipped", group)
-                )
+                return _story(row, "skipped", title, steps, group)
         if account.first_repeat is not None:
             key, number, at_s, member = account.first_repeat
             from_s, steps = due(key, number)
             steps += _events(row, str(key[1]), from_s, at_s)
             steps.append((at_s, f"{member} processed the record a second time."))
             title = f"{_title(experiment, key, number)} was processed twice by {group}"
-            return RowStory(
-                "repeated", title, _in_order(steps), _cause_text(row, "repeated", group)
-            )
+            return _story(row, "repeated", title, steps, group)
     return None

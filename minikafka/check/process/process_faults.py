@@ -215,7 +215,7 @@ class PausePastSession(FaultScript):
             return False
         tree, members = supervisor.first, len(view.members)
         await self.write_until_step("received")
-        tree.pause()
+        tree.pause(True)
         try:
             run.recorder.add("event", text="the program was paused until its session had ended")
             await supervisor.expire(connected=True)
@@ -231,7 +231,7 @@ class PausePastSession(FaultScript):
                     ZOMBIE_S,
                 )
         finally:
-            tree.resume()
+            tree.pause(False)
         run.recorder.add("event", text="the paused instance continued")
         members = len(view.members)
         await run.until(lambda: len(view.members) > members or tree.has_program_ended, ZOMBIE_S)

@@ -10,7 +10,6 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, CheckOptions
 from minikafka.check.input_records import RECORDS, CheckInput, InputRecord, record_name
 from minikafka.check.process.broker_view import BrokerView, watch
-from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.result_sources import HttpReceiver
 from minikafka.check.process.run_surroundings import OUTPUT_LINES, Surroundings, surroundings
@@ -120,9 +119,8 @@ async def fed_input(options: CheckOptions, number: str) -> CheckInput:
             await cluster.create_topic(name, partitions=partitions)
         recorder, view = watch(cluster)
         lines: deque[str] = deque(maxlen=OUTPUT_LINES)
-        tree = ProcessTree(lambda _, line: lines.append(line))
         await around.begin()
-        await around.start_command(tree, options.feed)
+        tree = await around.start_command(options.feed, lambda _, line: lines.append(line))
         enough_s = around.timeout_s
         while tree.exit_code is None and recorder.now() < enough_s:
             await _create_missing(cluster, view)
@@ -130,7 +128,7 @@ async def fed_input(options: CheckOptions, number: str) -> CheckInput:
                 enough_s = min(enough_s, recorder.now() + MORE_S)
             await asyncio.sleep(LOOK_S)
         code = tree.exit_code
-        await tree.close()
+        await tree.kill()
         names = [n for n in options.topics or view.produced if not is_own_topic(n)]
         records = [each for name in names for each in cluster.records(name)]
         if code or not records:

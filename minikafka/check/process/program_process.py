@@ -1,124 +1,26 @@
-"""A started command with its output, and the program among its wrappers."""
+"""A started command of a check, and the program among its wrappers."""
 
 from __future__ import annotations
 
-import asyncio
 import os
 import re
-import subprocess
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Collection, Iterator, Sequence
 
 import psutil
 
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.system import (
-    END_LOOKS,
-    LOOK_S,
-    ProcessFamily,
-    apart,
-    is_alive,
-    startable,
-    written_files,
-)
+from minikafka.harness.child_process import ChildProcess
+from minikafka.system import ProcessFamily, is_alive, written_files
 
-LINE_BYTES_MAX = 1 << 20
-"""Bytes of an unfinished line after which it counts as a line."""
-DRAIN_S = 1.0
-
-_COLOURS = re.compile(r"\x1b\[[0-9;]*m")
 _NO_SINK = re.compile(r"^/(dev|proc|sys)/|hsperfdata|\.(log|lock|pid)$|/logs?/")
 
 
-class ProcessTree(asyncio.SubprocessProtocol):
-    """The processes of one start of a command.
+class ProcessTree(ChildProcess):
+    """The processes of one start of a command. Signals go to the program, not to its wrappers."""
 
-    Args:
-        on_line: called with the descriptor, 1 or 2, and each line that the processes write to it.
-        may_detach: False for a command that starts no server. It then starts faster.
-    """
-
-    def __init__(self, on_line: Callable[[int, str], None], *, may_detach: bool = True) -> None:
-        self._on_line = on_line
-        self._family = ProcessFamily()
-        self._options = self._family.options if may_detach else {}
-        self._transport: asyncio.SubprocessTransport | None = None
-        self._mains: list[psutil.Process] = []
-        self._rests = {1: b"", 2: b""}
-        self._drained = asyncio.Event()
-
-    async def start(
-        self, command: Sequence[str] | str, environment: Mapping[str, str], folder: str
-    ) -> None:
-        """Start a program, or a command of the shell. Its standard input stays open.
-
-        Args:
-            environment: variables that are added to those of this process.
-
-        Raises:
-            CheckImpossible: the operating system cannot start it.
-        """
-        loop = asyncio.get_running_loop()
-        env = {**os.environ, **environment, **self._family.variables}
-        options = {"env": env, "cwd": folder, **apart(), **self._options}
-        if isinstance(command, str):
-            making = loop.subprocess_shell(
-                lambda: self, command, stdin=subprocess.DEVNULL, **options
-            )
-        else:
-            words = startable(command, env, folder)
-            making = loop.subprocess_exec(lambda: self, *words, **options)
-        starting = asyncio.create_task(making)
-        try:
-            await asyncio.shield(starting)
-        except OSError as error:
-            raise CheckImpossible(f"cannot start {command[0]}: {error.strerror}") from error
-        except asyncio.CancelledError:
-            # The process runs before asyncio returns it, and may have started others.
-            with suppress(OSError):
-                await starting
-            await self.close()
-            raise
-
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Store the first process."""
-        self._transport = transport  # type: ignore[assignment]  # of a subprocess
-        assert self._transport is not None
-        self._family.add(self._transport.get_pid())
-
-    def pipe_data_received(self, fd: int, data: bytes | str) -> None:
-        """Pass each whole line on."""
-        assert isinstance(data, bytes)
-        *lines, self._rests[fd] = (self._rests[fd] + data).split(b"\n")
-        if len(self._rests[fd]) > LINE_BYTES_MAX:
-            lines.append(self._rests[fd])
-            self._rests[fd] = b""
-        for line in lines:
-            self._on_line(fd, _COLOURS.sub("", line.decode(errors="replace").rstrip("\r")))
-
-    def pipe_connection_lost(self, fd: int, exc: Exception | None) -> None:
-        """Pass the last line on, which may have no end."""
-        if self._rests.get(fd):
-            self.pipe_data_received(fd, b"\n")
-        self._rests.pop(fd, None)
-        if not self._rests:
-            self._drained.set()
-
-    @property
-    def exit_code(self) -> int | None:
-        """The exit code of the first process, or minus its signal; None while it runs."""
-        return None if self._transport is None else self._transport.get_returncode()
-
-    def processes(self) -> list[psutil.Process]:
-        """Return the processes of the tree that have not ended."""
-        return self._family.processes()
-
-    @property
-    def process_ids(self) -> list[int]:
-        """The ids of the processes that are known without a new search."""
-        return list(self._family.known)
-
-    # --- the program inside its wrappers -------------------------------------------------------
+    start_error = CheckImpossible
+    line_bytes_max = 1 << 20
+    _mains: Sequence[psutil.Process] = ()
 
     def find_program(self, ports: Collection[int]) -> None:
         """Find the processes that are the program, and not a shell or another wrapper.
@@ -126,7 +28,7 @@ class ProcessTree(asyncio.SubprocessProtocol):
         They are connected to one of the ports, or are the parent of such a process and run the
         same executable, as the master of several workers does.
         """
-        processes = self.processes()
+        processes = self.family.processes()
         found: dict[int, psutil.Process] = {}
         for process in processes:
             with ProcessFamily.gone():
@@ -135,7 +37,7 @@ class ProcessTree(asyncio.SubprocessProtocol):
                     continue
                 with ProcessFamily.gone():
                     while (
-                        parent := self._family.known.get(process.ppid())
+                        parent := self.family.known.get(process.ppid())
                     ) and parent.exe() == process.exe():
                         process = parent
                 found[process.pid] = process
@@ -153,7 +55,7 @@ class ProcessTree(asyncio.SubprocessProtocol):
 
     def _program(self) -> list[psutil.Process]:
         """Return the processes of the program and their children; all if they are not known."""
-        processes = self.processes()
+        processes = self.family.processes()
         found = {each.pid for each in self._mains}
         for process in processes:
             with ProcessFamily.gone():
@@ -162,26 +64,23 @@ class ProcessTree(asyncio.SubprocessProtocol):
 
     def kill_program(self) -> None:
         """Kill the program. A wrapper such as `tee` can still pass its last lines on."""
-        self._family.each("suspend", self._mains)
-        self._family.each("kill", self._program())
+        self.family.each("suspend", self._mains)
+        self.family.each("kill", self._program())
 
-    def terminate(self) -> None:
+    def ask_to_end(self) -> None:
         """Send SIGTERM to the program. The program must end its own children."""
-        self._family.each("terminate", self._mains or None)
+        self.family.each("terminate", self._mains or None)
 
-    def pause(self) -> None:
-        """Freeze the program, as SIGSTOP does."""
+    def pause(self, is_paused: bool) -> None:
+        """Freeze the program, as SIGSTOP does, or let it continue."""
         # Windows counts how often a process is suspended, and `resume` undoes one time.
-        self._family.each("suspend", dict.fromkeys([*self._mains, *self._program()]))
-
-    def resume(self) -> None:
-        """Let the program continue."""
-        self._family.each("resume")
+        program = dict.fromkeys([*self._mains, *self._program()]) if is_paused else None
+        self.family.each("suspend" if is_paused else "resume", program)
 
     def processor_s(self) -> float:
         """Return the processor time of the processes that have not ended."""
         total = 0.0
-        for process in self.processes():
+        for process in self.family.processes():
             with ProcessFamily.gone():
                 total += sum(process.cpu_times()[:2])
         return total
@@ -221,22 +120,3 @@ class ProcessTree(asyncio.SubprocessProtocol):
                 for each in psutil.net_connections("tcp")
             )
         return False
-
-    # --- the end -------------------------------------------------------------------------------
-
-    def kill(self) -> None:
-        """Kill all processes of the tree."""
-        self._family.kill()
-
-    async def close(self) -> None:
-        """Kill all processes, and wait for their end and for their last lines."""
-        if self._transport is None:
-            return
-        for _ in range(END_LOOKS):
-            self.kill()
-            if not self._family.known and self.exit_code is not None:
-                break
-            await asyncio.sleep(LOOK_S)
-        with suppress(TimeoutError):
-            await asyncio.wait_for(self._drained.wait(), DRAIN_S)
-        self._transport.close()

@@ -105,9 +105,9 @@ class ProgramSupervisor:
         self.started_s = self._recorder.now()
         self._view.note_activity()
         number = max((each.number + 1 for each in self._instances), default=0)
-        instance = _Instance(ProcessTree(self._add_line), number)
+        instance = _Instance(self._around.program(number, self._add_line), number)
         self._instances.append(instance)
-        await self._around.start_program(instance.tree, number)
+        await instance.tree.start()
 
     def _add_line(self, fd: int, line: str) -> None:
         if line.strip():
@@ -126,7 +126,7 @@ class ProgramSupervisor:
             delay_s: the time for which a fault keeps the program from finishing its work.
         """
         if not self.is_ending:
-            self._signal(ProcessTree.terminate, delay_s + GRACE_S)
+            self._signal(ProcessTree.ask_to_end, delay_s + GRACE_S)
             self._recorder.signalled()
 
     def _signal(self, send: Callable[[ProcessTree], None], grace_s: float) -> None:
@@ -142,7 +142,7 @@ class ProgramSupervisor:
             instance.tree.find_program(self._around.ports)
 
     def _poll_clock(self) -> None:
-        self.clock.poll(number for each in self._instances for number in each.tree.process_ids)
+        self.clock.poll(number for each in self._instances for number in each.tree.family.known)
 
     async def until_ended(self, seconds: float = math.inf) -> bool:
         """Wait until no instance runs, without starting one; return False if the time is over."""
@@ -159,7 +159,7 @@ class ProgramSupervisor:
             if not self._has_ended(each):
                 continue
             code = each.tree.exit_code
-            await each.tree.close()
+            await each.tree.kill()
             self._instances.remove(each)
             how = "its process is gone" if code is None else f"exit code {code}"
             if self._instances:
@@ -183,7 +183,7 @@ class ProgramSupervisor:
         if tree.exit_code is None:
             return now_s > instance.kill_at_s
         # A wrapper can end at once, and leave the program in the background.
-        return bool(tree.exit_code) or now_s > instance.kill_at_s or not tree.processes()
+        return bool(tree.exit_code) or now_s > instance.kill_at_s or not tree.family.processes()
 
     async def expire(self, *, connected: bool = False) -> None:
         """End the sessions and the transactions of clients that are gone.
@@ -204,12 +204,12 @@ class ProgramSupervisor:
             in_order: send SIGTERM first, so that the program can write what it still has.
         """
         if in_order:
-            self._signal(ProcessTree.terminate, GRACE_S)
+            self._signal(ProcessTree.ask_to_end, GRACE_S)
             while not all(map(self._has_ended, self._instances)):
                 await asyncio.sleep(LOOK_S)
                 self._poll_clock()
         instances, self._instances = self._instances, []
         for each in instances:
-            each.tree.kill()
+            each.tree.family.kill()
         for each in instances:
-            await each.tree.close()
+            await each.tree.kill()

@@ -7,7 +7,7 @@ import socket
 import sys
 import tempfile
 from collections import deque
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from pathlib import Path
 from typing import NamedTuple
@@ -169,13 +169,6 @@ class Surroundings:
                 self._free_ports[instance] = port
         return self._free_ports[instance]
 
-    def _environment(self, values: Mapping[str, str]) -> dict[str, str]:
-        return {
-            ADDRESS: values["address"],
-            "PYTHONUNBUFFERED": "1",  # a killed program has written its output, as in other languages
-            **{name: filled(value, values) for name, value in self.options.pairs("env")},
-        }
-
     def _write_files(self, values: Mapping[str, str]) -> None:
         for name in self.options.file:
             path = self.options.path(name)
@@ -197,21 +190,40 @@ class Surroundings:
         """Return the files and folders in `{dir}` that are not from `--file` or `--before`."""
         return sorted(set(Path(self.values["dir"]).iterdir()) - self._prepared)
 
-    async def start_program(self, tree: ProcessTree, instance: int) -> None:
-        """Start an instance of the program, counted from 0."""
+    def program(self, instance: int, on_line: Callable[[int, str], object]) -> ProcessTree:
+        """Return an instance of the program, counted from 0, for the caller to start."""
         values = self.values_of(instance)
         if len(self._free_ports) > 1:
             self._write_files(values)
         command = [filled(each, values, foreign=True) for each in self.options.program]
-        self._trees.append(tree)
-        await tree.start(command, self._environment(values), self.options.folder)
+        return self._tree(command, values, on_line, may_detach=True)
 
-    async def start_command(self, tree: ProcessTree, command: str) -> None:
+    async def start_command(
+        self, command: str, on_line: Callable[[int, str], object], may_detach: bool = True
+    ) -> ProcessTree:
         """Start a command of the user in the shell. Processes that it leaves end with the run."""
         values = self.values_of(None)
-        text = filled(command, values, quote=shell_word)
+        tree = self._tree(
+            filled(command, values, quote=shell_word), values, on_line, may_detach
+        )
+        await tree.start()
+        return tree
+
+    def _tree(
+        self,
+        command: Sequence[str] | str,
+        values: Mapping[str, str],
+        on_line: Callable[[int, str], object],
+        may_detach: bool,
+    ) -> ProcessTree:
+        variables = {
+            ADDRESS: values["address"],
+            "PYTHONUNBUFFERED": "1",  # a killed program has written its output, as in other languages
+            **{name: filled(value, values) for name, value in self.options.pairs("env")},
+        }
+        tree = ProcessTree(command, variables, self.options.folder, on_line, (1, 2), may_detach)
         self._trees.append(tree)
-        await tree.start(text, self._environment(values), self.options.folder)
+        return tree
 
     async def run_command(self, option: str, command: str, *, keep: bool = False) -> Finished:
         """Run a command until it ends.
@@ -237,8 +249,7 @@ class Surroundings:
                 lines[fd].append(line)
                 size += len(line) if lines[fd].maxlen is None else 0
 
-        tree = ProcessTree(keep_line, may_detach=keep)
-        await self.start_command(tree, command)
+        tree = await self.start_command(command, keep_line, may_detach=keep)
         loop = asyncio.get_running_loop()
         end_s = loop.time() + self.timeout_s
         while tree.exit_code is None and not is_too_long():
@@ -251,7 +262,7 @@ class Surroundings:
             await asyncio.sleep(LOOK_S)
         code = tree.exit_code
         if code or not keep:
-            await tree.close()
+            await tree.kill()
             self._trees.remove(tree)
         if code is None or is_too_long():
             raise CheckImpossible(
@@ -281,6 +292,6 @@ class Surroundings:
                 raise
         finally:
             for tree in self._trees:
-                tree.kill()
+                tree.family.kill()
             for tree in self._trees:
-                await tree.close()
+                await tree.kill()

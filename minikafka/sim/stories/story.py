@@ -13,14 +13,12 @@ from typing import NamedTuple, TypeAlias
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, Offset, TopicPartition
 from minikafka.faults import Crash, NetworkPartition, Pause, Restart, listed, named
+from minikafka.harness.story import STORY_LINES_MAX, Story, clipped, story_lines
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterStep
 
-STORY_LINES_MAX = 15
-
 Rank: TypeAlias = Callable[[ClusterStep], "int | None"]
 
-_INDENT = " " * 11
 _ENDS = ("killed", "power", "halted")
 _TEXT_MAX = 240
 _ENDED = ("Complete", "Empty")
@@ -42,7 +40,7 @@ def story(
         down: brokers that do not work at the end, if that is the problem.
         names: the names of the records whose values are text.
     """
-    last = [_INDENT + _shortened(line) for line in ending][:STORY_LINES_MAX]
+    last = [clipped(line, _TEXT_MAX) for line in ending][:STORY_LINES_MAX]
     room = STORY_LINES_MAX - len(last)
     place = subject.partition, subject.offset
     record = "a record"
@@ -52,7 +50,7 @@ def story(
     while subject.offset >= 0 and found and found[-1].rank > 1:
         found.pop()  # drop context after the record's last step
     chosen = _best(found, room)
-    return [*_lines(chosen, record, one_record=subject.offset >= 0), *last]
+    return story_lines(_told(chosen, record, one_record=subject.offset >= 0), last)
 
 
 def lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:
@@ -69,10 +67,6 @@ def lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:
                 if known.end > step.start:
                     return known._replace(start=max(known.start, step.start))
     return None
-
-
-def _shortened(text: str) -> str:
-    return text if len(text) <= _TEXT_MAX else f"{text[: _TEXT_MAX - 1]}…"
 
 
 # --- which steps matter ------------------------------------------------------------------------
@@ -356,8 +350,8 @@ def _best(found: list[_Chosen], room: int) -> list[_Chosen]:
     return [found[index] for index in sorted(order[: max(room, 0)])]
 
 
-def _lines(chosen: Sequence[_Chosen], record: str, *, one_record: bool) -> list[str]:
-    lines: list[str] = []
+def _told(chosen: Sequence[_Chosen], record: str, *, one_record: bool) -> Story:
+    lines: Story = []
     stored = False
     for each in chosen:
         # A story that is not about one record names each record by partition and offset.
@@ -366,7 +360,7 @@ def _lines(chosen: Sequence[_Chosen], record: str, *, one_record: bool) -> list[
             name = "another record" if stored else record
             stored = True
         text = step_words(each.step, name, copies=each.copies)
-        lines.append(f"{each.step.at_s:7.3f} s  {_shortened(text)}")
+        lines.append((each.step.at_s, clipped(text, _TEXT_MAX)))
     return lines
 
 

@@ -6,7 +6,8 @@ import pytest
 
 from minikafka.check.application_anomalies import application_anomalies
 from minikafka.check.application_run import ApplicationRun, Habits, Position, RunStep
-from minikafka.check.record_story import STORY_LINES_MAX, record_story
+from minikafka.check.record_story import record_story
+from minikafka.harness.story import STORY_LINES_MAX
 
 ORDER = Position("orders", 1, 12)
 

@@ -32,14 +32,16 @@ def runs(process: psutil.Process) -> bool:
 async def test_whole_tree_ends(tmp_path: Path, ending: str) -> None:
     """Also children in another session or process group, and those whose parent has ended."""
     lines: asyncio.Queue[str] = asyncio.Queue()
-    tree = ProcessTree(lambda _, line: lines.put_nowait(line))
     command = f"setsid {CHILD} & timeout 600 {CHILD} & {CHILD} & (setsid {CHILD} &); {ending}"
-    await tree.start(command, {}, str(tmp_path))
+    tree = ProcessTree(
+        command, {}, str(tmp_path), lambda _, line: lines.put_nowait(line), (1, 2), True
+    )
+    await tree.start()
     try:
         children = [psutil.Process(int(await lines.get())) for _ in range(4)]
         assert all(map(runs, children))
     finally:
-        await tree.close()
+        await tree.kill()
     left = list(filter(runs, children))
     for each in left:
         each.kill()
@@ -50,4 +52,4 @@ async def test_whole_tree_ends(tmp_path: Path, ending: str) -> None:
 async def test_program_that_does_not_exist(tmp_path: Path) -> None:
     """The error names it."""
     with pytest.raises(CheckImpossible, match=r"cannot start \./missing"):
-        await ProcessTree(lambda *_: None).start(["./missing"], {}, str(tmp_path))
+        await ProcessTree(["./missing"], {}, str(tmp_path)).start()

@@ -6,9 +6,10 @@ from typing import Any
 
 from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Crash, FailedStart, Restart
+from minikafka.harness.story import STORY_LINES_MAX
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind, fault_step
-from minikafka.sim.stories.story import STORY_LINES_MAX, lost_record, story
+from minikafka.sim.stories.story import lost_record, story
 
 PLACE = TopicPartition("orders", 0)
 OTHER = TopicPartition("orders", 1)

@@ -1,0 +1,1 @@
+"""The parts with which `check` and `bench` run programs: child processes, templates and stories."""

@@ -1,0 +1,181 @@
+"""A started command with its descendants and its output."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+import tempfile
+from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
+from subprocess import DEVNULL, PIPE
+
+from minikafka.system import END_LOOKS, LOOK_S, ProcessFamily, apart, how_it_ended, startable
+
+DRAIN_S = 1.0
+"""The wait for the last lines of killed processes."""
+
+_TAIL_BYTES = 4_000
+_COLOURS = re.compile(r"\x1b\[[0-9;]*m")
+
+
+class ChildProcess(asyncio.SubprocessProtocol):
+    """The processes of one start of a command.
+
+    Args:
+        command: the words of a program, or a line for the system's shell.
+        variables: are added to the environment of this process.
+        on_line: called with the descriptor and each line that the processes write to `streams`.
+        streams: 1, 2 or both. The others go to a file, which costs the event loop no time, and
+            which a server can keep open. A program with a stream also gets an open standard input.
+        may_detach: True if the command may start a server that detaches. It then starts slower.
+
+    Attributes:
+        tail: the end of the file, after the end of the first process.
+    """
+
+    start_error: Callable[[str], Exception] = OSError
+    line_bytes_max = 64 << 20
+    """Bytes of an unfinished line after which it counts as a line."""
+
+    def __init__(
+        self,
+        command: Sequence[str] | str,
+        variables: Mapping[str, str],
+        folder: str,
+        on_line: Callable[[int, str], object] = lambda *_: None,
+        streams: Collection[int] = (),
+        may_detach: bool = False,
+    ) -> None:
+        self._command, self._on_line = command, on_line
+        self.family = ProcessFamily()
+        environment = {**os.environ, **variables, **self.family.variables}
+        self._options = {"env": environment, "cwd": folder, **apart()}
+        self._options |= self.family.options if may_detach else {}
+        self._transport: asyncio.SubprocessTransport | None = None
+        self._rests = dict.fromkeys(streams, b"")
+        self._ended = asyncio.Event()
+        self._error: Exception | None = None
+        self.tail = ""
+
+    async def start(self) -> None:
+        """Start the command; raise `start_error` if the operating system cannot."""
+        loop, command = asyncio.get_running_loop(), self._command
+        self._file = tempfile.TemporaryFile()  # noqa: SIM115 - closed when the process ends
+        out, errors = (PIPE if fd in self._rests else self._file for fd in (1, 2))
+        options = {**self._options, "stdin": DEVNULL, "stdout": out, "stderr": errors}
+        if isinstance(command, str):
+            making = loop.subprocess_shell(lambda: self, command, **options)
+        else:
+            options["stdin"] = PIPE if self._rests else DEVNULL
+            words = startable(command, options["env"], options["cwd"])
+            making = loop.subprocess_exec(lambda: self, *words, **options)
+        starting = asyncio.create_task(making)
+        try:
+            await asyncio.shield(starting)
+        except OSError as error:
+            self._file.close()
+            raise self.start_error(f"cannot start {command[0]}: {error.strerror}") from error
+        except asyncio.CancelledError:
+            # The process runs before asyncio returns it, and may have started others.
+            with suppress(OSError):
+                await starting
+            await self.kill()
+            raise
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        """Store the first process."""
+        self._transport = transport  # type: ignore[assignment]  # of a subprocess
+        assert self._transport is not None
+        self.family.add(self._transport.get_pid())
+
+    def pipe_data_received(self, fd: int, data: bytes | str) -> None:
+        """Pass each whole line on."""
+        assert isinstance(data, bytes)
+        *lines, self._rests[fd] = (self._rests[fd] + data).split(b"\n")
+        if len(self._rests[fd]) > self.line_bytes_max:
+            lines.append(self._rests[fd])
+            self._rests[fd] = b""
+        try:
+            for line in lines:
+                self._on_line(fd, _COLOURS.sub("", line.decode(errors="replace").rstrip("\r")))
+        except Exception as error:  # noqa: BLE001 - `wait` raises it; the loop would only log it
+            self._error = self._error or error
+
+    def pipe_connection_lost(self, fd: int, exc: Exception | None) -> None:
+        """Pass the last line on, which may have no end."""
+        if self._rests.get(fd):
+            self.pipe_data_received(fd, b"\n")
+        self._rests.pop(fd, None)
+        self._note_end()
+
+    def process_exited(self) -> None:
+        """Keep the end of the file."""
+        with self._file as file:
+            file.seek(max(0, file.seek(0, os.SEEK_END) - _TAIL_BYTES))
+            self.tail = file.read().decode(errors="replace").strip()
+        self._note_end()
+
+    def _note_end(self) -> None:
+        if self._file.closed and not self._rests:
+            self._ended.set()
+            self.abandon()
+
+    @property
+    def exit_code(self) -> int | None:
+        """The exit code of the first process, or minus its signal; None while it runs."""
+        return None if self._transport is None else self._transport.get_returncode()
+
+    @property
+    def is_running(self) -> bool:
+        """True until the first process has ended, and the last line was passed on."""
+        return self._transport is not None and not self._ended.is_set()
+
+    @property
+    def failure(self) -> str | None:
+        """The exit code with the last lines of `tail`, unless it is 0."""
+        if self.is_running or not self.exit_code:
+            return None
+        ending, lines = how_it_ended(self.exit_code), self.tail.splitlines()[-3:]
+        return f"{ending}; its last output: {' | '.join(lines)}" if lines else ending
+
+    def write(self, line: bytes | None) -> None:
+        """Write a line to the standard input if that is open. None closes it."""
+        pipe = self._transport and self._transport.get_pipe_transport(0)
+        if pipe is not None and not pipe.is_closing():
+            pipe.close() if line is None else pipe.write(line + b"\n")  # type: ignore[attr-defined]
+
+    def ask_to_end(self) -> None:
+        """Send SIGTERM."""
+        self.family.each("terminate")
+
+    def pause(self, is_paused: bool) -> None:
+        """Send SIGSTOP or SIGCONT."""
+        self.family.each("suspend" if is_paused else "resume")
+
+    async def wait(self, timeout_s: float | None = None) -> bool:
+        """Wait until `is_running` is False; return False if the time is over."""
+        with suppress(TimeoutError):
+            await asyncio.wait_for(self._ended.wait(), timeout_s)
+        if self._error is not None:
+            raise self._error
+        return self._ended.is_set()
+
+    def abandon(self) -> None:
+        """Close the pipes and kill the first process, but let the others run on."""
+        if self._transport is not None:
+            self._transport.close()
+
+    async def kill(self) -> None:
+        """Kill all processes, and wait for their end and for their last lines."""
+        if self._transport is None:
+            return
+        for _ in range(END_LOOKS):
+            self.family.kill()
+            if not self.family.known and self.exit_code is not None:
+                break
+            await asyncio.sleep(LOOK_S)
+        try:
+            await self.wait(DRAIN_S)
+        finally:
+            self.abandon()

@@ -1,0 +1,33 @@
+"""The story of a record: sentences with their times. Each command chooses its own steps."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from operator import itemgetter
+from typing import TypeAlias
+
+STORY_LINES_MAX = 15
+
+Story: TypeAlias = list[tuple[float | None, str]]
+"""Seconds since the start of the run, or None for a line about its end, and a sentence."""
+
+
+def in_order(story: Story) -> Story:
+    """Return the steps by their times in whole milliseconds, and those without a time last."""
+    timed = [(round(at_s, 3), text) for at_s, text in story if at_s is not None]
+    return [*sorted(timed, key=itemgetter(0)), *(each for each in story if each[0] is None)]
+
+
+def story_lines(story: Story, ending: Iterable[str] = ()) -> list[str]:
+    """Return a story as text, followed by lines without a time.
+
+    >>> story_lines([(1.5, "worker was killed")], ["order-7 has no result"])
+    ['  1.500 s  worker was killed', '           order-7 has no result']
+    """
+    steps = [*story, *((None, text) for text in ending)]
+    return [f"{'' if at_s is None else f'{at_s:.3f} s':>9}  {text}" for at_s, text in steps]
+
+
+def clipped(text: str, length_max: int) -> str:
+    """Return a text, or its beginning if it is too long for a line."""
+    return text if len(text) <= length_max else f"{text[: length_max - 1]}…"

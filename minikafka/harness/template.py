@@ -1,0 +1,25 @@
+"""Templates for the keys, headers and values of input records."""
+
+from __future__ import annotations
+
+import re
+from hashlib import sha256
+from uuid import UUID
+
+
+def from_template(template: bytes, number: int, name: str | None = None) -> bytes:
+    """Return the bytes of one record.
+
+    Args:
+        name: the record's id. Without one, as in an experiment, only `{n}` is replaced.
+
+    >>> from_template(b"{id} {n} {n%5}", 7, "order-7"), from_template(b"{id} {n} {n%5}", 7)
+    (b'order-7 7 2', b'{id} 7 {n%5}')
+    """
+    filled = template.replace(b"{n}", b"%d" % number)
+    if name is None:
+        return filled
+    # The UUID is the same in each run, and valid as a random one.
+    uuid = UUID(bytes=sha256(name.encode()).digest()[:16], version=4)
+    filled = filled.replace(b"{id}", name.encode()).replace(b"{uuid}", str(uuid).encode())
+    return re.sub(rb"\{n%([1-9]\d{0,5})\}", lambda n: b"%d" % (number % int(n[1])), filled)

@@ -1,0 +1,35 @@
+"""A command's lines, its input and its end."""
+
+from __future__ import annotations
+
+import sys
+
+import pytest
+
+from minikafka.harness.child_process import ChildProcess
+
+pytestmark = pytest.mark.realtime
+
+ECHO = "import sys; print(sys.stdin.read(), end='rest'); sys.exit('a\\nb\\nc\\nd')"
+
+
+async def test_streams_go_to_the_callback_and_the_others_to_the_tail() -> None:
+    """The last line needs no line break."""
+    lines: list[str] = []
+    command = [sys.executable, "-c", ECHO]
+    process = ChildProcess(command, {}, ".", lambda _, line: lines.append(line), (1,))
+    await process.start()
+    process.write(b"first")
+    assert not await process.wait(0.01)
+    process.write(None)
+    assert await process.wait()
+    assert lines == ["first", "rest"]
+    assert process.failure == "exit code 1; its last output: b | c | d"
+
+
+async def test_error_of_the_callback_is_raised() -> None:
+    """An experiment must not go on with events that it could not count."""
+    process = ChildProcess("echo word", {}, ".", lambda _, line: int(line), (1,))
+    await process.start()
+    with pytest.raises(ValueError, match="word"):
+        await process.wait()
