@@ -14,7 +14,7 @@ import os
 import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -86,19 +86,13 @@ def rows_on_dask(
     from minikafka.sim.runner.dask_seeds import dask_cluster
     from minikafka.sim.runner.seed_runner import WorkerFailed
 
+    task, texts = (
+        partial(_on_worker, is_virtual=is_virtual),
+        list(map(json.encode, experiments)),
+    )
     try:
-        with dask_cluster(scheduler) as cluster:
-            texts = [json.encode(each) for each in experiments]
-            futures = cluster.client.map(
-                partial(_on_worker, is_virtual=is_virtual), texts, pure=False
-            )
-            waiting = {future: index for index, future in enumerate(futures)}
-            try:
-                while waiting:
-                    for future in cluster.finished(list(waiting)):
-                        yield waiting.pop(future), _row(json.decode(cluster.result(future)))
-            finally:
-                cluster.client.cancel(futures)
+        with dask_cluster(scheduler) as cluster, closing(cluster.map(task, texts)) as rows:
+            yield from ((index, _row(json.decode(text))) for index, text in rows)
     except WorkerFailed as error:
         raise ExperimentFailed(str(error)) from error
 

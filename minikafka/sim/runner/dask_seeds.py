@@ -9,9 +9,9 @@ from __future__ import annotations
 import os
 import sys
 import time
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from concurrent.futures import CancelledError
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from dataclasses import asdict
 from functools import partial
 from importlib import import_module
@@ -52,16 +52,10 @@ def run_seeds_on_dask(job: Job, seeds: Sequence[int], scheduler: str) -> Generat
         size = min(max(1, len(seeds) // (cluster.threads * SHARES)), SHARE_SEEDS_MAX)
         parts = [list(seeds[start : start + size]) for start in range(0, len(seeds), size)]
         # Dask would store a large keyword argument under its name, for the jobs of all clients.
-        # With `pure=False`, Dask runs a repeated request again instead of reusing its result.
         task = partial(_run_part, job=asdict(job), path=_own_path())
-        futures = cluster.client.map(task, parts, pure=False)
-        try:
-            while futures:
-                for future in cluster.finished(futures):
-                    futures.remove(future)
-                    yield from map(Report.from_dict, cluster.result(future))
-        finally:
-            cluster.client.cancel(futures)
+        with closing(cluster.map(task, parts)) as results:
+            for _, reports in results:
+                yield from map(Report.from_dict, reports)
 
 
 @contextmanager
@@ -117,13 +111,22 @@ class DaskCluster:
                 "start a worker, and run the command again"
             )
 
-    def finished(self, futures: Sequence[Any]) -> list[Any]:
-        """Wait a short time for tasks; return those that have ended."""
+    def map(
+        self, task: Callable[[Any], Any], items: Sequence[Any]
+    ) -> Generator[tuple[int, Any]]:
+        """Yield the index and the result of each item when it is ready; closing cancels the rest."""
         distributed: Any = import_module("distributed")
-        with suppress(TimeoutError, CancelledError), self.client.as_current():
-            distributed.wait(futures, LOOK_S, "FIRST_COMPLETED")
-        self.check_workers()
-        return [each for each in futures if each.done()]
+        # With `pure=False`, Dask runs a repeated request again instead of reusing its result.
+        waiting = {each: n for n, each in enumerate(self.client.map(task, items, pure=False))}
+        try:
+            while waiting:
+                with suppress(TimeoutError, CancelledError), self.client.as_current():
+                    distributed.wait(list(waiting), LOOK_S, "FIRST_COMPLETED")
+                self.check_workers()
+                for future in [each for each in waiting if each.done()]:
+                    yield waiting.pop(future), self.result(future)
+        finally:
+            self.client.cancel(list(waiting))
 
     def result(self, future: Any) -> Any:
         """Return the result of a task that has ended.
