@@ -235,7 +235,10 @@ class StepRecorder:
     def offsets_answered(self, api: int, request: Any, response: Any) -> None:
         """Add the offsets that a broker commits or returns in the response to one of `OFFSET_APIS`."""
         if api == ApiKey.OFFSET_FETCH:
-            self._offsets_fetched(response)
+            lent = {tuple(partition) for partition in self.lent()}
+            for position in self.fetched_offsets(response):
+                if self.is_input(position.topic) and position[:2] not in lent:
+                    self._resume(position)
         elif api == ApiKey.OFFSET_COMMIT:
             automatic = self.commits_automatically and not self.committing
             self._commit(self._accepted(request, response), automatic=automatic)
@@ -248,19 +251,14 @@ class StepRecorder:
             if request.committed:
                 self._commit(pending, automatic=False)
 
-    def _offsets_fetched(self, response: Any) -> None:
-        lent = {tuple(partition) for partition in self.lent()}
+    def fetched_offsets(self, response: Any) -> Iterator[Position]:
+        """Yield the offsets that a response to OffsetFetch has."""
         for group in getattr(response, "groups", None) or [response]:
             for topic in group.topics:
-                name = self.topic_of(topic)
-                for each in topic.partitions:
-                    position = Position(name, each.partition_index, each.committed_offset)
-                    if (
-                        self.is_input(name)
-                        and not error_code(each)
-                        and position[:2] not in lent
-                    ):
-                        self._resume(position)
+                for each in filter(lambda each: not error_code(each), topic.partitions):
+                    yield Position(
+                        self.topic_of(topic), each.partition_index, each.committed_offset
+                    )
 
     def _resume(self, position: Position) -> None:
         if self._last_end is not None and position.offset > self.committed.get(

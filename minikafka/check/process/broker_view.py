@@ -180,13 +180,7 @@ class BrokerView(RequestJournal):
         if api != ApiKey.OFFSET_FETCH:
             recorder.offsets_answered(api, request, response)
             return
-        found = {
-            (recorder.topic_of(topic), each.partition_index): each.committed_offset
-            for group in getattr(response, "groups", None) or [response]
-            for topic in group.topics
-            for each in topic.partitions
-            if error_code(each) == ErrorCode.NONE
-        }
+        found = {each[:2]: each.offset for each in recorder.fetched_offsets(response)}
         self.group_offsets |= found
         self.subscribed |= dict.fromkeys(topic for topic, _ in found)
         # A program may ask again and again, to measure its lag.

@@ -18,6 +18,7 @@ from minikafka.check.process.run_plan import ProgramFault, RunPlan
 from minikafka.check.process.run_surroundings import BROKERS, surroundings
 from minikafka.check.registry_client import with_schema_ids
 from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.remote_cluster import topic_creation
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
@@ -114,13 +115,7 @@ async def _create_topics(
         brokers = [2, 3, 1] if name in others else [1]
         configs = {} if name in others else {"min.insync.replicas": "1"}
         configs |= {"cleanup.policy": "compact"} if name in _INTERNAL else {}
-        topic = {"name": name, "num_partitions": -1, "replication_factor": -1}
-        places = [{"partition_index": n, "broker_ids": brokers} for n in range(partitions)]
-        settings = [{"name": key, "value": value} for key, value in configs.items()]
-        request = {
-            "topics": [{**topic, "assignments": places, "configs": settings}],
-            "timeout": 10_000,
-        }
+        request = topic_creation(name, -1, -1, configs, [brokers] * partitions)
         (answer,) = (await cluster.client().call(1, "CreateTopics", 7, request)).topics
         if answer.error_code != ErrorCode.TOPIC_ALREADY_EXISTS:
             check(answer.error_code, answer.error_message)
