@@ -150,6 +150,30 @@ async def test_files_of_a_running_broker(data: Path, caplog: pytest.LogCaptureFi
     )
 
 
+@pytest.mark.parametrize("written", [0, 12, 70], ids=["idle", "in a header", "in a batch"])
+async def test_preallocated_segment(data: Path, written: int) -> None:
+    """With `log.preallocate`, zeros fill the active segment; zeros before a batch are damage."""
+    last = data / RUNNING / "orders-0" / LAST_SEGMENT
+    content = last.read_bytes()
+    last.write_bytes((content + content[:written]).ljust(3 << 20, b"\0"))
+    async with AsyncCluster(1, import_from=data / RUNNING) as cluster:
+        assert len(cluster.records("orders", 0)) == 51
+    last.write_bytes(content.ljust(3 << 20, b"\0") + content)
+    with pytest.raises(ImportRefused):
+        await AsyncCluster(1, import_from=data / RUNNING).start()
+
+
+@pytest.mark.parametrize("name", ["orders-0/partition.metadata", "log-start-offset-checkpoint"])
+async def test_advice_to_delete_a_damaged_file_loses_no_record(data: Path, name: str) -> None:
+    """The message names the file."""
+    (file := data / RUNNING / name).write_text("junk")
+    with pytest.raises(ImportRefused, match=f"{file.name}.*Delete the file"):
+        await AsyncCluster(1, import_from=data / RUNNING).start()
+    file.unlink()
+    async with AsyncCluster(1, import_from=data / RUNNING) as cluster:
+        assert len(cluster.records("orders", 0)) == 51
+
+
 async def test_what_cannot_be_imported(data: Path) -> None:
     """The errors name the file and the fix."""
     orders = data / CLEAN / "orders-0"

@@ -14,6 +14,7 @@ from minikafka.cluster.importing.segment_files import (
     file_content,
     last_batch,
     segment_files,
+    without_preallocation,
 )
 from minikafka.cluster.importing.stored_topics import StoredTopic
 from minikafka.core.base.config import BrokerConfig, LogConfig
@@ -86,7 +87,9 @@ def load_log(
     name = str(found.partition)
     files = segment_files(found.path)
     for file in files:
-        storage.append(segment_name(name, file.base_offset), file_content(file.path))
+        content = file_content(file.path)
+        content = without_preallocation(content) if file is files[-1] else content
+        storage.append(segment_name(name, file.base_offset), content)
     write_compacted(storage, name, _EVERYWHERE, ())
     if files and found.log_start_offset > files[0].base_offset:
         write_log_start(storage, name, found.log_start_offset)

@@ -8,14 +8,14 @@ ones. Indexes are not needed. Counterpart: LogLoader. KAFKA-6264.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from mmap import ACCESS_READ, mmap
 from pathlib import Path
 from typing import NamedTuple
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import Offset
-from minikafka.core.records.batch import Batch, batch_size
+from minikafka.core.records.batch import MAGIC_POSITION, Batch, batch_size
 
 _LOG, _CLEANED, _SWAP = ".log", ".log.cleaned", ".log.swap"
 MAPPED_FROM_BYTES = 16 << 20
@@ -77,17 +77,27 @@ def _files(directory: Path, suffix: str) -> dict[Offset, Path]:
 def last_batch(path: Path) -> Batch | None:
     """Return the last complete batch of a file, or None."""
     content = file_content(path)
-    position, found = 0, None
-    while position < len(content):
-        try:
-            size = batch_size(content, position)
-        except KafkaError:
-            break
-        if size is None:
-            break
-        found = Batch(content[position : position + size])
-        position += size
-    return found
+    start, end = _last_frame(content)
+    return Batch(content[start:end]) if end else None
+
+
+def without_preallocation(content: memoryview) -> memoryview:
+    """Remove the zeros with which `log.preallocate` fills the active segment of a running broker."""
+    _, end = _last_frame(content)
+    zeros = bytes(1 << 20)
+    # The broker may have written the first bytes of the next batch.
+    starts = range(end + MAGIC_POSITION, len(content), len(zeros))
+    is_unused = starts and all(zeros.startswith(content[at : at + len(zeros)]) for at in starts)
+    return content[:end] if is_unused else content
+
+
+def _last_frame(content: memoryview) -> tuple[int, int]:
+    """Return the start and the end of the last batch that is complete by its length."""
+    start = end = 0
+    with suppress(KafkaError):
+        while end < len(content) and (size := batch_size(content, end)) is not None:
+            start, end = end, end + size
+    return start, end
 
 
 def _end_offset(base_offset: Offset, path: Path) -> Offset:
