@@ -2,7 +2,7 @@
 
 Kafka's format has no checksum, and a changed or missing entry shows aborted records to
 read_committed consumers. So one more file has a line for each `.txnindex`, with its base offset
-and its CRC. A log without aborted transactions has none of these files.
+and its CRC. It exists without any `.txnindex`, too, because a missing file proves nothing.
 """
 
 from __future__ import annotations
@@ -36,6 +36,8 @@ def read_aborted(
         UnreadableFile: a file is not the one that the broker has written, or is missing.
     """
     checksums, first = _checksums(storage, log_name), min(base_offsets, default=end)
+    if checksums is None:
+        raise UnreadableFile(f"{log_name}/{_CHECKSUMS}", "is missing or incomplete")
     aborted: list[AbortedTransaction] = []
     for base_offset in sorted({*base_offsets, *checksums}):
         if first <= base_offset < end:
@@ -70,13 +72,15 @@ def write_aborted(
         wanted[base_offset] = checksum
     if wanted != stored:
         text = "".join(f"{base} {crc}\n" for base, crc in sorted(wanted.items()))
-        write_checkpoint(storage, f"{log_name}/{_CHECKSUMS}", text)
+        write_checkpoint(storage, f"{log_name}/{_CHECKSUMS}", f"files: {len(wanted)}\n{text}")
 
 
-def _checksums(storage: Storage, log_name: str) -> dict[Offset, int]:
-    """Return the checksums by base offset. The file of a damaged line then has none."""
-    text = read_checkpoint(storage, f"{log_name}/{_CHECKSUMS}") or ""
-    return {int(base): int(crc) for base, crc in re.findall(r"(?m)^([0-9]+) ([0-9]+)$", text)}
+def _checksums(storage: Storage, log_name: str) -> dict[Offset, int] | None:
+    """Return the checksums by base offset, or None if lines are missing; 0.3.0 wrote no count."""
+    text = read_checkpoint(storage, f"{log_name}/{_CHECKSUMS}") or "files"
+    lines = re.findall(r"(?m)^([0-9]+) ([0-9]+)$", text)
+    is_whole = text.startswith(f"files: {len(lines)}\n") or text[0].isdecimal()
+    return {int(base): int(crc) for base, crc in lines} if is_whole else None
 
 
 def _checksum(data: bytes) -> int | None:

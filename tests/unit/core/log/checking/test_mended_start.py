@@ -211,7 +211,7 @@ def test_files_beside_the_records_are_built_again() -> None:
             assert not disk.log.holes
 
 
-@pytest.mark.parametrize("change", ["flip", "cut", "delete"])
+@pytest.mark.parametrize("change", ["delete all", "flip", "cut", "delete"])
 def test_start_has_all_aborted_transactions_before_any_verification(change: str) -> None:
     """A read_committed consumer may fetch at once. The second start finds whole files."""
     for seed in range(40):
@@ -225,6 +225,9 @@ def test_start_has_all_aborted_transactions_before_any_verification(change: str)
             disk.flip(name, draws.randrange(disk.storage.size(name)), draws.randrange(8))
         elif change == "cut":
             disk.storage.truncate(name, max(0, disk.storage.size(name) - 34))
+        elif change == "delete all":
+            for name in disk.files(".txnindex", "aborts-checkpoint"):
+                disk.storage.delete(name)
         else:
             disk.storage.delete(name)
         log = disk.start()
