@@ -43,6 +43,7 @@ from minikafka.core.base.seeds import Seeds, random_id
 from minikafka.core.log.clean_shutdown import write_clean_shutdown
 from minikafka.core.log.log_memory import UNREAD_BYTES_MAX, DamagedRecords, LogMemory
 from minikafka.core.log.partition_log import LogObserver
+from minikafka.core.log.set_aside import expire_set_aside
 from minikafka.core.log.storage import MemoryStorage, Storage
 from minikafka.core.log.stored_logs import StoredLogs
 from minikafka.core.metadata.image import MetadataImage
@@ -192,7 +193,7 @@ class Broker:
         self.work = BackgroundWork(asyncio.get_running_loop(), f"broker {node_id}", timers)
         self._log_memory = _log_memory(log_memory_max_bytes, config)
         self.memory_limit = _memory_limit(config, storage, capacity_bytes)
-        self._stored_logs = StoredLogs(storage, self._log_memory)
+        self._stored_logs = StoredLogs(storage, self._log_memory, clock.wall_ms())
         machine = open_quorum_machine(
             config, directory_id, voters, storage, seeds, observer, self._stored_logs
         )
@@ -367,7 +368,7 @@ class Broker:
             self.shares.on_disconnect(connection_id)
 
     def _on_role(self, partition: Partition) -> None:
-        if partition.log.unverified_below or partition.log.holes:
+        if partition.log.unverified_below or partition.log.holes or partition.is_doubtful:
             self.repair.watch(partition)
         self._fetchers.on_role(partition)
         self.groups.on_role(partition)
@@ -457,7 +458,7 @@ class Broker:
         )
         interval_ms = config.log_retention_check_interval_ms
         delay_ms = config.whole("log.initial.task.delay.ms")
-        self.work.every("retention", interval_ms, self.cleaner.run_retention, delay_ms)
+        self.work.every("retention", interval_ms, self._run_retention, delay_ms)
         # If the interval is 0 or less, Kafka checks only once.
         interval_ms = config.whole("log.flush.scheduler.interval.ms")
         interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
@@ -468,6 +469,10 @@ class Broker:
             from minikafka.broker.quorum.token_expiry import expire_tokens  # rarely used
 
             expire_tokens(self.quorum, self.services)
+
+    def _run_retention(self) -> None:
+        self.cleaner.run_retention()
+        expire_set_aside(self._storage, self.clock.wall_ms())
 
     def _flush_due(self) -> None:
         self.flusher.flush_due()  # loads its module

@@ -22,6 +22,7 @@ class Partition:
         internal: True for the metadata log, which brokers follow and clients never see.
         is_held: True if the log was opened with holes, and the leader has not responded to the
             request for a copy. The replica does not follow until then, so it cannot join the ISR.
+        is_doubtful: True while the log has the mark of `missing_records`; it has no role until then.
         records_lost: how many offsets below the high watermark this replica has truncated to
             follow a leader without them, which only an unclean election can cause.
         high_watermark_moved: wakes the fetches of consumers and produce requests with acks=all;
@@ -33,6 +34,7 @@ class Partition:
         "follower",
         "high_watermark_moved",
         "internal",
+        "is_doubtful",
         "is_held",
         "leader",
         "log",
@@ -57,7 +59,7 @@ class Partition:
         self.leader: PartitionLeader | None = None
         self.follower: PartitionFollower | None = None
         self.deleted = False
-        self.moved = False
+        self.moved = self.is_doubtful = False
         self.internal = internal
         self.is_held = bool(log.holes)
         self.records_lost = 0

@@ -249,7 +249,7 @@ def _halt_in_one_line(running: StandaloneBroker) -> None:
             # No orderly stop: it would follow the decisions of that controller.
             show_note(
                 f"{COMMAND}: {error}, so other voters have lost their data. Restore their data "
-                "directories before you start this broker again, or it can delete its records"
+                "directories before you start this broker again, or it can lose its topics"
             )
             running.security.close()
             os._exit(1)

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from minikafka.core.log.damage.damage_scan import valid_batches
 from minikafka.sim.rules.convergence import unrepaired
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import BrokerHost, Simulation
@@ -159,6 +160,54 @@ def test_hole_without_a_copy_is_reported_once_by_leader_and_follower(
     ]
 
 
+@pytest.mark.parametrize("position", [90, 20], ids=["records", "header"])
+@pytest.mark.parametrize("batches", [(1, 0), (0, 1), (1, 2, 0)])
+def test_guessed_epochs_reject_no_good_copy(batches: tuple[int, ...], position: int) -> None:
+    """Each batch has its own epoch, and neighbouring ones are damaged before any is repaired."""
+
+    async def scenario(s: Simulation) -> list[bytes | None]:
+        await s.cluster.create_topic("t", replication_factor=1)
+        await s.cluster.reassign("t", 0, [2, 3])
+        for leader, value in zip((2, 3, 2, 3), VALUES, strict=False):
+            await s.cluster.move_leader("t", 0, leader)
+            await s.cluster.client().produce("t", 0, [value])
+        await s.converged()
+        damaged = s.broker(2)
+        s.network.partition("b2", "b3")
+        for number in batches:
+            damaged.crash()
+            sizes = [batch.size for batch in valid_batches(damaged.disk.content(FILE))]
+            damaged.disk.rot(FILE, sum(sizes[:number]) + position, 0)
+            damaged.restart()
+            await s.sleep(2)
+        s.network.heal()
+        await s.converged()
+        await s.sleep(10)
+        assert unrepaired(s) is None
+        await s.cluster.move_leader("t", 0, 2)
+        return [record.value for record in s.cluster.records("t")]
+
+    assert outcome(scenario, None) == VALUES[:4]
+
+
+def test_doubtful_follower_with_a_hole_follows_again() -> None:
+    """It starts from the beginning, so no repair of the hole will ever release it."""
+
+    async def scenario(s: Simulation) -> list[bytes | None]:
+        follower, leader = await stopped(s, [2, 3])
+        follower.disk.rot(FILE, 3000, 0)
+        s.invariants.model.disk_restored(follower.id)
+        follower.disk.put("t-0/missing-records", b"t-0 has other files")
+        await leader.reboot()
+        await s.until(lambda: s.cluster.leader("t", 0) == leader.id)
+        follower.restart()
+        await s.sleep(20)
+        assert s.cluster.describe("t", 0).isr == {2, 3}
+        return [record.value for record in s.cluster.records("t")]
+
+    assert outcome(scenario, None) == VALUES
+
+
 def test_follower_reports_the_committed_records_that_it_removes(
     said: pytest.LogCaptureFixture,
 ) -> None:
@@ -175,7 +224,7 @@ def test_follower_reports_the_committed_records_that_it_removes(
         await s.converged()
 
     outcome(scenario, None)
-    assert "broker 2 removed the committed offsets 0 to 29 of t-0" in said.text
+    assert "removed the committed offsets 0 to 29 of t-0" in said.text
 
 
 def test_broker_copies_the_metadata_and_keeps_its_records() -> None:

@@ -26,7 +26,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset, ProducerId, TopicId
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.log.partition_log import PartitionLog, Slice
-from minikafka.core.replication.follower import COPY_EPOCH
+from minikafka.core.replication.follower import COPY_EPOCH, END_EPOCH
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse
 
@@ -372,6 +372,9 @@ def _report_divergence(
     leader, log, offset = partition.leader, partition.log, target.fetch_offset
     if isinstance(leader, MetadataLeader):
         leader.report_divergence(offset, target.last_fetched_epoch, response)
+        return True
+    if target.is_copy and target.last_fetched_epoch == END_EPOCH:
+        response.diverging_epoch = (log.last_epoch, log.log_end_offset)
         return True
     epoch, end = log.epochs.end_offset_for(target.last_fetched_epoch, log.log_end_offset)
     if epoch < target.last_fetched_epoch or end < offset:

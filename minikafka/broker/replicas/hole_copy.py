@@ -1,7 +1,8 @@
 """Copies the records of one hole from one other replica.
 
 A copy counts up to its last batch whose offset has the same leader epoch in both logs. Both logs are
-then equal up to that batch.
+then equal up to that batch. The epochs of a hole may be guessed, so a different one proves nothing:
+the comparison continues after the hole, and after any holes that follow it directly.
 """
 
 from __future__ import annotations
@@ -14,11 +15,11 @@ from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.broker.replicas.replica_fetcher import FETCH_VERSION
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import BrokerId, Offset
+from minikafka.core.base.ids import NO_LEADER_EPOCH, BrokerId, LeaderEpoch, Offset
 from minikafka.core.log.damage.holes import Hole, placeholders
 from minikafka.core.log.file_batches import checked_batches
 from minikafka.core.log.storage import Storage
-from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch import ATTRIBUTES_POSITION, Batch
 from minikafka.core.replication.follower import COPY_EPOCH
 from minikafka.core.wire.fetch import (
     FetchPartition,
@@ -34,6 +35,44 @@ _NOT_THERE = (ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCode.CORRUPT_MESSAGE)
 def copy_file(log_name: str) -> str:
     """Return the name of the file in which copied batches wait."""
     return f"{log_name}/replica.copy"
+
+
+def other_replicas(services: BrokerServices, partition: Partition) -> list[BrokerId]:
+    """Return the other brokers that host a partition."""
+    state = services.metadata.image.partition(partition.topic_partition)
+    return [
+        each for each in (() if state is None else state.replicas) if each != services.node_id
+    ]
+
+
+async def fetch_copy(
+    services: BrokerServices,
+    partition: Partition,
+    broker_id: BrokerId,
+    offset: Offset,
+    last_epoch: LeaderEpoch = NO_LEADER_EPOCH,
+) -> FetchPartitionResponse:
+    """Fetch from any replica, up to its log end.
+
+    Raises:
+        ChannelClosed, KafkaError: the broker is down or has not responded, or the log is deleted.
+    """
+    config, broker = services.config, services.metadata.image.brokers.get(broker_id)
+    if broker is None or broker.fenced:
+        raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE)
+    topic, index = partition.topic_partition
+    asked = FetchPartition(
+        index, COPY_EPOCH, offset, last_epoch, max_bytes=config.replica_fetch_max_bytes
+    )
+    request = FetchRequest(
+        replica_id=services.node_id, topics=[FetchTopic(topic, partition.topic_id, [asked])]
+    )
+    channel = services.channels.to(broker_id, "repair", config.broker_session_timeout_ms)
+    response = await settled(channel.request(ApiKey.FETCH, FETCH_VERSION, request))
+    if partition.deleted or not response.topics:
+        raise KafkaError(ErrorCode(response.error_code or ErrorCode.OPERATION_NOT_ATTEMPTED))
+    fetched: FetchPartitionResponse = response.topics[0].partitions[0]
+    return fetched
 
 
 class HoleCopy:
@@ -65,7 +104,9 @@ class HoleCopy:
         self._storage.delete(self._file)  # left by an attempt that failed
         is_more = True
         while is_more:
-            fetched = await self._fetch(broker_id)
+            fetched = await fetch_copy(self._services, self._partition, broker_id, self._next)
+            if self._hole not in self._log.holes:
+                raise KafkaError(ErrorCode.OPERATION_NOT_ATTEMPTED, "the hole has changed")
             if fetched.error_code and fetched.error_code not in _NOT_THERE:
                 raise KafkaError(ErrorCode(fetched.error_code))
             if fetched.log_start_offset > self._next:
@@ -76,32 +117,12 @@ class HoleCopy:
             self._fill()
         self._storage.delete(self._file)
 
-    async def _fetch(self, broker_id: BrokerId) -> FetchPartitionResponse:
-        config, partition = self._services.config, self._partition
-        topic, index = partition.topic_partition
-        asked = FetchPartition(
-            index, COPY_EPOCH, self._next, max_bytes=config.replica_fetch_max_bytes
-        )
-        request = FetchRequest(
-            replica_id=self._services.node_id,
-            topics=[FetchTopic(topic, partition.topic_id, [asked])],
-        )
-        timeout_ms = config.broker_session_timeout_ms
-        channel = self._services.channels.to(broker_id, "repair", timeout_ms)
-        response = await settled(channel.request(ApiKey.FETCH, FETCH_VERSION, request))
-        if partition.deleted or self._hole not in self._log.holes:
-            raise KafkaError(ErrorCode.OPERATION_NOT_ATTEMPTED, "the hole has changed")
-        if not response.topics:
-            raise KafkaError(ErrorCode(response.error_code))
-        fetched: FetchPartitionResponse = response.topics[0].partitions[0]
-        return fetched
-
     def _take(self, batch: Batch) -> bool:
         """Add the next batch of the other replica; return True if the copy needs more."""
         hole, log, first = self._hole, self._log, batch.base_offset
-        matches = (
-            first < log.log_end_offset
-            and log.epochs.epoch_of(max(first, self.start)) == batch.leader_epoch
+        epoch = log.epochs.epoch_of(max(first, self.start))
+        matches = first < log.log_end_offset and (
+            epoch == batch.leader_epoch or (epoch > batch.leader_epoch and self._had(batch))
         )
         is_after_gap = first > self._next
         if is_after_gap:
@@ -110,7 +131,9 @@ class HoleCopy:
             # Compaction removes only committed records, so a gap after a right copy is right.
             if matches or (is_after_gap and self.end == self._next):
                 self.end = hole.end
-            return False
+                return False
+            self._next = batch.next_offset
+            return any(later.start <= first < later.end for later in log.holes)
         starts_log = self._next == self.start and hole.start == log.segments[0].base_offset
         if batch.next_offset > hole.end or (first < hole.start and not starts_log):
             return False
@@ -120,6 +143,12 @@ class HoleCopy:
         if matches:
             self.end = self._next
         return self.end < hole.end
+
+    def _had(self, batch: Batch) -> bool:
+        """Return True if the damaged bytes have this batch's offset, length, epoch and CRC."""
+        place = self._hole.files[0], self._storage.size(self._file)
+        start = b"".join(self._storage.read(*place, ATTRIBUTES_POSITION))
+        return start == batch.view[:ATTRIBUTES_POSITION]
 
     def _fill(self) -> None:
         log, end = self._log, self.end

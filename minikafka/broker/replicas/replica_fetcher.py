@@ -406,9 +406,7 @@ class ReplicaFetcher:
         if not fetched.error_code and fetched.diverging_epoch is not None:
             committed = follower.log.high_watermark
             follower.on_divergence(*fetched.diverging_epoch)
-            if follower.log.high_watermark < committed:
-                followed.partition.records_lost += committed - follower.log.high_watermark
-                self._report_loss(follower, committed)
+            followed.partition.records_lost += max(0, committed - follower.log.high_watermark)
             self._ask_anew(followed)
             return
         if fetched.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and follower.on_out_of_range(
@@ -420,17 +418,6 @@ class ReplicaFetcher:
         if fetched.error_code in _UNREADABLE:
             self._report_stop(follower, ErrorCode(fetched.error_code))
         self._back_off(followed.partition)
-
-    def _report_loss(self, follower: PartitionFollower, committed: Offset) -> None:
-        logger.warning(
-            "broker %d removed the committed offsets %d to %d of %s, because its leader, broker "
-            "%d, lacks them. Only an unclean election or a lost write of a disk causes this.",
-            self._node_id,
-            follower.log.high_watermark,
-            committed - 1,
-            follower.log.partition,
-            self.leader_id,
-        )
 
     def _report_stop(self, follower: PartitionFollower, code: ErrorCode) -> None:
         """Log once that the leader cannot read the records that this follower needs."""

@@ -27,10 +27,15 @@ from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset, TopicId, TopicP
 from minikafka.core.base.steps import Steps
 from minikafka.core.log.checkpoint import DAMAGED_METADATA
 from minikafka.core.log.clean_shutdown import LogExtent
-from minikafka.core.log.damage.own_files import delete_log, log_names
-from minikafka.core.log.directory import claim_directory, claimed_by
+from minikafka.core.log.damage.own_files import log_names
+from minikafka.core.log.directory import (
+    claim_directory,
+    claimed_by,
+    is_foreign,
+    set_directory_aside,
+)
 from minikafka.core.log.log_memory import LogMemory
-from minikafka.core.log.missing_records import has_missing_records, unmark_missing_records
+from minikafka.core.log.missing_records import mark_file, mark_missing_records
 from minikafka.core.log.partition_log import LogObserver, PartitionLog
 from minikafka.core.log.storage import Storage
 from minikafka.core.log.stored_logs import StoredLogs
@@ -300,10 +305,16 @@ class ReplicaManager:
         """Continue the work that has waited for a copy of damaged records."""
         state = self._state(*partition.topic_partition)
         partition.is_held = False
-        if state is not None and partition.leader is None and state.leader != self.node_id:
-            self._follow(partition, state)
+        if state is not None and partition.leader is None:
+            self._take_role(partition, state)
         self._on_role(partition)
         partition.wake_all()
+
+    def trust(self, partition: Partition) -> None:
+        """Remove the mark of a doubtful log."""
+        self._storage.delete(mark_file(partition.log.name))
+        partition.is_doubtful = False
+        partition.is_held = partition.is_held and bool(partition.log.holes)
 
     def log_extents(self) -> dict[str, LogExtent]:
         """Return the current state of every log, for the record of a clean shutdown."""
@@ -359,7 +370,9 @@ class ReplicaManager:
     def _delete_strays(self) -> None:
         assert self._image is not None
         hosted = {partition.log.name for partition in self}
-        strays = delete_strays(self._storage, hosted, self._image.topic_names)
+        strays = delete_strays(
+            self._storage, hosted, self._image.topic_names, self.clock.wall_ms()
+        )
         # The remaining stored logs are strays whose files are deleted. Drop them, because their
         # partitions can return to this broker.
         self._stored_logs = None
@@ -408,39 +421,51 @@ class ReplicaManager:
                 self._delete(partition)
             return
         if partition is None:
-            name, stored = str(topic_partition), self._stored_logs
-            claim_directory(self._storage, name, topic_id)
-            log = PartitionLog(
-                topic_partition,
-                topic_id,
-                image.topic_config(topic_partition.topic),
-                self._storage,
-                name=name,
-                observer=self._log_observer,
-                segments=None if stored is None else stored.take(name, topic_id),
-                memory=self._log_memory,
-                wall_ms=self.clock.wall_ms,
-            )
-            partition = Partition(topic_partition, topic_id, log)
-            self._partitions[topic_partition] = partition
-        if partition.leader is None and partition.follower is None:
-            self._handle_missing_records(partition.log, state.leader)
-        if state.leader == self.node_id:
-            self._lead(partition, state)
-        else:
-            self._follow(partition, state)
+            partition = self._open(topic_partition, topic_id, state, image)
+        self._take_role(partition, state)
         self._on_role(partition)
         partition.wake_all()
 
-    def _handle_missing_records(self, log: PartitionLog, leader: BrokerId) -> None:
-        """Empty a follower's log that lacks records before its end; a leader keeps the rest.
+    def _open(
+        self,
+        place: TopicPartition,
+        topic_id: TopicId,
+        state: PartitionImage,
+        image: MetadataImage,
+    ) -> Partition:
+        name, stored = str(place), self._stored_logs
+        claim_directory(self._storage, name, topic_id, self.clock.wall_ms())
+        segments = None if stored is None else stored.take(name, topic_id)
+        # Only an unclean shutdown leaves the last leader outside both the ISR and the ELR.
+        is_last_resort = state.last_known_elr == (self.node_id,) and not (
+            state.isr or state.elr
+        )
+        if is_last_resort and stored is not None and stored.contradicts(segments):
+            mark_missing_records(self._storage, name, "is older than this broker's last run")
+        log = PartitionLog(
+            place,
+            topic_id,
+            image.topic_config(place.topic),
+            self._storage,
+            name=name,
+            observer=self._log_observer,
+            segments=segments,
+            memory=self._log_memory,
+            wall_ms=self.clock.wall_ms,
+        )
+        partition = self._partitions[place] = Partition(place, topic_id, log)
+        partition.is_doubtful = self._storage.size(mark_file(name)) > 0
+        return partition
 
-        This must precede the first fetch, with which the follower would join the ISR.
-        """
-        if leader != NO_LEADER and has_missing_records(self._storage, log.name):
-            if leader != self.node_id:
-                log.truncate_fully(0)
-            unmark_missing_records(self._storage, log.name)
+    def _take_role(self, partition: Partition, state: PartitionImage) -> None:
+        if state.leader != self.node_id:
+            if partition.is_doubtful and state.leader != NO_LEADER:
+                # This must precede the first fetch, with which the follower would join the ISR.
+                partition.log.truncate_fully(0)
+                self.trust(partition)
+            self._follow(partition, state)
+        elif not partition.is_doubtful:  # otherwise `catch_up` comes first
+            self._lead(partition, state)
 
     def _lead(self, partition: Partition, state: PartitionImage) -> None:
         now_ms = self.clock.steady_ms()
@@ -496,12 +521,15 @@ class ReplicaManager:
 
 
 def delete_strays(
-    storage: Storage, hosted: Container[str], topic_names: Mapping[TopicId, str]
+    storage: Storage,
+    hosted: Container[str],
+    topic_names: Mapping[TopicId, str],
+    now_ms: int = 0,
 ) -> list[str]:
-    """Delete the logs of partitions that moved away while the broker was down; return their names.
+    """Set aside the logs that the metadata does not assign to this broker; return their names.
 
-    The metadata log stays, and so does a user's copy of a log under another name. Kafka marks
-    stray logs for deletion; this broker deletes them at once.
+    Usually their topic was deleted or their replica moved while the broker was down, but the
+    metadata may also come from an old backup. A user's copy of a log under another name stays.
 
     Args:
         hosted: names of the logs that stay.
@@ -513,7 +541,8 @@ def delete_strays(
     for name in log_names(storage):
         topic = name.rpartition("-")[0]
         topic_id = None if name in hosted else claimed_by(storage, name)
-        if topic_id is not None and topic_names.get(topic_id, topic) == topic:
-            delete_log(storage, name)
+        is_own = topic_id is not None and topic_names.get(topic_id, topic) == topic
+        if is_own and not is_foreign(storage, name, None):
+            set_directory_aside(storage, name, now_ms)
             strays.append(name)
     return strays

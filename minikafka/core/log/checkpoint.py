@@ -13,8 +13,9 @@ DAMAGED_METADATA = "metadata.damaged"
 # Not an empty data directory: the broker may be the next leader of a partition, and its followers
 # would delete their records.
 METADATA_FIX = (
-    "Restore it from a backup. If the other voters are intact, run this in the data directory "
-    "instead (`move` on Windows), and the broker copies the metadata from them: "
+    "If this broker is the only voter, restore its whole data directory from a backup. Otherwise "
+    "run this in the data directory (`move` on Windows), and the broker copies the metadata from "
+    "the voters: "
     f"mv __cluster_metadata-0 {DAMAGED_METADATA}"
 )
 """The advice to the user if a file of the metadata quorum is damaged."""

@@ -1,42 +1,79 @@
-"""Marks a log directory with the topic id that it belongs to.
+"""Labels a log directory with the topic id and the partition that it belongs to.
 
 A broker that was down while a topic was deleted and created again finds files of the old topic
-under the same name. Counterpart: PartitionMetadataFile. KIP-516.
+under the same name. A user can also put the directory of one partition in the place of another, so
+a third line names the partition; Kafka ignores it. Counterpart: PartitionMetadataFile. KIP-516.
 """
 
 from __future__ import annotations
 
+import logging
 import re
 from uuid import UUID
 
-from minikafka.core.base.ids import TopicId
+from minikafka.core.base.ids import ZERO_ID, TopicId, short_id
 from minikafka.core.log.checkpoint import DamagedFile, read_checkpoint, write_checkpoint
-from minikafka.core.log.damage.own_files import delete_log
+from minikafka.core.log.damage.own_files import delete_log, files_with_records
 from minikafka.core.log.files.directory_labels import (
     decode_partition_metadata,
     encode_partition_metadata,
 )
 from minikafka.core.log.files.unreadable_file import UnreadableFile
+from minikafka.core.log.set_aside import set_aside
 from minikafka.core.log.storage import Storage
+from minikafka.core.records.batch import crc32c
+
+logger = logging.getLogger(__name__)
 
 _FILE = "partition.metadata"
 _RESERVED_BITS = 64  # ids such as that of the metadata log are small numbers
 _OLD_FORMAT = r"version: 0\ntopic_id: ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})"
 
 
-def claim_directory(storage: Storage, log_name: str, topic_id: TopicId) -> None:
-    """Assign a log directory to `topic_id`; delete the files of any other topic in it.
+def claim_directory(
+    storage: Storage, log_name: str, topic_id: TopicId, now_ms: int = 0
+) -> None:
+    """Assign a log directory to `topic_id`; set the files of any other log in it aside.
 
     Raises:
         DamagedFile: the file with the topic id is not readable.
     """
     name = f"{log_name}/{_FILE}"
-    found = claimed_by(storage, log_name)
-    if not is_same_topic(found, topic_id):
-        delete_log(storage, log_name)
-    text = encode_partition_metadata(topic_id)
+    if is_foreign(storage, log_name, topic_id):
+        set_directory_aside(storage, log_name, now_ms)
+    text = encode_partition_metadata(topic_id) + _partition_line(log_name)
     if read_checkpoint(storage, name) != text:
         write_checkpoint(storage, name, text)
+
+
+def is_foreign(storage: Storage, log_name: str, topic_id: TopicId | None) -> bool:
+    """Return True if a directory has the log of another partition, or of another topic id."""
+    claimed = claimed_by(storage, log_name)
+    is_other_topic = topic_id is not None and not is_same_topic(claimed, topic_id)
+    return is_other_topic or labelled_partition(storage, log_name) not in (None, log_name)
+
+
+def set_directory_aside(storage: Storage, log_name: str, now_ms: int) -> None:
+    """Empty a directory whose log this broker does not host there, and keep its batches."""
+    owner = labelled_partition(storage, log_name) or log_name
+    of_topic = f"{owner} with the topic id {short_id(claimed_by(storage, log_name) or ZERO_ID)}"
+    files = [(name, None) for name in files_with_records(storage, log_name)]
+    if where := set_aside(storage, owner, files, now_ms):
+        logger.warning(
+            "%s had records of %s, which do not belong there.%s", log_name, of_topic, where
+        )
+    delete_log(storage, log_name)
+
+
+def labelled_partition(storage: Storage, log_name: str) -> str | None:
+    """Return the partition in the label; None if that line is damaged, or older than 0.4.0."""
+    text = read_checkpoint(storage, f"{log_name}/{_FILE}") or ""
+    found = re.search(r"\npartition: (\S+) [0-9]+", text)
+    return found[1] if found and found[0] == _partition_line(found[1]) else None
+
+
+def _partition_line(log_name: str) -> str:
+    return f"\npartition: {log_name} {crc32c(memoryview(log_name.encode()))}"
 
 
 def claimed_by(storage: Storage, log_name: str) -> TopicId | None:

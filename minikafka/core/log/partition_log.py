@@ -20,12 +20,13 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
-from itertools import chain, takewhile
+from itertools import chain, islice, takewhile
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from minikafka.core.base.config import LogConfig
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 from minikafka.core.base.ids import (
+    METADATA_PARTITION,
     NO_LEADER_EPOCH,
     LeaderEpoch,
     Offset,
@@ -121,6 +122,7 @@ class PartitionLog(ReadableLog):
 
     __slots__ = (
         "_active_since_ms",
+        "_end_at_start",
         "_flush_messages",
         "_log_append_time",
         "_observer",
@@ -142,6 +144,7 @@ class PartitionLog(ReadableLog):
     compacted_to: Offset  # exclusive end of the last compaction since the broker started
     unverified_below: Offset  # the files below it were not read since the broker started
     awaits_copy: bool  # the log has a hole, and another replica may have the records
+    # _end_at_start: after a crash, any record below this offset may be committed.
     # _unsure_below: the state of the producers lacks the batches of holes up to this offset.
 
     def __init__(
@@ -179,6 +182,7 @@ class PartitionLog(ReadableLog):
         else:
             self._continue(saved)
         self.awaits_copy = bool(self.holes)
+        self._end_at_start = self.log_end_offset
         self._schedule_point()
         self.configure(config)
         if observer is not None:
@@ -347,6 +351,7 @@ class PartitionLog(ReadableLog):
             self.epochs.truncate_from_end(offset)  # an epoch without batches (KAFKA-10706)
         else:
             self._despite_damage(lambda: self._prepare_truncation(offset))
+            self._set_aside(offset)
             self.log_end_offset = end = self._segments.truncate_to(offset)
             self.unverified_below = min(self.unverified_below, end)
             self.high_watermark = min(self.high_watermark, end)
@@ -369,9 +374,28 @@ class PartitionLog(ReadableLog):
     def truncate_fully(self, new_start: Offset) -> None:
         """Remove everything; the empty log continues at `new_start`."""
         old_end = self.log_end_offset
+        if max(new_start, self.log_start_offset) < old_end:
+            self._set_aside(new_start)
         self._restart(new_start)
         if self._observer is not None:
             self._observer.truncated(self, old_end)
+
+    def _set_aside(self, offset: Offset) -> None:
+        """Keep the batches that a truncation is about to remove, and report them."""
+        if self.partition == METADATA_PARTITION:
+            return
+        where = self._segments.set_aside_from(offset, self._wall_ms())
+        first = max(offset, self.log_start_offset)
+        is_committed = first < self.high_watermark
+        last = (self.high_watermark if is_committed else self.log_end_offset) - 1
+        # An uncommitted end is removed after most failovers, which is no reason for a warning.
+        is_news = is_committed or (where and first < self._end_at_start)
+        self._end_at_start = min(self._end_at_start, offset)
+        logger.log(
+            logging.WARNING if is_news else logging.INFO,
+            "removed the %soffsets %d to %d of %s, to follow the log of another replica.%s",
+            *("committed " * is_committed, first, last, self.name, where),
+        )
 
     def _restart(self, new_start: Offset) -> None:
         self._segments.restart_at(new_start)
@@ -468,6 +492,10 @@ class PartitionLog(ReadableLog):
         Raises:
             DamagedRecords: the log has new damage next to the hole. It has not changed then.
         """
+        batches = iter(batches)
+        for head in islice(batches, 1):
+            batches = chain([head], batches)
+            self._lower_guessed_epochs(hole.start, head.leader_epoch)
         before = placeholders(hole.start, first, self.epochs)
         rest = placeholders(after, hole.end, self.epochs)
         self._splice(hole, chain(before, batches, rest), first)
@@ -479,6 +507,13 @@ class PartitionLog(ReadableLog):
         self._replay()
         if self._observer is not None:
             self._observer.filled(self, first, after)
+
+    def _lower_guessed_epochs(self, end: Offset, epoch: LeaderEpoch) -> None:
+        """Give the holes before an offset at most the epoch that a copy has at that offset."""
+        capped = EpochCache([(min(epoch, each), start) for each, start in self.epochs.entries])
+        for hole in self.holes:
+            if hole.end <= end and self.epochs.epoch_of(hole.end - 1) > epoch:
+                self._splice(hole, placeholders(hole.start, hole.end, capped), hole.start)
 
     def allow_gaps(self, offset: Offset) -> None:
         """Accept gaps below an offset, because another replica has compacted its log so far."""
@@ -627,6 +662,8 @@ class PartitionLog(ReadableLog):
         self.unverified_below = 0 if point is None else point.offset
         if point is None or point.offset < self.log_end_offset:
             self.flush()
+        if start:
+            self._save_log_start()  # earlier releases left it out for a single segment
         self._clip_holes()
         for hole in self.holes:
             if self._despite_damage(partial(self._has_records, hole)):
@@ -699,10 +736,7 @@ class PartitionLog(ReadableLog):
         self._segments.drop_first(self._segments.index_of(self.log_start_offset))
 
     def _save_log_start(self) -> None:
-        """Store the log start offset, unless it is the base offset of the only segment.
-
-        With several segments, a start needs it to notice that the first one is missing.
-        """
-        start, segments = self.log_start_offset, self._segments
-        is_implied = len(segments) == 1 and start == segments.active.base_offset
+        """Store the log start offset, which a start needs to notice that a file is missing."""
+        start = self.log_start_offset
+        is_implied = not start and len(self._segments) == 1
         write_log_start(self._storage, self.name, None if is_implied else start)

@@ -24,6 +24,7 @@ from minikafka.core.log.recovery import (
     write_compacted,
 )
 from minikafka.core.log.segment import REPLACEMENT_SUFFIX, Segment, Slice
+from minikafka.core.log.set_aside import set_aside
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import Batch
 
@@ -192,15 +193,24 @@ class Segments:
         """Return the last recovery point up to `offset`, or None."""
         return None
 
+    def set_aside_from(self, offset: Offset, now_ms: int) -> str:
+        """Keep the batches that reach `offset` or follow it; return the result of `set_aside`.
+
+        Later files are moved, so the caller must remove these batches from the log next.
+        """
+        self._forget_points(offset)  # first: a point beyond a log's end is a sign of damage
+        first, *later = self.items[self.index_of(offset) :]
+        position = first.position_of(max(offset, first.base_offset))
+        parts = [*((segment.name, None) for segment in reversed(later)), (first.name, position)]
+        return set_aside(self._storage, self._log_name, parts, now_ms)
+
     def truncate_to(self, offset: Offset) -> Offset:
         """Remove the batches that reach `offset` or follow it; return the new end offset.
 
         The first segment stays, even if it becomes empty.
         """
         index = self.index_of(offset)
-        self._forget_points(
-            offset
-        )  # first: a point beyond the end of a log is a sign of damage
+        self._forget_points(offset)
         while len(self.items) > index + 1:
             self._delete(self.items.pop())
             self._base_offsets.pop()

@@ -17,6 +17,7 @@ from minikafka.core.base.errors import BrokerBug
 __all__ = ["Buffer", "MemoryStorage", "Storage"]
 
 Buffer: TypeAlias = bytes | bytearray | memoryview
+_PART_BYTES = 4 << 20
 
 
 class Storage(Protocol):
@@ -53,6 +54,14 @@ class Storage(Protocol):
     def list(self, prefix: str) -> list[str]:
         """Return the names of the files that start with `prefix`, sorted."""
         ...
+
+
+def copy_bytes(storage: Storage, name: str, position: int, end: int, target: str) -> None:
+    """Append a part of a file to another file, which is created if it is missing."""
+    storage.append(target, b"")
+    for start in range(position, end, _PART_BYTES):
+        for piece in storage.read(name, start, min(_PART_BYTES, end - start)):
+            storage.append(target, piece)
 
 
 class _File:

@@ -26,7 +26,12 @@ from minikafka.core.log.clean_shutdown import (
     read_clean_shutdown,
 )
 from minikafka.core.log.damage.own_files import log_names
-from minikafka.core.log.directory import claimed_by, is_same_topic
+from minikafka.core.log.directory import (
+    claimed_by,
+    is_foreign,
+    is_same_topic,
+    set_directory_aside,
+)
 from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.missing_records import mark_missing_records
 from minikafka.core.log.recovery import read_log_start
@@ -55,7 +60,10 @@ class StoredLogs:
         DamagedFile: the broker must not start.
     """
 
-    def __init__(self, storage: Storage, memory: LogMemory | None = None) -> None:
+    def __init__(
+        self, storage: Storage, memory: LogMemory | None = None, now_ms: int = 0
+    ) -> None:
+        self._now_ms = now_ms
         self._segments: dict[str, Segments] = {}
         self._topic_ids: dict[str, TopicId | None] = {}
         self.unopened: dict[str, LogExtent] = {}
@@ -65,6 +73,7 @@ class StoredLogs:
         if isinstance(storage, SavedStorage):
             names -= storage.logs.keys()
             known = {name: extent for name, extent in known.items() if name in names}
+        self._is_new = not names
         is_whole = _METADATA_LOG in names or not storage.list(f"{DAMAGED_METADATA}/")
         if is_whole:
             self._check_metadata(storage, known.get(_METADATA_LOG), names)
@@ -84,14 +93,19 @@ class StoredLogs:
             MendedStart,  # a new broker has no logs
         )
 
-        claimed_by(storage, name)  # refuses the start before any file changes
+        if is_foreign(storage, name, None if known is None else known.topic_id):
+            if known is None:
+                return (
+                    True  # perhaps a user's copy, which stays unless a partition needs its name
+                )
+            set_directory_aside(storage, name, self._now_ms)
         start = MendedStart(storage, name, memory, known)
         segments = self._segments[name] = start.segments
         self._topic_ids[name] = claimed_by(storage, name)
         if known is not None:
             segments.committed_below = known.high_watermark
         changed = _change(known, segments, is_mended=start.is_mended)
-        if changed and known is not None and not _lacks_only_its_end(known, segments):
+        if changed:
             mark_missing_records(storage, name, changed)
         if changed and not segments.lost:
             logger.warning(
@@ -109,6 +123,17 @@ class StoredLogs:
         found = self._segments.pop(name, None)
         self.unopened.pop(name, None)
         return found if is_same_topic(self._topic_ids.get(name), topic_id) else None
+
+    def contradicts(self, segments: Segments | None) -> bool:
+        """Return True if the disk cannot be what the unclean shutdown has left that the controller saw.
+
+        That is so if the disk records a clean shutdown, as an old backup does, or if it lacks only
+        the log. An empty disk contradicts nothing: as in Kafka, it has lost everything.
+
+        Args:
+            segments: the result of `take` for that log.
+        """
+        return self.previous_broker_epoch >= 0 or (segments is None and not self._is_new)
 
     def _check_metadata(
         self, storage: Storage, known: LogExtent | None, names: Collection[str]
@@ -151,13 +176,3 @@ def _change(known: LogExtent | None, segments: Segments, *, is_mended: bool = Fa
     if (known.size, known.checksum) != (segments.size_bytes, 0 if last is None else last.crc):
         return f"had {known.size} bytes, and has {segments.size_bytes} others now"
     return ""
-
-
-def _lacks_only_its_end(known: LogExtent, segments: Segments) -> bool:
-    """Return True if a fetch from the end of a changed log restores it.
-
-    A missing file of a compacted log looks like a gap that compaction has left.
-    """
-    if not segments:
-        return True
-    return segments.active.next_offset < known.log_end_offset and not segments.gaps_below

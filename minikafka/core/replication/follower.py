@@ -25,6 +25,8 @@ COPY_EPOCH = -2
 Such a fetch reads to the log end, and does not count as the progress of a follower. Kafka has no
 such request: DIVERGENCE(damaged-log).
 """
+END_EPOCH = 2**31 - 1
+"""The last fetched epoch with which such a fetch only asks for a log's last epoch and its end."""
 
 
 class PartitionFollower:

@@ -15,7 +15,7 @@ from minikafka.sim.engine.disk import SimDisk
 
 
 @replacing(replica_manager, "claim_directory")
-def _ignores_topic_id(storage: Any, name: str, topic_id: Any) -> None:
+def _ignores_topic_id(storage: Any, name: str, topic_id: Any, now_ms: int) -> None:
     """Use the directory without checking its topic id."""
 
 

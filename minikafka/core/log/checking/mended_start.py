@@ -13,8 +13,9 @@ from collections.abc import Iterator
 from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset
 from minikafka.core.log.clean_shutdown import LogExtent
 from minikafka.core.log.damage.damage_scan import FilePlace, KnownFile, damage_in, header_at
+from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX
 from minikafka.core.log.damage.mending import keep_cut, set_damage_aside
-from minikafka.core.log.directory import claim_directory, claimed_by
+from minikafka.core.log.directory import claim_directory, claimed_by, labelled_partition
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.file_batches import checked_batches
 from minikafka.core.log.log_memory import DamagedRecords, LogMemory
@@ -80,6 +81,9 @@ class MendedStart:
         storage, name, known = self._storage, self._name, self._known
         start = read_log_start(storage, name)
         if known is None and self._bases:
+            if start is None and labelled_partition(storage, name):
+                # Only a log that starts at 0 has no checkpoint.
+                start = max(0, self._bases[0] - HOLE_OFFSETS_MAX)
             if start is not None and start < self._bases[0]:
                 self._ends[start] = self._bases[0]
         elif known is None:

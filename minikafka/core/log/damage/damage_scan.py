@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from itertools import chain
 from typing import NamedTuple
 
 from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.file_batches import checked_batches
-from minikafka.core.log.storage import Storage
+from minikafka.core.log.storage import Buffer, MemoryStorage, Storage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, HEADER_BYTES, Batch, crc32c
 
 _PART_BYTES = 1 << 20
@@ -86,6 +87,18 @@ def damage_in(
     elif (last := _complete_last_batch(storage, name, place)) is not None:
         end = place.offset + last.record_count
         yield Damage(place, FilePlace(size, end, last.leader_epoch))
+
+
+def valid_batches(content: Buffer) -> Iterator[Batch]:
+    """Yield every batch of a file whose checksum is right, also those after damaged bytes."""
+    storage, name, end = MemoryStorage(), "", 0
+    storage.append(name, content)
+    for start in chain([0], _candidates(storage, name, 1)):
+        if start >= end:
+            end = start
+            for batch in checked_batches(storage, name, start, 1 << 16):
+                end += batch.size
+                yield batch
 
 
 def header_at(storage: Storage, name: str, position: int) -> Batch | None:

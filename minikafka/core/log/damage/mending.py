@@ -16,12 +16,10 @@ from minikafka.core.log.damage.damage_scan import Damage, FilePlace, KnownFile, 
 from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX, hole_file, placeholders
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.segment import REPLACEMENT_SUFFIX
-from minikafka.core.log.storage import Storage
+from minikafka.core.log.storage import Storage, copy_bytes
 from minikafka.core.records.batch import Batch
 
 logger = logging.getLogger(__name__)
-
-_PART_BYTES = 4 << 20
 
 
 class Splice(NamedTuple):
@@ -63,11 +61,11 @@ def splice(storage: Storage, name: str, parts: Iterable[Splice], new_name: str =
     storage.delete(replacement)
     position = 0
     for part in parts:
-        _copy(storage, name, position, part.position, replacement)
+        copy_bytes(storage, name, position, part.position, replacement)
         for batch in part.batches:
             storage.append(replacement, batch.view)
         position = part.end
-    _copy(storage, name, position, storage.size(name), replacement)
+    copy_bytes(storage, name, position, storage.size(name), replacement)
     storage.fsync(replacement)
     for suffix in (".index", ".timeindex"):
         storage.delete(name.removesuffix(".log") + suffix)
@@ -83,7 +81,7 @@ def keep_cut(storage: Storage, name: str, position: int, end: int, offset: Offse
         offset: of the log at this place.
     """
     kept = f"{name.rpartition('/')[0]}/{offset:020d}.cut"
-    _copy(storage, name, position, end, kept)
+    copy_bytes(storage, name, position, end, kept)
     storage.fsync(kept)
     return kept
 
@@ -101,7 +99,7 @@ def _keep(storage: Storage, name: str, damage: Damage) -> None:
     kept = hole_file(log_name, start, end)
     if storage.size(kept) <= end_position - position:  # or an earlier damage has left more
         storage.delete(kept)
-        _copy(storage, name, position, end_position, kept)
+        copy_bytes(storage, name, position, end_position, kept)
         storage.fsync(kept)
     logger.warning(
         "%s is %s at byte %d: offsets %d to %d are unreadable. "
@@ -128,10 +126,3 @@ def _placeholders(damage: Damage, expected: KnownFile) -> Iterator[Batch]:
     if not is_last and unknown_from < after.offset and after.epoch > epochs.latest_epoch:
         epochs.assign(after.epoch, unknown_from)
     return placeholders(first.offset, after.offset, epochs, max(first.epoch, 0))
-
-
-def _copy(storage: Storage, name: str, position: int, end: int, target: str) -> None:
-    storage.append(target, b"")
-    for start in range(position, end, _PART_BYTES):
-        for piece in storage.read(name, start, min(_PART_BYTES, end - start)):
-            storage.append(target, piece)

@@ -33,6 +33,12 @@ def is_own_file(name: str) -> bool:
     return re.fullmatch(f"{_DIRECTORY}/{_FILE}", name) is not None
 
 
+def files_with_records(storage: Storage, log_name: str) -> list[str]:
+    """Return the files of a log that can contain batches."""
+    names = filter(is_own_file, storage.list(f"{log_name}/"))
+    return [name for name in names if name.endswith((".log", ".cut", ".damaged"))]
+
+
 def delete_log(storage: Storage, log_name: str) -> None:
     """Delete the files that a broker has written into the directory of a log."""
     for name in storage.list(f"{log_name}/"):

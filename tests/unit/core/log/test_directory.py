@@ -62,6 +62,6 @@ def test_label_of_release_0_1_0_gets_the_format_of_kafka() -> None:
     storage.append(f"{LOG}/00000000000000000000.log", b"records")
     claim_directory(storage, LOG, ONE)
     assert read_checkpoint(storage, f"{LOG}/partition.metadata") == (
-        "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"
+        "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ\npartition: orders-0 4230660542"
     )
     assert storage.size(f"{LOG}/00000000000000000000.log") == 7

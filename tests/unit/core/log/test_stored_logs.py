@@ -9,7 +9,7 @@ import pytest
 from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.clean_shutdown import LogExtent, write_clean_shutdown
-from minikafka.core.log.missing_records import has_missing_records
+from minikafka.core.log.missing_records import mark_file
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.log.stored_logs import StoredLogs
@@ -187,5 +187,5 @@ def test_deleted_records_are_not_missing(start: int, caplog: pytest.LogCaptureFi
     log.advance_high_watermark(6)
     log.advance_log_start(start)
     StoredLogs(storage)
-    assert not has_missing_records(storage, "orders-0")
+    assert not bool(storage.size(mark_file("orders-0")))
     assert not caplog.text

@@ -1,0 +1,114 @@
+"""Records that leave a log without having expired stay on the disk, within two limits."""
+
+import uuid
+from contextlib import closing
+
+import pytest
+
+from minikafka.cluster.file_storage import FileStorage
+from minikafka.core.base.config import BrokerConfig, LogConfig
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.log import set_aside
+from minikafka.core.log.damage.damage_scan import valid_batches
+from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.log_memory import LogMemory
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord
+
+TOPIC = uuid.UUID(int=2**100)
+
+
+@pytest.fixture
+def storage(tmp_path):
+    """Real files, because a broker in memory keeps nothing."""
+    with closing(FileStorage(tmp_path)) as files:
+        yield files
+
+
+def filled_log(storage, name="t-0", memory=None):
+    """Return a log with the committed offsets 0 to 9, three in each segment."""
+    claim_directory(storage, name, TOPIC)
+    config = LogConfig.resolve(BrokerConfig.parse(1, {}), {"internal.segment.bytes": "600"})
+    place = TopicPartition("t", int(name[-1]))
+    log = PartitionLog(place, TOPIC, config, storage, name=name, memory=memory)
+    for _ in range(10):
+        batch = build_batch([DecodedRecord(-1, 1, None, name.encode() * 40)])
+        log.append_as_leader(batch, 0, now_timestamp_ms=1)
+    log.advance_high_watermark(10)
+    return log
+
+
+def kept(storage, log_name="t-0"):
+    """Return the offsets of the batches that are set aside."""
+    names = storage.list(f"set-aside/{log_name}/")
+    files = [b"".join(storage.read(name, 0, storage.size(name))) for name in names]
+    return sorted(batch.base_offset for file in files for batch in valid_batches(file))
+
+
+@pytest.mark.parametrize("memory_bytes", [None, 200])
+@pytest.mark.parametrize("method", ["truncate_to", "truncate_fully"])
+@pytest.mark.parametrize("offset", [0, 3, 4, 9, 10])
+def test_truncation_keeps_what_it_removes(storage, caplog, method, offset, memory_bytes):
+    """The batches may be in memory or only in files, and in one segment or several."""
+    log = filled_log(storage, memory=memory_bytes and LogMemory(memory_bytes, 100, 200))
+    getattr(log, method)(offset)
+    assert (log.log_end_offset, kept(storage)) == (offset, list(range(offset, 10)))
+    assert len(caplog.messages) == (offset < 10)
+    assert all(f"committed offsets {offset} to 9 of t-0" in line for line in caplog.messages)
+
+
+def test_expired_and_deleted_records_are_destroyed(storage):
+    """Nothing stays below the log start offset, or of a deleted topic."""
+    log = filled_log(storage)
+    log.advance_log_start(6)
+    log.truncate_fully(20)
+    log.delete()
+    assert storage.list("") == []
+
+
+def test_broker_in_memory_keeps_nothing(caplog):
+    """Its line does not point to `minikafka recover`."""
+    filled_log(storage := MemoryStorage()).truncate_to(5)
+    assert not storage.list("set-aside")
+    assert "recover" not in caplog.text
+
+
+def test_directory_of_another_partition_is_kept_under_its_own_name(storage):
+    """The topic id is the same, so only the label's third line shows the mistake."""
+    filled_log(storage, "t-1")
+    for name in storage.list("t-1/"):
+        storage.rename(name, name.replace("t-1", "t-0"))
+    claim_directory(storage, "t-0", TOPIC)
+    assert (storage.list("t-0/"), kept(storage, "t-1")) == (
+        ["t-0/partition.metadata"],
+        [*range(10)],
+    )
+
+
+def test_damaged_label_is_not_taken_for_another_partition(storage):
+    """The name in the label has a checksum."""
+    filled_log(storage)
+    label = b"".join(storage.read("t-0/partition.metadata", 0, 1000))
+    storage.truncate("t-0/partition.metadata", 0)
+    storage.append("t-0/partition.metadata", label.replace(b"t-0", b"t-1"))
+    claim_directory(storage, "t-0", TOPIC)
+    assert kept(storage, "t-1") == kept(storage) == []
+
+
+def test_old_files_and_the_oldest_beyond_the_size_are_deleted(storage, monkeypatch):
+    """A user's file in the directory stays."""
+    storage.append("set-aside/t-0/notes.txt", b"a user's file")
+    for at_ms in (1, 2, 3):
+        storage.append("t-0/file", bytes(10))
+        set_aside.set_aside(storage, "t-0", [("t-0/file", None)], at_ms)
+
+    def left_at(now_ms):
+        set_aside.expire_set_aside(storage, now_ms)
+        return [set_aside.set_aside_ms(name) for name in storage.list("")]
+
+    assert left_at(set_aside.KEPT_MS + 1) == [1, 2, 3, None]
+    assert left_at(set_aside.KEPT_MS + 2) == [2, 3, None]
+    monkeypatch.setattr(set_aside, "KEPT_BYTES_MAX", 15)
+    assert left_at(4) == [3, None]
