@@ -8,7 +8,15 @@ import os
 import stat
 import sys
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import (
+    AsyncIterator,
+    Awaitable,
+    Callable,
+    Iterable,
+    Iterator,
+    Mapping,
+    Sequence,
+)
 from contextlib import contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, cast
@@ -457,9 +465,12 @@ def _decoded_line(
     return line_of(replace(record, key=key, value=value))
 
 
-def _safe(line: bytes) -> bytes:
-    """Escape control characters: records from others must not control the terminal."""
-    return printable(line.decode("utf-8", "backslashreplace")).encode()
+def print_lines(lines: Iterable[bytes]) -> None:
+    """Print records. Those of others must not control a terminal, so escape their characters."""
+    if on_terminal():
+        lines = (printable(line.decode("utf-8", "backslashreplace")).encode() for line in lines)
+    sys.stdout.buffer.writelines(line + b"\n" for line in lines)
+    sys.stdout.buffer.flush()
 
 
 async def _print(
@@ -472,16 +483,11 @@ async def _print(
     left = max_messages
     if left == 0 or (exit_at_end and consumer.at_end):
         return
-    output, is_terminal = sys.stdout.buffer, on_terminal()
     fetches = consumer.fetches()
     try:
         async for records in fetches:
             shown = records if left is None else records[:left]
-            lines = await lines_of(shown)
-            output.writelines(
-                line + b"\n" for line in (map(_safe, lines) if is_terminal else lines)
-            )
-            output.flush()
+            print_lines(await lines_of(shown))
             if left is not None:
                 left -= len(shown)
             if left == 0 or (exit_at_end and consumer.at_end):

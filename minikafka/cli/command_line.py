@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 from inspect import Parameter
+from pathlib import Path
 from typing import Annotated, Any
 
 import typer
@@ -286,6 +287,7 @@ RegistryPort = Annotated[
 ]
 COMMANDS_BY_JOB = {
     "Commands that start a cluster": ("up", "run", "broker"),
+    "Commands for the files of a broker": ("recover",),
     "Commands for topics and records of any Kafka cluster": ("topics", "produce", "consume"),
     "Commands that watch and break a running cluster": (
         "status", "top", *_FAULT_COMMANDS, "faults",
@@ -655,6 +657,18 @@ def produce(
         key_schema=key_schema,
         registry=schema_registry,
     )
+
+
+@app.command()
+def recover(
+    directory: Annotated[Path, typer.Argument(metavar="DIR", help="The directory of --data.")],
+    topic: Annotated[str | None, typer.Option(help="Only the records of this topic.")] = None,
+    only_list: Annotated[bool, typer.Option("--list", help="Only list the files.")] = False,
+) -> int:
+    """Print the records that a broker has set aside, as JSON."""
+    from minikafka.cli import recover_command
+
+    return recover_command.recover(directory, topic, only_list=only_list)
 
 
 @app.command()

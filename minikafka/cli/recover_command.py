@@ -1,0 +1,61 @@
+"""`minikafka recover`: prints the records that brokers have set aside. It changes no file."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from datetime import UTC, datetime
+from pathlib import Path
+
+from minikafka.cli.client_commands import FORMATS, print_lines
+from minikafka.cli.failures import failures_of
+from minikafka.cli.output import printable
+from minikafka.cluster.fetched_records import consumer_records
+from minikafka.cluster.importing.segment_files import file_content
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.words import counted
+from minikafka.core.log.damage.damage_scan import valid_batches
+from minikafka.core.log.damage.own_files import is_own_file
+from minikafka.core.log.set_aside import set_aside_ms
+
+
+def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
+    """Print the records as JSON, and a line about each file; with `only_list`, only those lines."""
+    listing, total = sys.stdout if only_list else sys.stderr, 0
+    with failures_of("minikafka recover"):
+        if not any(directory.rglob("meta.properties")):
+            raise ValueError(
+                f"{directory} has no data of a broker. Name the directory of --data"
+            )
+        for place, at_ms, _, path in sorted(_kept_files(directory)):
+            count = first = last = 0
+            for batch in (
+                valid_batches(file_content(path)) if topic in (None, place.topic) else ()
+            ):
+                records = consumer_records(place, batch, 0)
+                first, last = first if count else batch.base_offset, batch.last_offset
+                count += len(records)
+                print_lines(() if only_list else map(FORMATS["json"], records))
+            if count:
+                time = f"{datetime.fromtimestamp(at_ms / 1000, UTC):%Y-%m-%d %H:%M:%S} UTC"
+                what = f"{counted(count, 'record')} at the offsets {first} to {last}"
+                print(
+                    printable(f"{place}: {what}, set aside at {time} in {path}"), file=listing
+                )
+            total += count
+    if not total:
+        sys.stderr.write("No records are set aside.\n")
+    return 0
+
+
+def _kept_files(directory: Path) -> Iterator[tuple[TopicPartition, int, int, Path]]:
+    """Yield partition, time, first offset and path of each file that has left a log."""
+    for path in directory.resolve().rglob("*-*/*"):
+        log_name = path.parent.name.lstrip("+")
+        at_ms = set_aside_ms(f"{path.parts[-3].lstrip('+')}/{log_name}/{path.name}")
+        if path.suffix == ".cut" and is_own_file(f"{log_name}/{path.name}"):
+            at_ms = int(path.stat().st_mtime * 1000)
+        topic, _, number = log_name.rpartition("-")
+        if at_ms is not None and number.isdecimal():
+            offset = int.from_bytes(file_content(path)[:8])
+            yield TopicPartition(topic, int(number)), at_ms, offset, path

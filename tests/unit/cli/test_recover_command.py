@@ -1,0 +1,34 @@
+"""`minikafka recover` prints what brokers have set aside."""
+
+import json
+from contextlib import closing
+
+from minikafka.cli import main
+from minikafka.cluster.file_storage import FileStorage
+from tests.unit.core.log.test_set_aside import filled_log
+
+
+def test_records_are_printed_in_order_also_after_damaged_bytes(tmp_path, capfd):
+    """The directory may contain those of several brokers."""
+    (data := tmp_path / "my data" / "1").mkdir(parents=True)
+    (data / "meta.properties").touch()
+    with closing(FileStorage(data)) as storage:
+        filled_log(storage).truncate_to(2)
+    damaged = sorted(data.glob("set-aside/t-0/*"))[-2]  # has the offsets 3 to 5
+    damaged.write_bytes(damaged.read_bytes().replace(b"t-0", b"t-?", 1))
+    assert main(["recover", str(data.parent)]) == 0
+    out, listing = capfd.readouterr()
+    records = [json.loads(line) for line in out.splitlines()]
+    assert [record["offset"] for record in records] == [2, 4, 5, 6, 7, 8, 9]
+    assert records[0].items() >= {"topic": "t", "partition": 0, "value": "t-0" * 40}.items()
+    assert "t-0: 3 records at the offsets 6 to 8, set aside at 1970-01-01" in listing
+    assert main(["recover", str(data), "--list"]) == 0
+    assert capfd.readouterr().out == listing
+    assert main(["recover", str(data), "--topic", "other"]) == 0
+    assert capfd.readouterr() == ("", "No records are set aside.\n")
+
+
+def test_directory_without_a_broker_is_refused(tmp_path, capfd):
+    """A mistyped path must not look like a broker that has lost nothing."""
+    assert main(["recover", str(tmp_path / "missing")]) == 2
+    assert "has no data of a broker" in capfd.readouterr().err
