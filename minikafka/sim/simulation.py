@@ -367,6 +367,7 @@ class Simulation:
         self.hosting.machines[broker.id] = broker
         broker.host.on_crash.append(lambda: self._crashed(broker))
         broker.host.program = broker.boot
+        self.invariants.model.files[broker.id] = broker.disk
         broker.disk.on_loss = lambda: self.invariants.model.disk_changed(
             broker.id, sound_ends(broker.disk)
         )

@@ -104,6 +104,8 @@ ABLATIONS: Mapping[str, tuple[str, ...]] = {
     "corrupt-tail-removed": ("M39", "M40"),
     "durable-loss-is-unclean": ("damage-unclean",),
     "damage-keeps-offsets": ("damage-cut",),
+    "removed-records-are-kept": ("truncation-destroys",),
+    "doubtful-log-does-not-lead": ("backup-leads",),
     "only-own-files": ("backup-deleted",),
     "damage-heals": ("damage-stays", "damage-unnoticed"),
     "no-write-after-failure": ("M41",),

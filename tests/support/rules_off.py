@@ -26,6 +26,11 @@ BY_BUG = {
     "L12": "damage-stays",
     "S6": "damage-cut",
     "S7": "backup-deleted",
+    "S8": "truncation-destroys",
+    "S9": "backup-leads",
+    "R22": "log-start-returns",
+    "G15": "share-release-uncounted",
+    "G16": "subscription-overlooked",
     "L6": "transaction-owed-forgotten",
 }
 """Rules that are shown by a planted bug alone: they are part of a whole trial."""

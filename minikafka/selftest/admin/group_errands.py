@@ -84,9 +84,9 @@ class _ClassicMember:
         }
         self._generation = -1
 
-    async def join(self) -> None:
+    async def join(self, topic: str = _ORDERS, *, syncs: bool = True) -> None:
         """Join without partitions and sync. As the leader, take the first partition."""
-        errand, name = self._errand, _ORDERS.encode()
+        errand, name = self._errand, topic.encode()
         subscription = struct.pack(f">hih{len(name)}siii", 2, 1, len(name), name, -1, 0, -1)
         shape = {
             "session_timeout": 6_000,
@@ -102,6 +102,8 @@ class _ClassicMember:
             self.who["member_id"], self._generation = found.member_id, found.generation_id
             if not found.error_code:
                 break
+        if not syncs:
+            return
         own = {
             "member_id": found.member_id,
             "assignment": assignment_bytes(1, [(_ORDERS, (0,))]),
@@ -184,6 +186,7 @@ async def deleted_offsets(errand: Errand) -> None:
 async def static_members(errand: Errand) -> None:
     """Join a classic group twice with one instance id, and remove the member."""
     first, second = (_ClassicMember(errand, "instance") for _ in range(2))
+    await first.join(_EVENTS, syncs=False)  # the next join changes the subscription (G16)
     await first.join()
     await first.join()
     await second.join()
@@ -201,7 +204,8 @@ async def migration(errand: Errand) -> None:
     classic = _ClassicMember(errand, errand.draws.choice((None, "instance")))
     key = ApiKey.CONSUMER_GROUP_HEARTBEAT
     modern = HeartbeatMember(errand, key, "modern", subscribed_topic_names=[_ORDERS, _EVENTS])
-    for step in errand.draws.sample((classic.join, modern.beat), 2):
+    steps: list[Callable[[], Awaitable[None]]] = [classic.join, modern.beat]
+    for step in errand.draws.sample(steps, 2):
         await step()
     for _ in range(2):
         await classic.ask(ApiKey.HEARTBEAT)

@@ -1,4 +1,4 @@
-"""Faults that damage a broker's disk while the broker is down after a clean shutdown.
+"""Damage, and an operator's mistakes, on the disk of a broker that has shut down cleanly.
 
 After a clean shutdown a broker expects its logs to be complete, so this damage is harder to
 detect than damage after a crash. Only the profiles `disks` and `files` draw these faults.
@@ -6,14 +6,16 @@ detect than damage after a crash. Only the profiles `disks` and `files` draw the
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from functools import partial
 from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import METADATA_PARTITION
-from minikafka.core.log.damage.own_files import is_own_file
+from minikafka.core.log.clean_shutdown import read_clean_shutdown, write_clean_shutdown
+from minikafka.core.log.damage.own_files import is_own_file, log_names
+from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, split_batches
 from minikafka.sim.chaos import restart_after
 from minikafka.sim.rules.convergence import unrepaired
@@ -29,9 +31,13 @@ __all__ = [
     "checked_position",
     "copied_log",
     "damage_after_all_stop",
+    "deleted_files",
     "is_topic_log",
+    "killed_repair",
     "missing_segment",
+    "old_backup",
     "short_log",
+    "swapped_logs",
 ]
 
 
@@ -69,6 +75,52 @@ async def copied_log(simulation: Simulation, draws: Random) -> None:
     await _while_stopped(simulation, draws, _copy)
 
 
+async def deleted_files(simulation: Simulation, draws: Random) -> None:
+    """Shut brokers down cleanly, and delete any files of one log on the last one."""
+    await _while_stopped(simulation, draws, _lose_some, stops_all=draws.random() < 0.5)
+
+
+async def swapped_logs(simulation: Simulation, draws: Random) -> None:
+    """Shut brokers down cleanly, and swap the directories of two logs on the last one."""
+    await _while_stopped(simulation, draws, _swap, stops_all=draws.random() < 0.5)
+
+
+async def old_backup(simulation: Simulation, draws: Random) -> None:
+    """Back up the logs of a stopped broker, let it run, and restore all of them or one."""
+    last, backup = draws.choice(simulation.brokers), dict[str, bytes]()
+
+    def back_up(_: Simulation, broker: BrokerHost, __: Random) -> None:
+        backup.update((name, broker.disk.content(name)) for name in broker.disk.list(""))
+
+    await _while_stopped(simulation, draws, back_up, last=last)
+    if backup:
+        restore = partial(draws.choice((_restore_all, _restore_all, _restore_one)), backup)
+        await _while_stopped(
+            simulation, draws, restore, stops_all=draws.random() < 0.6, last=last
+        )
+
+
+async def killed_repair(simulation: Simulation, draws: Random) -> None:
+    """Damage a log, kill its broker during the repair, and damage the same file again."""
+    last = draws.choice(simulation.brokers)
+    name = _log_file(last, draws) or ""
+
+    def flip(_: Simulation, broker: BrokerHost, draws: Random) -> None:
+        if (position := checked_position(broker.disk, name, draws)) is not None:
+            broker.disk.rot(name, position, draws.randrange(8))
+            simulation.invariants.model.disk_damaged(broker.id)
+
+    async def kill() -> None:
+        await simulation.wait_until(lambda: last.running, 60)
+        await simulation.sleep(draws.uniform(0, 1.5))  # the verification begins after a second
+        if last.running:
+            last.crash()
+            flip(simulation, last, draws)
+            await restart_after(last, draws.uniform(0.2, 2))
+
+    await _while_stopped(simulation, draws, flip, last=last, after_start=kill)
+
+
 def _flip(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
     name = _log_file(broker, draws)
     if name is not None:
@@ -90,6 +142,71 @@ def _lose(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
     if name is not None:
         broker.disk.lose(name)
         simulation.invariants.model.disk_damaged(broker.id)
+
+
+def _lose_some(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
+    for log in _drawn_logs(broker, draws, 1):
+        names = list(filter(is_own_file, broker.disk.list(log)))
+        for name in draws.sample(names, draws.randint(1, len(names))):
+            broker.disk.lose(name)
+        simulation.invariants.model.disk_damaged(broker.id)
+
+
+def _swap(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
+    logs, disk = _drawn_logs(broker, draws, 2), broker.disk
+    swapped = {
+        other + name.removeprefix(log): disk.content(name)
+        for log, other in zip(logs, reversed(logs), strict=True)
+        for name in disk.list(log)
+    }
+    _replace_logs(broker, logs, swapped)
+    simulation.invariants.model.disk_damaged(broker.id)
+
+
+def _restore_all(
+    backup: dict[str, bytes], simulation: Simulation, broker: BrokerHost, draws: Random
+) -> None:
+    """Restore all but the metadata log, because a voter must not forget its votes."""
+    disk, old_disk = broker.disk, MemoryStorage()
+    for name, content in backup.items():
+        old_disk.append(name, content)
+    old, new = read_clean_shutdown(old_disk), read_clean_shutdown(disk)
+    if old is not None and new is not None:
+        _replace_logs(broker, _logs(broker), backup)
+        metadata = {name: log for name, log in new.logs.items() if f"{name}/" == _METADATA}
+        write_clean_shutdown(disk, old.broker_epoch, {**old.logs, **metadata})
+        simulation.invariants.model.disk_restored(broker.id)
+
+
+def _restore_one(
+    backup: dict[str, bytes], simulation: Simulation, broker: BrokerHost, draws: Random
+) -> None:
+    """Restore a log of which other replicas have every committed record."""
+    model, logs = simulation.invariants.model, _drawn_logs(broker, draws, 1)
+    for key, partition in model.partitions.items():
+        if [f"{partition.name}/"] == logs and set(model.isr(*key)) - {broker.id}:
+            _replace_logs(broker, logs, backup)
+            partition.closed_at.pop(broker.id, None)
+            model.has_had_damage = True
+
+
+def _replace_logs(broker: BrokerHost, logs: list[str], files: dict[str, bytes]) -> None:
+    for name in filter(is_own_file, broker.disk.list("")):
+        if name.startswith(tuple(logs)):
+            broker.disk.lose(name)
+    for name in filter(is_own_file, files):
+        if name.startswith(tuple(logs)):
+            broker.disk.put(name, files[name])
+
+
+def _logs(broker: BrokerHost) -> list[str]:
+    """Return the directories of a broker's partitions, each with its slash."""
+    return [log for name in log_names(broker.disk) if (log := f"{name}/") != _METADATA]
+
+
+def _drawn_logs(broker: BrokerHost, draws: Random, count: int) -> list[str]:
+    logs = _logs(broker)
+    return draws.sample(logs, count) if len(logs) >= count else []
 
 
 def _flip_derived(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
@@ -158,6 +275,8 @@ async def _while_stopped(
     change: Callable[[Simulation, BrokerHost, Random], None],
     *,
     stops_all: bool = False,
+    last: BrokerHost | None = None,
+    after_start: Callable[[], Awaitable[None]] | None = None,
 ) -> None:
     """Change the disk of a stopped broker, start it, and wait until it has repaired its logs.
 
@@ -169,7 +288,8 @@ async def _while_stopped(
         return
     simulation.alone["damaged disk"] = None
     simulation.faults += 1
-    stopped = draws.sample(simulation.brokers, len(simulation.brokers) if stops_all else 1)
+    stopped = draws.sample(simulation.brokers, len(simulation.brokers))
+    stopped = sorted(stopped, key=lambda broker: broker is last)[0 if stops_all else -1 :]
     try:
         for broker in stopped:
             if broker.running:
@@ -178,7 +298,9 @@ async def _while_stopped(
             change(simulation, broker, draws)
         for broker in draws.sample(stopped, len(stopped)):
             await restart_after(broker, draws.uniform(0.2, 2))
-        await simulation.until(lambda: _is_in_sync(simulation, stopped[-1]), 60)
+        if after_start is not None:
+            await after_start()
+        await simulation.wait_until(lambda: _is_in_sync(simulation, stopped[-1]), 60)
     except TimeoutError:
         pass  # other faults keep the broker out of sync
     finally:
@@ -202,5 +324,9 @@ DISK_KINDS = (
     damage_after_all_stop,
     changed_index,
     copied_log,
+    deleted_files,
+    swapped_logs,
+    old_backup,
+    killed_repair,
 )
 """Every kind of this file, in a fixed order."""

@@ -31,18 +31,19 @@ def _deletes_whole_directories() -> list[Patch]:
     def log_names(storage: Any) -> list[str]:
         return list(dict.fromkeys(name.rpartition("/")[0] for name in storage.list("")))
 
-    def delete_log(storage: Any, log_name: str) -> None:
+    def delete_log(storage: Any, log_name: str, now_ms: int) -> None:
         for name in storage.list(f"{log_name}/"):
             storage.delete(name)
 
     real = replica_manager.delete_strays
 
-    def delete_strays(storage: Any, hosted: Any, topic_names: Any) -> list[str]:
-        return real(storage, hosted, {})
+    def delete_strays(storage: Any, hosted: Any, topic_names: Any, now_ms: int) -> list[str]:
+        return real(storage, hosted, {}, now_ms)
 
     return [
         (replica_manager, "log_names", log_names),
-        (replica_manager, "delete_log", delete_log),
+        (replica_manager, "set_directory_aside", delete_log),
+        (replica_manager, "is_foreign", lambda *arguments: False),
         (replica_manager, "delete_strays", delete_strays),
     ]
 
@@ -62,6 +63,20 @@ def _verifies_nothing() -> list[Patch]:
 
 
 DAMAGE_MUTATIONS: dict[str, Mutation] = {
+    "truncation-destroys": Mutation(
+        "a follower deletes the records that it truncates",
+        ("S8",),
+        lambda: [(segments, "set_aside", lambda *arguments: "")],
+        ("isolate", "kill"),
+    ),
+    "backup-leads": Mutation(
+        "a broker leads with the logs of an old backup",
+        ("S9",),
+        lambda: [(StoredLogs, "contradicts", lambda *arguments: False)],
+        ("old_backup",),
+        profile="disks",
+        config={"min.insync.replicas": 1},
+    ),
     "damage-cut": Mutation(
         "a starting broker cuts its log at a damaged batch",
         ("S6", "R3"),

@@ -10,6 +10,7 @@ from minikafka.broker.apis import k02_list_offsets
 from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
 from minikafka.broker.replicas import record_deletion
 from minikafka.broker.replicas.replica_manager import ReplicaManager
+from minikafka.core.groups.classic import membership
 from minikafka.core.groups.committed_offsets import PendingOffsets
 from minikafka.core.groups.records.group_records import GroupMetadata
 from minikafka.core.groups.state.classic_group import ClassicGroupMember
@@ -61,6 +62,12 @@ def _keeps_its_log_start() -> list[Patch]:
 @wrapping(PendingOffsets, "end")
 def _commits_aborted_offsets(real: Any, self: Any, record: Any) -> Any:
     return real(self, replace(record, committed=True))
+
+
+@wrapping(membership, "_rejoin")
+def _overlooks_new_subscriptions(real: Any, join: Any, member: Any) -> Any:
+    member.protocols = join.command.protocols
+    return real(join, member)
 
 
 def _expires_waiting_members() -> list[Patch]:
@@ -117,6 +124,20 @@ HISTORY_MUTATIONS: dict[str, Mutation] = {
         ("A1",),
         _keeps_its_log_start,
         ancestor="KIP-107",
+        profile="admin",
+    ),
+    "log-start-returns": Mutation(
+        "a new leader serves the records that DeleteRecords has removed",
+        ("R22",),
+        _keeps_its_log_start,
+        ("kill", "controlled_restart"),
+        ancestor="KIP-107",
+        profile="upkeep",
+    ),
+    "subscription-overlooked": Mutation(
+        "a member of a classic group changes its subscription without a rebalance",
+        ("G16",),
+        _overlooks_new_subscriptions,
         profile="admin",
     ),
     "aborted-offsets-count": transactional(

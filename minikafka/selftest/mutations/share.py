@@ -84,6 +84,12 @@ def _never_ends_locks() -> list[Patch]:
     return [(SharePartitionRunner, "arm", lambda self: None)]
 
 
+@wrapping(SharePartition, "_leave")
+def _uncounts_releases(real: Any, self: Any, each: Any, state: Any) -> None:
+    each.delivery_count = 0
+    real(self, each, state)
+
+
 _shares = partial(with_groups, protocol="share", ancestor="KIP-932")
 
 
@@ -132,6 +138,11 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
         ("G13",),
         _forgets_counts,
         ("kill", "flap"),
+    ),
+    "share-release-uncounted": _shares(
+        "a released record starts to count its deliveries from zero",
+        ("G15",),
+        _uncounts_releases,
     ),
     "share-lock-for-ever": _shares(
         "acquisition locks never time out",

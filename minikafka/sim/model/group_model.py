@@ -80,6 +80,7 @@ class GroupHistory:
         leaders: the leader of a generation, by the coordinator's epoch.
         joined: the members that received a generation, by the coordinator's epoch.
         listed: the members in the response to the leader.
+        subscribed: the metadata of each member of a generation, by the coordinator's epoch.
     """
 
     synced: int = -1
@@ -88,6 +89,7 @@ class GroupHistory:
     leaders: dict[tuple[LeaderEpoch, int], str] = field(default_factory=dict)
     joined: dict[tuple[LeaderEpoch, int], dict[str, None]] = field(default_factory=dict)
     listed: dict[tuple[LeaderEpoch, int], tuple[str, ...]] = field(default_factory=dict)
+    subscribed: dict[tuple[LeaderEpoch, int, str], bytes] = field(default_factory=dict)
 
 
 @dataclass

@@ -28,13 +28,17 @@ if TYPE_CHECKING:
 _SUFFIX = ".log"
 
 
-class _Files(Protocol):
-    def content(self, name: str) -> bytes: ...
+class DiskFiles(Protocol):
+    """The files of a simulated disk, read without its faults."""
 
-    def list(self, prefix: str) -> Iterable[str]: ...
+    def content(self, name: str) -> bytes:
+        """Return the bytes of a file."""
+
+    def list(self, prefix: str) -> Iterable[str]:
+        """Return the names that start with `prefix`."""
 
 
-def sound_ends(disk: _Files) -> dict[str, Offset]:
+def sound_ends(disk: DiskFiles) -> dict[str, Offset]:
     """Return the end offset of each log before its first damage or gap, by directory."""
     ends: dict[str, Offset] = {}
     broken: dict[str, None] = {}
@@ -53,7 +57,7 @@ def sound_ends(disk: _Files) -> dict[str, Offset]:
     return ends
 
 
-def damaged_files(disk: _Files) -> Iterator[str]:
+def damaged_files(disk: DiskFiles) -> Iterator[str]:
     """Yield the files of logs with a batch that is torn or corrupt, and those of holes."""
     for name in filter(is_own_file, disk.list("")):
         if name.endswith(".damaged"):

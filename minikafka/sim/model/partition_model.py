@@ -23,7 +23,7 @@ from minikafka.core.base.ids import (
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.records.batch import Batch
 from minikafka.sim.model.group_model import GroupModel
-from minikafka.sim.model.log_chains import Chain, Entry
+from minikafka.sim.model.log_chains import Chain, DiskFiles, Entry
 from minikafka.sim.model.share_model import ShareModel
 from minikafka.sim.model.transaction_model import TransactionModel
 
@@ -70,6 +70,8 @@ class PartitionModel:
         kept: end offset of the intact log on a disk that has lost data, by broker; until the
             broker opens the log.
         closed_at: the log end offset at a clean shutdown, by broker; until its next process ends.
+        deleted_below: by broker, the low watermark that DeleteRecords has confirmed while it was
+            in sync, and how often its disk had lost data by then.
         leaders: the leader of each epoch.
         begun: exclusive end of the committed log when the leader of an epoch started.
         watermarks: highest high watermark of each epoch's leader.
@@ -108,6 +110,7 @@ class PartitionModel:
     losses: dict[BrokerId, Loss] = field(default_factory=dict)
     kept: dict[BrokerId, Offset] = field(default_factory=dict)
     closed_at: dict[BrokerId, Offset] = field(default_factory=dict)
+    deleted_below: dict[BrokerId, tuple[Offset, int]] = field(default_factory=dict)
     leaders: dict[LeaderEpoch, BrokerId] = field(default_factory=dict)
     begun: dict[LeaderEpoch, Offset] = field(default_factory=dict)
     watermarks: dict[LeaderEpoch, Offset] = field(default_factory=dict)
@@ -319,6 +322,7 @@ class ClusterModel:
         controller_since_ms: when a broker first applied the current controller epoch.
         applied_ms: when each broker applied its newest metadata, on its own clock.
         disk_losses: returns how often the disk of a broker has lost data.
+        files: the disk of each broker.
         asked: the partitions that each follower fetches from each leader in each fetch session,
             for R16.
         unclean_asked: partitions for which the scenario requests unclean elections
@@ -352,6 +356,7 @@ class ClusterModel:
         self.controller_since_ms = 0
         self.applied_ms: dict[BrokerId, int] = {}
         self.disk_losses: Callable[[BrokerId], int] = lambda broker: 0
+        self.files: dict[BrokerId, DiskFiles] = {}
         self.asked: dict[tuple[BrokerId, BrokerId, int], Any] = {}
         self.unclean_asked: dict[Key, None] = {}
         self.unclean_starts: dict[uuid.UUID, bool] = {}
@@ -410,6 +415,16 @@ class ClusterModel:
         is_recorded = all(each.internal or broker in each.closed_at for each in hosted)
         if self.is_stopped_cleanly(broker) and is_recorded:
             self.damaged[broker] = None
+
+    def disk_restored(self, broker: BrokerId) -> None:
+        """Store that a stopped broker has an old backup, which counts as an unclean shutdown."""
+        self._stopped[broker], self.has_had_damage = False, True
+
+    def is_restored(self, broker: BrokerId) -> bool:
+        """Return True if a broker's process has started from an old backup."""
+        lifecycle = self.brokers[broker].lifecycle
+        is_unclean = self.unclean_starts.get(lifecycle.incarnation_id, False)
+        return is_unclean and lifecycle.previous_broker_epoch >= 0
 
     def stopped(self, broker: BrokerId) -> None:
         """Store a clean shutdown."""

@@ -53,6 +53,7 @@ class TrueShare:
             life cycle.
         told: offsets whose acceptance or rejection was confirmed to a member.
         holds: acquired records by offset.
+        deliveries: the leader, the member and the count of each record's latest delivery.
     """
 
     state_epoch: int = -1
@@ -61,6 +62,7 @@ class TrueShare:
     states: dict[Offset, tuple[int, int]] = field(default_factory=dict)
     told: dict[Offset, str] = field(default_factory=dict)
     holds: dict[Offset, Hold] = field(default_factory=dict)
+    deliveries: dict[Offset, tuple[object, str, int]] = field(default_factory=dict)
 
     def is_done(self, offset: Offset) -> bool:
         """Return True if a record must not be delivered again."""
@@ -132,7 +134,7 @@ class ShareModel:
             state_epoch, start = value.state_epoch, value.start_offset
         if state_epoch > share.state_epoch:
             share.state_epoch = state_epoch
-            share.start_offset, share.states = -1, {}
+            share.start_offset, share.states, share.deliveries = -1, {}, {}
         if isinstance(value, StoredShare) and not value.leader_epoch and not value.batches:
             # The share-partition is initialized, possibly again: the leader epoch starts at 0.
             share.leader_epoch = 0

@@ -1,7 +1,14 @@
-"""Rules about damaged disks and the files of users: S6, S7 (docs/maintainers/invariants.md)."""
+"""Rules about damaged disks and the files of users: S6 to S9 (docs/maintainers/invariants.md)."""
 
 from __future__ import annotations
 
+from itertools import dropwhile
+
+from minikafka.core.log.damage.damage_scan import valid_batches
+from minikafka.core.log.damage.holes import is_placeholder
+from minikafka.core.log.set_aside import DIRECTORY
+from minikafka.sim.model.log_chains import Entry
+from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
 from minikafka.sim.rules.invariants import Applied, Filled, Opened, Replica, Started, check
 
 
@@ -57,4 +64,48 @@ def _files_of_users_stay(event: Applied | Replica) -> str | None:
                 f"broker {event.broker} has changed a user's file: {name} had {size} bytes, and "
                 f"has {present_size()}"
             )
+    return None
+
+
+@check("S8", "truncated")
+def _removed_records_are_set_aside(replica: Replica) -> str | None:
+    """The batches that a truncation removes are still on the disk, unless they had expired."""
+    disk, expected = replica.model.files.get(replica.broker), replica.expected
+    start = max(chain.log.log_start_offset for chain in expected.chains.values())
+    removed = [entry for entry in replica.entries if entry.next_offset > start]
+    if disk is None or expected.internal or not removed:
+        return None
+    files = [disk.content(name) for name in disk.list(f"{DIRECTORY}/{expected.name}/")]
+    kept = [batch for content in files for batch in valid_batches(content)]
+    if sum(batch.size for batch in kept) < sum(map(len, files)):
+        return None  # a fault had damaged some of these batches
+    whole = {(batch.base_offset, batch.leader_epoch) for batch in kept}
+    holes = [
+        range(batch.base_offset, batch.next_offset) for batch in kept if is_placeholder(batch)
+    ]
+
+    def is_missing(entry: Entry) -> bool:
+        is_in_hole = any(entry.base_offset in hole for hole in holes)
+        return (entry.base_offset, entry.epoch) not in whole and not is_in_hole
+
+    if not replica.log.size_bytes:  # the model does not know where this log had started
+        removed = list(dropwhile(is_missing, removed)) or removed
+    if missing := next(filter(is_missing, removed), None):
+        return (
+            f"broker {replica.broker} destroys offset {missing.base_offset} of {expected.name}"
+        )
+    return None
+
+
+@check("S9", "led")
+def _backup_does_not_lead(replica: Replica) -> str | None:
+    """A broker with an old backup leads only with the committed records that other replicas have."""
+    expected, chain, model = replica.expected, replica.chain, replica.model
+    is_last_resort = expected.unclean_elections.get(replica.epoch) == LAST_KNOWN_LEADER
+    if not is_last_resort or expected.may_have_lost or not model.is_restored(replica.broker):
+        return None
+    for other, copy in expected.chains.items():
+        last = expected.committed_below(copy.end)
+        if last is not None and copy.holds(last) and not (chain.holds(last) or copy.log.holes):
+            return f"broker {replica.broker} leads {expected.name} with less than broker {other} has"
     return None

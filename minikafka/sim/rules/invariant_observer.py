@@ -13,6 +13,7 @@ from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import METADATA_PARTITION, BrokerId, Offset
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.log.log_memory import DamagedRecords
+from minikafka.core.log.missing_records import mark_file
 from minikafka.core.metadata.metadata_records import decode_record
 from minikafka.core.quorum.batches import committed_batches
 from minikafka.core.records.batch import Batch
@@ -109,6 +110,9 @@ class InvariantObserver:
             expected.note_loss(self._id, chain.end, old.end)
         if old is not None and losses > old.disk_losses and _may_lack_earlier(log, old.log):
             expected.note_loss(self._id, 0, old.end)
+        disk = self._model.files.get(self._id)
+        if losses and disk is not None and disk.content(mark_file(log.name)):
+            expected.note_loss(self._id, 0, chain.end)  # as a follower, it starts again
 
     def appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
         """Add new batches to the model and check them."""
@@ -246,6 +250,7 @@ class InvariantObserver:
     def _forget(self, expected: PartitionModel) -> None:
         for known in (expected.chains, expected.losses, expected.kept, expected.closed_at):
             known.pop(self._id, None)
+        expected.deleted_below.pop(self._id, None)
 
     def snapshotted(self, snapshot: SnapshotId, image: MetadataImage) -> None:
         """Check a metadata snapshot."""

@@ -1,4 +1,4 @@
-"""Rules of logs: R1, R2, R3, R7, R13, R14, R15; of disks: C11, S2, S3 (docs/maintainers/invariants.md).
+"""Rules of logs: R1, R2, R3, R7, R13, R14, R15, R22; of disks: C11, S2, S3 (docs/maintainers/invariants.md).
 
 Each check looks at one event of one replica.
 """
@@ -12,9 +12,10 @@ from minikafka.core.base.ids import BrokerId
 from minikafka.core.log.log_invariants import check_epochs
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import check_crc
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
-from minikafka.sim.rules.invariants import IsrConsidered, Opened, Replica, check
+from minikafka.sim.rules.invariants import Answer, IsrConsidered, Opened, Replica, check
 from minikafka.sim.rules.subjects import Problem
 
 
@@ -200,6 +201,32 @@ def _truncation_spares_the_committed(replica: Replica) -> str | None:
             f"{replica.log.log_end_offset}, but all records below {committed} are committed"
         )
     return None
+
+
+@check("R22", "answered", ApiKey.DELETE_RECORDS)
+def _note_deletion(answer: Answer) -> None:
+    """Store the confirmed low watermark for the in-sync replicas that it waited for."""
+    for topic in answer.response["topics"] if answer.api_key == ApiKey.DELETE_RECORDS else ():
+        for result in topic["partitions"]:
+            led = answer.broker.replicas.partition((topic["name"], result["partition_index"]))
+            if led is None or led.leader is None or result["error_code"]:
+                continue
+            for broker in filter(answer.broker.image.is_active, led.leader.isr):
+                promise = result["low_watermark"], answer.model.disk_losses(broker)
+                answer.model.partition(led.log).deleted_below[broker] = promise
+
+
+@check("R22", "led")
+def _deleted_records_stay_deleted(replica: Replica) -> str | None:
+    """A new leader does not start below a deletion that was confirmed while it was in sync."""
+    expected, start = replica.expected, replica.log.log_start_offset
+    confirmed, losses = expected.deleted_below.get(replica.broker, (0, 0))
+    if start >= confirmed or expected.may_have_lost or losses < replica.chain.disk_losses:
+        return None
+    return (
+        f"broker {replica.broker} leads {expected.name} from offset {start}, but the deletion of "
+        f"all records below {confirmed} was confirmed"
+    )
 
 
 @check("R15", "truncated")

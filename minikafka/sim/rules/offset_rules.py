@@ -125,6 +125,26 @@ def _leader_knows_all_members(answer: Answer) -> str | None:
     return None
 
 
+@check("G16", "answered", ApiKey.JOIN_GROUP)
+def _subscriptions_belong_to_a_generation(answer: Answer) -> str | None:
+    """A member with a changed subscription gets a new generation, whose leader receives it."""
+    request, response = answer.request, answer.response
+    if answer.api_key != ApiKey.JOIN_GROUP or response["error_code"] != ErrorCode.NONE:
+        return None
+    responder, generation = responder_of(answer, request.group_id), response["generation_id"]
+    if responder is None or not response["leader"]:  # a group of the consumer protocol has none
+        return None
+    [own] = {
+        each.metadata for each in request.protocols if each.name == response["protocol_name"]
+    }
+    listed = [(each["member_id"], each["metadata"]) for each in response["members"]]
+    known = responder.offsets.history(request.group_id).subscribed
+    for member, metadata in ((response["member_id"], own), *listed):
+        if known.setdefault((responder.epoch, generation, member), metadata) != metadata:
+            return f"group {request.group_id}: {member} has two subscriptions in generation {generation}"
+    return None
+
+
 def _has_static_members(responder: Responder, group_id: str) -> bool:
     seen = responder.offsets.seen.get(group_id)
     return seen is None or any(each.instance_id is not None for each in seen.members.values())

@@ -1,4 +1,4 @@
-"""Rules of share groups: G11, G12, G13, G14 (docs/maintainers/invariants.md).
+"""Rules of share groups: G11 to G15 (docs/maintainers/invariants.md).
 
 The checks apply to the latest leader of a partition only: the state of a deposed leader is
 fenced. A response may be late, because it waits for the acknowledgements in its request. So the
@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
 ENDING_TYPES = (1, 3)
 """Types of acknowledgement after which a record is not delivered again: accept, reject."""
+_RELEASE = 2
 _ABOUT = (ApiKey.SHARE_FETCH, ApiKey.SHARE_ACKNOWLEDGE)
 
 
@@ -210,6 +211,33 @@ def _deliveries_are_counted(answer: Answer) -> str | None:
                 f"deliveries are committed and the limit is {limit}"
             )
             return _finding(answer, text, each.key, each.offset)
+    return None
+
+
+@check("G15", "answered", *_ABOUT)
+def _no_delivery_is_left_uncounted(answer: Answer) -> str | None:
+    """One leader never repeats a delivery count, and a confirmed release commits the count.
+
+    With G13, this limits how often members really receive a record.
+    """
+    if answer.api_key not in _ABOUT or answer.model.may_have_lost_group(
+        answer.request.group_id
+    ):
+        return None
+    member_id = answer.request.member_id
+    for key, offset, kind in share_acknowledgements(answer):
+        share = answer.model.shares.of(key)
+        live, holder, count = share.deliveries.get(offset, (None, "", 0))
+        is_last = kind == _RELEASE and holder == member_id and live is _latest(answer, key)
+        if is_last and share.count(offset) < count and not share.is_done(offset):
+            text = f"{key}: offset {offset} is released without its {count} deliveries"
+            return _finding(answer, text, key, offset)
+    for given in _given(answer):
+        live, _, count = given.share.deliveries.get(given.offset, (None, "", 0))
+        given.share.deliveries[given.offset] = given.live, member_id, given.deliveries
+        if live is given.live and given.deliveries <= count:
+            text = f"{given.key}: delivery {given.deliveries} of {given.offset} follows {count}"
+            return _finding(answer, text, given.key, given.offset)
     return None
 
 
