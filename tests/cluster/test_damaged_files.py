@@ -6,7 +6,6 @@ order of the stops and of the starts.
 
 from __future__ import annotations
 
-import re
 import shutil
 import signal
 import struct
@@ -23,6 +22,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.records.batch import Batch, split_batches
+from tests.support.advice import follow_advice
 from tests.support.patience import until
 from tests.support.processes import HOST, BrokerProcess, free_ports
 
@@ -164,12 +164,7 @@ def start(broker: BrokerProcess, directory: Path) -> None:
         return
     _, complaints = broker.end(signal.SIGKILL)
     [line] = complaints.splitlines()
-    if line.endswith("mv __cluster_metadata-0 metadata.damaged"):
-        (directory / "__cluster_metadata-0").rename(directory / "metadata.damaged")
-    else:
-        named = re.search(rf"({re.escape(str(directory))}/[^ :]+).*[Dd]elete it", line)
-        assert named is not None, line
-        Path(named[1]).unlink()
+    follow_advice(line, directory)
     broker.start()
     broker.bootstrap()
 

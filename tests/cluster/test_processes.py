@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import shutil
 import signal
+import subprocess
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
@@ -224,10 +226,16 @@ def test_controller_without_the_metadata_halts_a_voter(
     address, *_ = [broker.bootstrap() for broker in brokers.values()]
     create_topic(address, 40)
     until((tmp_path / "1" / "orders-0").exists, "broker 1 lacks the topic")
+
+    def minikafka(*words: str, text: str = "") -> str:
+        command = [sys.executable, "-m", "minikafka", *words]
+        return subprocess.check_output(command, input=text, text=True)
+
+    minikafka("produce", "orders", "--partition", "0", "-b", address, text="kept\n")
     brokers[1].process.send_signal(signal.SIGSTOP)
     for broker in (2, 3):
         brokers[broker].end(signal.SIGKILL)
-        shutil.rmtree(tmp_path / str(broker))
+        (tmp_path / str(broker)).rename(tmp_path / f"backup-{broker}")
     while epoch(2) <= epoch(1):
         for broker in (2, 3):
             if brokers[broker].process.returncode is None:
@@ -238,3 +246,12 @@ def test_controller_without_the_metadata_halts_a_voter(
     brokers[1].process.send_signal(signal.SIGCONT)
     until(lambda: brokers[1].process.poll() is not None, "the broker goes on")
     assert "Restore their data directories" in halting_line(brokers[1])
+    for broker in (2, 3):
+        brokers[broker].end(signal.SIGKILL)
+        shutil.rmtree(tmp_path / str(broker))
+        (tmp_path / f"backup-{broker}").rename(tmp_path / str(broker))
+    for process in brokers.values():
+        process.start()
+    address, *_ = [process.bootstrap() for process in brokers.values()]
+    command = ["consume", "orders", "--from-beginning", "-e", "-b", address]
+    assert minikafka(*command, "--partition", "0") == "kept\n"

@@ -1,0 +1,208 @@
+"""A user who deletes, moves or restores a file as a broker advises finds every record afterwards."""
+
+import ast
+import re
+from pathlib import Path
+
+import pytest
+
+import minikafka
+from minikafka.core.log.damage.damage_scan import valid_batches
+from minikafka.sim.scenario import run
+from minikafka.system import delete_command
+
+VALUES = [b"%03d" % number * 100 for number in range(12)]
+LOG = f"t-0/{0:020}.log"
+METADATA = "__cluster_metadata-0/"
+FOLLOWED = {
+    "broker/replicas/log_repair.py": 2,
+    "cli/broker_command.py": 1,  # in tests/cluster/test_processes.py
+    "cluster/importing/partition_directories.py": 2,  # in tests/cluster/test_importing.py
+    "cluster/security/run_certificates.py": 1,  # a certificate, which has no records
+    "core/log/checkpoint.py": 1,
+    "core/log/damage/mending.py": 1,
+    "core/log/directory.py": 1,
+    "core/log/recovery.py": 2,
+}
+"""The number of messages with such advice in each module."""
+
+
+def test_each_advice_about_a_file_has_a_test():
+    """A new message makes this test fail, until a test follows it and `FOLLOWED` counts it."""
+    advice = re.compile(
+        r"(?i)\b(delete|move|restore) (it(:|,| to| from)|its whole|their d|the file)|run this in"
+    )
+    root, found = Path(minikafka.__file__).parent, {}
+    for folder in ("broker", "cli", "cluster", "core"):
+        for path in (root / folder).rglob("*.py"):
+            if advice.search(text := path.read_text("utf-8")):
+                nodes = list(ast.walk(ast.parse(text)))
+                docstrings = [node.value for node in nodes if isinstance(node, ast.Expr)]
+                texts = [
+                    n for n in nodes if isinstance(n, ast.Constant) and n not in docstrings
+                ]
+                if count := sum(bool(advice.search(str(node.value))) for node in texts):
+                    found[path.relative_to(root).as_posix()] = count
+    assert found == FOLLOWED
+
+
+def files(broker):
+    """Return a backup of a broker's disk."""
+    return {name: broker.disk.content(name) for name in broker.disk.list("")}
+
+
+def restore(broker, backup):
+    """Replace all files on a broker's disk."""
+    for name in broker.disk.list(""):
+        broker.disk.lose(name)
+    for name, content in backup.items():
+        broker.disk.put(name, content)
+
+
+async def filled(s, replicas=(2, 3)):
+    """Fill and compact a topic of several segments, and stop its replicas; return the last one."""
+    config = {"cleanup.policy": "compact", "internal.segment.bytes": 1000}
+    await s.cluster.create_topic("t", replication_factor=1, config=config)
+    await s.cluster.reassign("t", 0, list(replicas))
+    for value in VALUES:
+        await s.cluster.client().produce("t", 0, [(value[:3], value)])
+    await s.sleep(1)
+    await s.cluster.compact("t")
+    for node in replicas:
+        await s.broker(node).stop()
+    return s.broker(node)
+
+
+async def refusal(broker):
+    """Start a broker, and return why it refuses."""
+    with pytest.raises(Exception, match="cannot start") as refused:
+        await broker.reboot()
+    broker.crash()  # its host stays up
+    return str(refused.value)
+
+
+async def values(s):
+    """Start all brokers, and return what a consumer reads."""
+    for broker in s.brokers:
+        if not broker.up:
+            broker.restart()
+    await s.sleep(20)
+    return [record.value for record in s.cluster.records("t")]
+
+
+def outcome(scenario, brokers=3, **options):
+    """Return what the scenario returns."""
+    result = run(scenario, seed=1, brokers=brokers, voters=1, keep_trace=False, **options)
+    assert result.error is None, result.text()
+    return result.value
+
+
+@pytest.mark.parametrize(
+    ("file", "verb"),
+    [
+        ("partition.metadata", "delete"),
+        ("partition.metadata", "restore"),
+        ("log-start-offset-checkpoint", "delete"),
+        ("compaction-checkpoint", "delete"),
+        ("compaction-checkpoint", "restore"),
+    ],
+)
+def test_damaged_small_file_of_the_next_leader(file, verb):
+    """Each way that the message offers works."""
+
+    async def scenario(s):
+        last, name = await filled(s), f"t-0/{file}"
+        content = last.disk.content(name)
+        last.disk.put(name, b"junk")
+        said = await refusal(last)
+        assert name in said
+        assert f"{verb} it" in said.lower()
+        last.disk.lose(name) if verb == "delete" else last.disk.put(name, content)
+        return await values(s)
+
+    assert outcome(scenario) == VALUES
+
+
+def test_file_of_another_log_is_moved_out():
+    """Its offsets are too far from the log's to be a hole."""
+
+    async def scenario(s):
+        last, name = await filled(s), f"t-0/{2**40:020}.log"
+        last.disk.put(name, (2**40).to_bytes(8) + last.disk.content(LOG)[8:])
+        assert "Move the files of other logs out of t-0" in await refusal(last)
+        last.disk.lose(name)
+        return await values(s)
+
+    assert outcome(scenario) == VALUES
+
+
+def test_damaged_metadata_is_moved_away():
+    """The broker copies the metadata, and keeps its partitions."""
+
+    async def scenario(s):
+        last = await filled(s)
+        last.disk.rot(f"{METADATA}{0:020}.log", 100, 0)
+        assert (await refusal(last)).endswith("mv __cluster_metadata-0 metadata.damaged")
+        moved = {n.replace(METADATA, "metadata.damaged/"): c for n, c in files(last).items()}
+        restore(last, moved)
+        return await values(s)
+
+    # The model of a voter does not expect a metadata log to become shorter.
+    assert outcome(scenario, check_invariants=False) == VALUES
+
+
+def test_only_voter_is_restored_from_a_backup():
+    """No other broker has the metadata."""
+
+    async def scenario(s):
+        only = await filled(s, [1])
+        backup = files(only)
+        only.disk.rot(f"{METADATA}{0:020}.log", 100, 0)
+        assert "restore its whole data directory from a backup" in await refusal(only)
+        restore(only, backup)
+        return await values(s)
+
+    assert outcome(scenario, brokers=1) == VALUES
+
+
+def test_hole_without_a_copy_is_given_up(caplog):
+    """Only the damaged record is gone."""
+
+    async def scenario(s):
+        only = await filled(s, [2])
+        only.disk.rot(LOG, 100, 0)
+        only.restart()
+        await s.sleep(15)
+        [name] = (name for name in only.disk.list("t-0/") if name.endswith(".damaged"))
+        assert caplog.messages[-1].endswith(delete_command([name]))
+        await only.stop()
+        only.disk.lose(name)
+        return await values(s)
+
+    assert outcome(scenario, check_invariants=False) == VALUES[1:]
+
+
+@pytest.mark.parametrize("waits", [True, False])
+def test_old_backup_waits_for_the_other_replica_or_is_told_to_lead(caplog, waits):
+    """If the user does not wait, the other replica sets the newer record aside."""
+
+    async def scenario(s):
+        last, other = await filled(s), s.broker(2)
+        backup = files(last)
+        await values(s)
+        await s.cluster.client().produce("t", 0, [(b"new", b"newer")])
+        await other.stop()
+        await last.stop()
+        restore(last, backup)
+        last.restart()
+        await s.sleep(15)
+        assert caplog.messages[-1].endswith(delete_command(["t-0/missing-records"]))
+        if not waits:
+            await last.stop()
+            last.disk.lose("t-0/missing-records")
+        logged = await values(s)
+        kept = [other.disk.content(name) for name in other.disk.list("set-aside/t-0/")]
+        return logged, [b"newer" in bytes(b.view) for file in kept for b in valid_batches(file)]
+
+    expected = ([*VALUES, b"newer"], []) if waits else (VALUES, [True])
+    assert outcome(scenario, check_invariants=False) == expected
