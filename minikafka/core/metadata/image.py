@@ -8,13 +8,13 @@ MetadataDelta; KIP-500, KIP-631.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING
 
 from msgspec import Struct, field
+from msgspec.structs import replace
 
 from minikafka.core.base.config import BROKER_KEYS, BrokerConfig, LogConfig
 from minikafka.core.base.errors import BrokerBug
-from minikafka.core.base.ids import BrokerId, Offset, ProducerId, TopicId, TopicPartition
+from minikafka.core.base.ids import BrokerId, Offset, TopicId, TopicPartition
 from minikafka.core.metadata.image_builder import ImageBuilder
 from minikafka.core.metadata.image_parts import (
     BROKER_RESOURCE,
@@ -22,20 +22,14 @@ from minikafka.core.metadata.image_parts import (
     GROUP_RESOURCE,
     TOPIC_RESOURCE,
     BrokerImage,
-    DelegationToken,
+    MetadataContent,
     MetadataDelta,
     PartitionImage,
-    QuotaEntity,
     ResourceKey,
-    ScramCredential,
     TopicImage,
 )
 from minikafka.core.metadata.metadata_records import MetadataRecord
 from minikafka.core.wire.releases import get_release
-
-if TYPE_CHECKING:
-    # Loaded with the first ACL.
-    from minikafka.core.security.acl import AclIndex
 
 __all__ = [
     "BROKER_RESOURCE",
@@ -66,28 +60,16 @@ class _Cache(Struct, eq=False):
         return hash(_Cache)
 
 
-class MetadataImage(Struct, frozen=True):
+class MetadataImage(MetadataContent, frozen=True):
     """The cluster's metadata below `offset`, with the static config of one broker.
 
-    `offset` is exclusive. `epoch` is the quorum epoch of the last record. `configs` has only
-    dynamic configs; `static_config` is that of the broker that has this image. `features` has
-    the levels that were changed; see `feature_level`. `acls` is None if there is no
-    ACL. Do not modify the mappings.
+    `offset` is exclusive. `epoch` is the quorum epoch of the last record. `static_config` is
+    that of the broker that has this image.
     """
 
     static_config: BrokerConfig
     offset: Offset = 0
     epoch: int = 0
-    brokers: Mapping[BrokerId, BrokerImage] = {}
-    topics: Mapping[str, TopicImage] = {}
-    topic_names: Mapping[TopicId, str] = {}
-    configs: Mapping[ResourceKey, Mapping[str, str]] = {}
-    next_producer_id: ProducerId = 0
-    client_quotas: Mapping[QuotaEntity, Mapping[str, float]] = {}
-    scram_credentials: Mapping[tuple[str, int], ScramCredential] = {}
-    features: Mapping[str, int] = {}
-    delegation_tokens: Mapping[str, DelegationToken] = {}
-    acls: AclIndex | None = None
     _cache: _Cache = field(default_factory=_Cache)
 
     @classmethod
@@ -114,36 +96,16 @@ class MetadataImage(Struct, frozen=True):
             raise BrokerBug(
                 f"metadata offset must not decrease from {self.offset} to {end_offset}"
             )
-        builder = ImageBuilder(
-            self.brokers,
-            self.topics,
-            self.topic_names,
-            self.configs,
-            self.next_producer_id,
-            self.client_quotas,
-            self.scram_credentials,
-            self.features,
-            self.delegation_tokens,
-            self.acls,
-        )
+        builder = ImageBuilder(self)
         for record in records:
             builder.apply(record)
         delta = builder.finish()
-        image = MetadataImage(
-            static_config=self.static_config,
+        image = replace(
+            self,
             offset=end_offset,
             epoch=self.epoch if epoch is None else epoch,
-            brokers=builder.brokers,
-            topics=builder.topics,
-            topic_names=builder.topic_names,
-            configs=builder.configs,
-            next_producer_id=builder.next_producer_id,
-            client_quotas=builder.client_quotas,
-            scram_credentials=builder.scram_credentials,
-            features=builder.features,
-            delegation_tokens=builder.delegation_tokens,
-            acls=builder.acls,
             _cache=self._cache if builder.configs is self.configs else _Cache(),
+            **{name: getattr(builder, name) for name in MetadataContent.__struct_fields__},
         )
         return image, delta
 

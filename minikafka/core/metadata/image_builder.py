@@ -8,18 +8,20 @@ methods of org.apache.kafka.image.*Delta.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from msgspec import Struct
-from msgspec.structs import astuple, replace
+from msgspec.structs import asdict, astuple, replace
 
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.errors import BrokerBug
-from minikafka.core.base.ids import BrokerId, ProducerId, TopicId, TopicPartition
+from minikafka.core.base.ids import BrokerId, TopicId, TopicPartition
 from minikafka.core.metadata.image_parts import (
     TOPIC_RESOURCE,
     BrokerImage,
     DelegationToken,
+    MetadataContent,
     MetadataDelta,
     PartitionImage,
     QuotaEntity,
@@ -52,7 +54,13 @@ from minikafka.core.metadata.metadata_records import (
 )
 
 if TYPE_CHECKING:
-    from minikafka.core.security.acl import Acl, AclIndex
+    from minikafka.core.security.acl import Acl
+
+K = TypeVar("K")
+V = TypeVar("V")
+
+# The fields of a partition, which both of its records have under the same names.
+_partition_fields = attrgetter(*PartitionImage.__struct_fields__)
 
 
 class _Topic(Struct):
@@ -70,29 +78,17 @@ class ImageBuilder:
     `finish` has not changed.
     """
 
-    def __init__(
-        self,
-        brokers: Mapping[BrokerId, BrokerImage],
-        topics: Mapping[str, TopicImage],
-        topic_names: Mapping[TopicId, str],
-        configs: Mapping[ResourceKey, Mapping[str, str]],
-        next_producer_id: ProducerId,
-        client_quotas: Mapping[QuotaEntity, Mapping[str, float]],
-        scram_credentials: Mapping[tuple[str, int], ScramCredential],
-        features: Mapping[str, int],
-        delegation_tokens: Mapping[str, DelegationToken],
-        acls: AclIndex | None,
-    ) -> None:
-        self.brokers = brokers
-        self.topics = topics
-        self.topic_names = topic_names
-        self.configs = configs
-        self.next_producer_id = next_producer_id
-        self.client_quotas = client_quotas
-        self.scram_credentials = scram_credentials
-        self.features = features
-        self.delegation_tokens = delegation_tokens
-        self.acls = acls
+    def __init__(self, old: MetadataContent) -> None:
+        self.brokers = old.brokers
+        self.topics = old.topics
+        self.topic_names = old.topic_names
+        self.configs = old.configs
+        self.next_producer_id = old.next_producer_id
+        self.client_quotas = old.client_quotas
+        self.scram_credentials = old.scram_credentials
+        self.features = old.features
+        self.delegation_tokens = old.delegation_tokens
+        self.acls = old.acls
         self._new_brokers: dict[BrokerId, BrokerImage] | None = None
         self._new_topics: dict[str, TopicImage] | None = None
         self._new_names: dict[TopicId, str] | None = None
@@ -139,18 +135,7 @@ class ImageBuilder:
         return self._new_brokers
 
     def _on_registered(self, record: BrokerRegistered) -> None:
-        self._broker_map()[record.broker_id] = BrokerImage(
-            record.broker_id,
-            record.broker_epoch,
-            record.incarnation_id,
-            record.host,
-            record.port,
-            record.rack,
-            record.fenced,
-            broker_host=record.broker_host,
-            broker_port=record.broker_port,
-            log_directory=record.log_directory,
-        )
+        self._broker_map()[record.broker_id] = BrokerImage(**asdict(record))
         self._brokers_changed[record.broker_id] = None
 
     def _on_listener(self, record: ListenerRegistered) -> None:
@@ -234,20 +219,7 @@ class ImageBuilder:
         topic = self._topic(record.topic_id)
         if record.partition != len(topic.partitions):
             raise BrokerBug(f"{topic.name}-{record.partition} is not the next partition")
-        topic.partitions.append(
-            PartitionImage(
-                record.leader,
-                record.leader_epoch,
-                record.partition_epoch,
-                record.replicas,
-                record.isr,
-                record.elr,
-                record.recovering,
-                record.last_known_elr,
-                record.adding,
-                record.removing,
-            )
-        )
+        topic.partitions.append(PartitionImage(*_partition_fields(record)))
         self._partitions_changed[TopicPartition(topic.name, record.partition)] = None
 
     def _on_partition_changed(self, record: PartitionChanged) -> None:
@@ -263,18 +235,8 @@ class ImageBuilder:
             record.leader_epoch != old.leader_epoch + begins_epoch
         ):
             raise BrokerBug(f"{topic.name}-{record.partition}: {record} does not follow {old}")
-        topic.partitions[record.partition] = PartitionImage(
-            record.leader,
-            record.leader_epoch,
-            record.partition_epoch,
-            record.replicas or old.replicas,
-            record.isr,
-            record.elr,
-            record.recovering,
-            record.last_known_elr,
-            record.adding,
-            record.removing,
-        )
+        new = PartitionImage(*_partition_fields(record))
+        topic.partitions[record.partition] = replace(new, replicas=new.replicas or old.replicas)
         self._partitions_changed[TopicPartition(topic.name, record.partition)] = None
 
     # configs, producer ids and features
@@ -286,16 +248,7 @@ class ImageBuilder:
 
     def _on_config_changed(self, record: ConfigChanged) -> None:
         key = (record.resource_type, record.resource_name)
-        configs = self._config_map()
-        values = dict(configs.get(key, {}))
-        if record.value is None:
-            values.pop(record.name, None)
-        else:
-            values[record.name] = record.value
-        if values:
-            configs[key] = values
-        else:
-            configs.pop(key, None)
+        _set_value(self._config_map(), key, record.name, record.value)
         self._configs_changed[key] = None
 
     def _on_producer_ids(self, record: ProducerIdsAllocated) -> None:
@@ -307,14 +260,8 @@ class ImageBuilder:
 
     def _on_quota(self, record: ClientQuotaChanged) -> None:
         entity = QuotaEntity(record.user, record.client_id, record.ip)
-        values = {**self.client_quotas.get(entity, {})}
-        if record.value is None:
-            values.pop(record.name, None)
-        else:
-            values[record.name] = record.value
-        quotas = {**self.client_quotas, entity: values}
-        if not values:
-            del quotas[entity]
+        quotas = dict(self.client_quotas)
+        _set_value(quotas, entity, record.name, record.value)
         self.client_quotas = quotas
 
     def _on_credential(self, record: ScramCredentialSet) -> None:
@@ -354,6 +301,19 @@ class ImageBuilder:
 
     def _on_feature(self, record: FeatureChanged) -> None:
         self.features = {**self.features, record.name: record.level}
+
+
+def _set_value(owners: dict[K, Mapping[str, V]], owner: K, name: str, value: V | None) -> None:
+    """Set a config or a quota, or remove it if `value` is None; drop an owner without values."""
+    values = dict(owners.get(owner, {}))
+    if value is None:
+        values.pop(name, None)
+    else:
+        values[name] = value
+    if values:
+        owners[owner] = values
+    else:
+        owners.pop(owner, None)
 
 
 _APPLY: dict[type, Callable[[ImageBuilder, Any], None]] = {

@@ -6,7 +6,8 @@ Counterpart: org.apache.kafka.metadata.BrokerRegistration, PartitionRegistration
 from __future__ import annotations
 
 import uuid
-from typing import NamedTuple
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec import Struct
 
@@ -16,9 +17,14 @@ from minikafka.core.base.ids import (
     ZERO_ID,
     BrokerId,
     LeaderEpoch,
+    ProducerId,
     TopicId,
     TopicPartition,
 )
+
+if TYPE_CHECKING:
+    # Loaded with the first ACL.
+    from minikafka.core.security.acl import AclIndex
 
 # Kafka's numbers of config resource types.
 TOPIC_RESOURCE = 2
@@ -144,6 +150,25 @@ class DelegationToken(Struct, frozen=True):
     issued_ms: int
     expires_ms: int
     expires_ms_max: int
+
+
+class MetadataContent(Struct, frozen=True, kw_only=True):
+    """The part of an image that records change. Do not modify the mappings.
+
+    `configs` has only dynamic configs. `features` has the levels that were changed; see
+    `MetadataImage.feature_level`. `acls` is None if there is no ACL.
+    """
+
+    brokers: Mapping[BrokerId, BrokerImage] = {}
+    topics: Mapping[str, TopicImage] = {}
+    topic_names: Mapping[TopicId, str] = {}
+    configs: Mapping[ResourceKey, Mapping[str, str]] = {}
+    next_producer_id: ProducerId = 0
+    client_quotas: Mapping[QuotaEntity, Mapping[str, float]] = {}
+    scram_credentials: Mapping[tuple[str, int], ScramCredential] = {}
+    features: Mapping[str, int] = {}
+    delegation_tokens: Mapping[str, DelegationToken] = {}
+    acls: AclIndex | None = None
 
 
 class MetadataDelta(Struct, frozen=True):

@@ -64,20 +64,8 @@ def image_records(image: MetadataImage) -> list[MetadataRecord]:
 
 
 def _of_broker(broker: BrokerImage) -> list[MetadataRecord]:
-    records: list[MetadataRecord] = [
-        BrokerRegistered(
-            broker.broker_id,
-            broker.broker_epoch,
-            broker.incarnation_id,
-            broker.host,
-            broker.port,
-            broker.rack,
-            broker.fenced,
-            broker.broker_host,
-            broker.broker_port,
-            broker.log_directory,
-        )
-    ]
+    fields = (getattr(broker, name) for name in BrokerRegistered.__struct_fields__)
+    records: list[MetadataRecord] = [BrokerRegistered(*fields)]
     records += listener_records(broker.broker_id, broker.broker_epoch, broker.listeners)
     if broker.in_controlled_shutdown:
         records.append(BrokerShuttingDown(broker.broker_id, broker.broker_epoch))
