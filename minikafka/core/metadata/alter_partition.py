@@ -21,7 +21,9 @@ from minikafka.core.metadata.controller_commands import (
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
-from minikafka.core.metadata.leadership import change_partition, min_isr
+from minikafka.core.metadata.leadership import (
+    change_in,
+)
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
 
@@ -75,16 +77,8 @@ def alter_partition(
         if error is not ErrorCode.NONE:
             results.append(_refused(change, error))
             continue
-        record = change_partition(
-            change.topic_id,
-            change.partition,
-            partition,
-            tuple(broker_id for broker_id, _ in change.new_isr),
-            image.is_active,
-            min_isr=min_isr(image, topic.name),
-            unclean=image.topic_config(topic.name).unclean_leader_election_enable,
-            recovering=change.recovering,
-        )
+        isr = tuple(broker_id for broker_id, _ in change.new_isr)
+        record = change_in(image, topic, change.partition, isr, recovering=change.recovering)
         if record is not None:
             records.append(record)
         results.append(_result(change, command.broker_id, record or partition))

@@ -39,7 +39,9 @@ from minikafka.core.metadata.image_parts import (
     GROUP_RESOURCE,
     TOPIC_RESOURCE,
 )
-from minikafka.core.metadata.leadership import change_partition, min_isr
+from minikafka.core.metadata.leadership import (
+    change_in,
+)
 from minikafka.core.metadata.metadata_records import (
     ConfigChanged,
     MetadataRecord,
@@ -371,15 +373,7 @@ def _topic_effects(
         unclean = allowed and not partition.has_leader
         if not partition.elr and not unclean:
             continue
-        record = change_partition(
-            topic.topic_id,
-            number,
-            partition,
-            partition.isr,
-            image.is_active,
-            min_isr=min_isr(image, name),
-            unclean=unclean,
-        )
+        record = change_in(image, topic, number, unclean=unclean)
         if record is not None:
             changes.append(record)
     return changes

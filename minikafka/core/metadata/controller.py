@@ -64,11 +64,7 @@ from minikafka.core.metadata.controller_commands import (
 from minikafka.core.metadata.elections import ElectionCounts, ElectionTimer
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import BrokerImage, MetadataDelta
-from minikafka.core.metadata.leadership import (
-    fence_changes,
-    unclean_shutdown_changes,
-    unfence_changes,
-)
+from minikafka.core.metadata.leadership import fence_changes, unfence_changes
 from minikafka.core.metadata.metadata_records import (
     BrokerFenced,
     BrokerRegistered,
@@ -278,8 +274,7 @@ class Controller:
         records: list[MetadataRecord] = []
         if not same:
             clean = is_clean_shutdown(old, command.previous_broker_epoch)
-            leave = fence_changes if clean else unclean_shutdown_changes
-            records += leave(self._image, command.broker_id)
+            records += fence_changes(self._image, command.broker_id, lost_records=not clean)
             if old is not None and not old.fenced:
                 # C7: the old incarnation is fenced before the new one is registered.
                 records.append(BrokerFenced(old.broker_id, old.broker_epoch))

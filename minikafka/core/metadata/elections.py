@@ -22,7 +22,11 @@ from minikafka.core.metadata.controller_commands import (
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
-from minikafka.core.metadata.leadership import change_partition, is_unclean, min_isr
+from minikafka.core.metadata.leadership import (
+    all_partitions,
+    change_in,
+    is_unclean,
+)
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
 ELECTIONS_MAX = 1000
@@ -114,7 +118,8 @@ def elect_leaders(
     results = []
     # For partitions named twice: a second election would not see the result of the first.
     done: dict[tuple[str, int], None] = {}
-    for topic, number in _all_partitions(image) if every else command.partitions or ():
+    existing = ((each.name, number) for each, number, _ in all_partitions(image))
+    for topic, number in existing if every else command.partitions or ():
         record, result = _elect(image, topic, number, command.election_type)
         if (topic, number) in done:
             record, result = None, _refused(topic, number, ErrorCode.ELECTION_NOT_NEEDED)
@@ -145,7 +150,7 @@ def _elect(
     preferred = election_type == ElectionType.PREFERRED
     if not _is_needed(found.partitions[number], preferred=preferred):
         return None, _refused(topic, number, ErrorCode.ELECTION_NOT_NEEDED)
-    record = _change(image, topic, number, preferred=preferred)
+    record = change_in(image, found, number, unclean=not preferred, preferred=preferred)
     if record is None:
         code = (
             ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE
@@ -167,11 +172,10 @@ def unclean_elections(image: MetadataImage) -> list[PartitionChanged]:
 
 
 def _due(image: MetadataImage, *, preferred: bool) -> Iterator[PartitionChanged]:
-    for topic, number in _all_partitions(image):
-        allowed = preferred or image.topic_config(topic).unclean_leader_election_enable
-        state = image.topics[topic].partitions[number]
+    for topic, number, state in all_partitions(image):
+        allowed = preferred or image.topic_config(topic.name).unclean_leader_election_enable
         if allowed and _is_needed(state, preferred=preferred):
-            record = _change(image, topic, number, preferred=preferred)
+            record = change_in(image, topic, number, unclean=not preferred, preferred=preferred)
             if record is not None:
                 yield record
 
@@ -182,30 +186,7 @@ def _is_needed(partition: PartitionImage, *, preferred: bool) -> bool:
     return not partition.has_leader
 
 
-def _change(
-    image: MetadataImage, topic: str, number: int, *, preferred: bool
-) -> PartitionChanged | None:
-    found = image.topics[topic]
-    partition = found.partitions[number]
-    return change_partition(
-        found.topic_id,
-        number,
-        partition,
-        partition.isr,
-        image.is_active,
-        min_isr=min_isr(image, topic),
-        unclean=not preferred,
-        preferred=preferred,
-    )
-
-
 def _refused(
     topic: str, number: int, error: ErrorCode, message: str | None = None
 ) -> ElectionResult:
     return ElectionResult(topic, number, error, message or DEFAULT_MESSAGES[error])
-
-
-def _all_partitions(image: MetadataImage) -> Iterator[tuple[str, int]]:
-    for name, topic in sorted(image.topics.items()):
-        for number in range(len(topic.partitions)):
-            yield name, number

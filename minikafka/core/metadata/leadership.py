@@ -26,7 +26,7 @@ from typing import NamedTuple
 from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicId
 from minikafka.core.metadata.assignments import Assignment, settled
 from minikafka.core.metadata.image import MetadataImage
-from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.core.metadata.image_parts import PartitionImage, TopicImage
 from minikafka.core.metadata.metadata_records import PartitionChanged, PartitionCreated
 
 IsAlive = Callable[[BrokerId], bool]
@@ -237,39 +237,74 @@ def created_partition(
     return PartitionCreated(topic_id, number, replicas, isr, isr[0], 0, 0)
 
 
-def fence_changes(image: MetadataImage, gone: BrokerId) -> list[PartitionChanged]:
+def change_in(
+    image: MetadataImage,
+    topic: TopicImage,
+    number: int,
+    isr: tuple[BrokerId, ...] | None = None,
+    is_alive: IsAlive | None = None,
+    *,
+    unclean: bool | None = None,
+    preferred: bool = False,
+    recovering: bool | None = None,
+    assignment: Assignment | None = None,
+    unclean_shutdown: tuple[BrokerId, ...] = (),
+) -> PartitionChanged | None:
+    """Call `change_partition` for a partition of an image.
+
+    By default the ISR stays, the active brokers are alive, and the topic's config decides whether
+    the election may be unclean.
+    """
+    partition = topic.partitions[number]
+    if unclean is None:
+        unclean = image.topic_config(topic.name).unclean_leader_election_enable
+    return change_partition(
+        topic.topic_id,
+        number,
+        partition,
+        partition.isr if isr is None else isr,
+        is_alive or image.is_active,
+        min_isr=min_isr(image, topic.name),
+        unclean=unclean,
+        preferred=preferred,
+        recovering=recovering,
+        assignment=assignment,
+        unclean_shutdown=unclean_shutdown,
+    )
+
+
+def all_partitions(image: MetadataImage) -> Iterator[tuple[TopicImage, int, PartitionImage]]:
+    """Yield the topic, number and state of each partition, sorted by topic and number."""
+    for _, topic in sorted(image.topics.items()):
+        for number, partition in enumerate(topic.partitions):
+            yield topic, number, partition
+
+
+def fence_changes(
+    image: MetadataImage, gone: BrokerId, *, lost_records: bool = False
+) -> list[PartitionChanged]:
     """Return the records that remove `gone` from every ISR, and elect other leaders.
 
     They are sorted by topic and partition. It does not matter whether `gone` is alive in
     `image`.
+
+    Args:
+        lost_records: remove it from every ELR, too. Needed before a broker is registered after an
+            unclean shutdown, because it may have lost the end of its logs (KIP-966).
     """
 
     def is_alive(broker_id: BrokerId) -> bool:
         return broker_id != gone and image.is_active(broker_id)
 
-    return [
-        record
-        for each in _partitions(image)
-        if gone in each.state.isr and (record := each.change(_without(each, gone), is_alive))
-    ]
-
-
-def unclean_shutdown_changes(image: MetadataImage, broker: BrokerId) -> list[PartitionChanged]:
-    """Return the records that remove `broker` from every ISR and ELR, and elect other leaders.
-
-    Needed before a broker is registered after an unclean shutdown, because it may have lost the
-    end of its logs (KIP-966).
-    """
-
-    def is_alive(broker_id: BrokerId) -> bool:
-        return broker_id != broker and image.is_active(broker_id)
-
-    return [
-        record
-        for each in _partitions(image)
-        if broker in (*each.state.isr, *each.state.elr)
-        and (record := each.change(_without(each, broker), is_alive, (broker,)))
-    ]
+    records = []
+    ineligible = (gone,) if lost_records else ()
+    for topic, number, state in all_partitions(image):
+        if gone in state.isr or (lost_records and gone in state.elr):
+            isr = tuple(replica for replica in state.isr if replica != gone)
+            record = change_in(image, topic, number, isr, is_alive, unclean_shutdown=ineligible)
+            if record is not None:
+                records.append(record)
+    return records
 
 
 def unfence_changes(image: MetadataImage, back: BrokerId) -> list[PartitionChanged]:
@@ -280,10 +315,10 @@ def unfence_changes(image: MetadataImage, back: BrokerId) -> list[PartitionChang
 
     return [
         record
-        for each in _partitions(image)
-        if not each.state.has_leader
-        and back in each.state.replicas
-        and (record := each.change(each.state.isr, is_alive))
+        for topic, number, state in all_partitions(image)
+        if not state.has_leader
+        and back in state.replicas
+        and (record := change_in(image, topic, number, is_alive=is_alive))
     ]
 
 
@@ -295,42 +330,3 @@ class _State(NamedTuple):
     elr: tuple[BrokerId, ...]
     recovering: bool
     last_known_elr: tuple[BrokerId, ...]
-
-
-class _Partition(NamedTuple):
-    """One partition of an image, with its topic."""
-
-    image: MetadataImage
-    topic: str
-    topic_id: TopicId
-    number: int
-    state: PartitionImage
-
-    def change(
-        self,
-        isr: tuple[BrokerId, ...],
-        is_alive: IsAlive,
-        unclean_shutdown: tuple[BrokerId, ...] = (),
-    ) -> PartitionChanged | None:
-        """Return the record of a new ISR with the topic's configs, or None without a change."""
-        return change_partition(
-            self.topic_id,
-            self.number,
-            self.state,
-            isr,
-            is_alive,
-            min_isr=min_isr(self.image, self.topic),
-            unclean=self.image.topic_config(self.topic).unclean_leader_election_enable,
-            unclean_shutdown=unclean_shutdown,
-        )
-
-
-def _without(partition: _Partition, gone: BrokerId) -> tuple[BrokerId, ...]:
-    return tuple(replica for replica in partition.state.isr if replica != gone)
-
-
-def _partitions(image: MetadataImage) -> Iterator[_Partition]:
-    """Yield all partitions in order."""
-    for name, topic in sorted(image.topics.items()):
-        for number, partition in enumerate(topic.partitions):
-            yield _Partition(image, name, topic.topic_id, number, partition)

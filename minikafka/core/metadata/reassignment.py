@@ -24,7 +24,10 @@ from minikafka.core.metadata.assignments import (
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage, TopicImage
-from minikafka.core.metadata.leadership import change_partition, min_isr
+from minikafka.core.metadata.leadership import (
+    all_partitions,
+    change_in,
+)
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
 
@@ -111,15 +114,8 @@ def _altered(
     check_replicas(image, move.replicas)
     if not allow_factor_change:
         _check_factor(partition, move.replicas)
-    return change_partition(
-        topic.topic_id,
-        move.partition,
-        partition,
-        partition.isr,
-        image.is_active,
-        min_isr=min_isr(image, topic.name),
-        assignment=reassigned(partition, move.replicas),
-    )
+    assignment = reassigned(partition, move.replicas)
+    return change_in(image, topic, move.partition, unclean=False, assignment=assignment)
 
 
 def _cancelled(
@@ -141,16 +137,7 @@ def _cancelled(
             f"Unable to revert partition assignment for {topic.name}:{number} because none of "
             "its former replicas is alive."
         )
-    return change_partition(
-        topic.topic_id,
-        number,
-        partition,
-        isr,
-        image.is_active,
-        min_isr=min_isr(image, topic.name),
-        unclean=unclean,
-        assignment=assignment,
-    )
+    return change_in(image, topic, number, isr, assignment=assignment)
 
 
 def _check_factor(partition: PartitionImage, target: tuple[BrokerId, ...]) -> None:
@@ -171,11 +158,7 @@ def ongoing_reassignments(
     Unknown partitions are omitted.
     """
     if wanted is None:
-        wanted = [
-            (name, number)
-            for name, topic in sorted(image.topics.items())
-            for number in range(len(topic.partitions))
-        ]
+        wanted = [(topic.name, number) for topic, number, _ in all_partitions(image)]
     found = []
     for name, number in wanted:
         topic = image.topics.get(name)
