@@ -193,16 +193,9 @@ class BrokerConfig(Struct, frozen=True):
     fetch_max_bytes: int
     max_incremental_fetch_session_cache_slots: int
     max_request_partition_size_limit: int
-    queued_max_requests: int
     socket_request_max_bytes: int
-    socket_send_buffer_bytes: int
-    socket_receive_buffer_bytes: int
-    socket_listen_backlog_size: int
     connections_max_idle_ms: int
-    max_connections: int
-    max_connections_per_ip: int
     # replication
-    num_replica_fetchers: int
     replica_lag_time_max_ms: int
     replica_fetch_max_bytes: int
     replica_fetch_min_bytes: int
@@ -210,29 +203,16 @@ class BrokerConfig(Struct, frozen=True):
     replica_fetch_backoff_ms: int
     replica_fetch_response_max_bytes: int
     replica_socket_timeout_ms: int
-    replica_high_watermark_checkpoint_interval_ms: int
     # logs
     compression_type: str
     log_cleaner_backoff_ms: int
     log_cleaner_enable: bool
     log_cleanup_policy: tuple[str, ...]
-    log_flush_interval_messages: int
     log_index_interval_bytes: int
     log_memory_max_bytes: int | None
-    log_message_timestamp_type: str
-    log_message_timestamp_before_max_ms: int
-    log_message_timestamp_after_max_ms: int
-    log_retention_bytes: int
     log_retention_check_interval_ms: int
-    log_retention_hours: int
-    log_retention_minutes: int | None
-    log_retention_ms: int | None
-    log_roll_hours: int
     log_roll_ms: int | None
-    log_segment_bytes: int
-    log_segment_delete_delay_ms: int
     # quorum
-    controller_quorum_append_linger_ms: int
     controller_quorum_election_backoff_max_ms: int
     controller_quorum_election_timeout_ms: int
     controller_quorum_fetch_timeout_ms: int
@@ -244,7 +224,6 @@ class BrokerConfig(Struct, frozen=True):
     metadata_log_max_snapshot_interval_ms: int
     metadata_log_segment_bytes: int
     metadata_log_segment_ms: int
-    metadata_max_idle_interval_ms: int
     metadata_max_retention_bytes: int
     metadata_max_retention_ms: int
     # producers, groups, transactions

@@ -112,7 +112,8 @@ def test_changed_copy_leaves_the_old_config_alone() -> None:
     """`with_overrides` adds to what was given before, in a new value."""
     old = BrokerConfig.parse(1, {"num.partitions": 3})
     new = old.with_overrides({"log.retention.ms": 5})
-    assert (old.log_retention_ms, new.log_retention_ms, new.num_partitions) == (None, 5, 3)
+    assert (old.value("log.retention.ms"), new.value("log.retention.ms")) == (None, 5)
+    assert new.num_partitions == 3
 
 
 @pytest.mark.parametrize(
