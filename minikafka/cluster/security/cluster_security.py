@@ -5,7 +5,6 @@ DIVERGENCE(security-defaults): listeners get certificates and mechanisms that th
 
 from __future__ import annotations
 
-import ipaddress
 import socket
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -13,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from minikafka.broker.net.http.guard import is_loopback
 from minikafka.cluster.security.client_settings import ClientAccess
 from minikafka.cluster.security.listener_logins import DEFAULT_USERS, ListenerLogins, LoginPlan
 from minikafka.cluster.security.unenforced_configs import refuse_unenforced, unread_configs
@@ -249,7 +249,7 @@ class ClusterSecurity:
                 found.append(
                     f"the listener {each.name} does not offer {lacking}, which minikafka lacks"
                 )
-            if logins is not None and not _is_loopback(each.host):
+            if logins is not None and not is_loopback(each.host):
                 found += self._exposed(each, logins)
         return found
 
@@ -293,10 +293,3 @@ def _certified_users(
             "users need a listener with SASL or TLS: set security to sasl_plaintext"
         )
     return ()
-
-
-def _is_loopback(host: str) -> bool:
-    try:
-        return ipaddress.ip_address(host).is_loopback
-    except ValueError:
-        return host.lower() == "localhost"

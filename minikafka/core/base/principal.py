@@ -1,4 +1,7 @@
-"""The user of a connection. Counterpart: org.apache.kafka.common.security.auth.KafkaPrincipal."""
+"""The user of a connection, and the stored form of a password.
+
+Counterpart: org.apache.kafka.common.security.auth.KafkaPrincipal.
+"""
 
 from __future__ import annotations
 
@@ -22,3 +25,15 @@ class Principal(Struct, frozen=True):
 
 ANONYMOUS = Principal("ANONYMOUS")
 """The user of connections without authentication."""
+
+
+class ScramCredential(Struct, frozen=True):
+    """The stored values that are derived from a user's password (RFC 5802)."""
+
+    iterations: int
+    salt: bytes
+    stored_key: bytes
+    server_key: bytes
+
+    def __repr__(self) -> str:
+        return f"ScramCredential({self.iterations} iterations)"

@@ -17,6 +17,7 @@ from msgspec.structs import asdict, astuple, replace
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import BrokerId, TopicId, TopicPartition
+from minikafka.core.base.principal import ScramCredential
 from minikafka.core.metadata.image_parts import (
     TOPIC_RESOURCE,
     BrokerImage,
@@ -26,7 +27,6 @@ from minikafka.core.metadata.image_parts import (
     PartitionImage,
     QuotaEntity,
     ResourceKey,
-    ScramCredential,
     TopicImage,
 )
 from minikafka.core.metadata.metadata_records import (

@@ -21,6 +21,7 @@ from minikafka.core.base.ids import (
     TopicId,
     TopicPartition,
 )
+from minikafka.core.base.principal import ScramCredential
 
 if TYPE_CHECKING:
     # Loaded with the first ACL.
@@ -124,18 +125,6 @@ class QuotaEntity(NamedTuple):
     user: str | None = None
     client_id: str | None = None
     ip: str | None = None
-
-
-class ScramCredential(Struct, frozen=True):
-    """The stored values that are derived from a user's password (RFC 5802)."""
-
-    iterations: int
-    salt: bytes
-    stored_key: bytes
-    server_key: bytes
-
-    def __repr__(self) -> str:
-        return f"ScramCredential({self.iterations} iterations)"
 
 
 class DelegationToken(Struct, frozen=True):

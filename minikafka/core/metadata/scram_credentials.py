@@ -16,8 +16,8 @@ from msgspec.structs import astuple
 
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.principal import ScramCredential
 from minikafka.core.metadata.image import MetadataImage
-from minikafka.core.metadata.image_parts import ScramCredential
 from minikafka.core.metadata.metadata_records import (
     MetadataRecord,
     ScramCredentialRemoved,

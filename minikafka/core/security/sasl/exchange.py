@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from typing import Protocol
 
 from minikafka.core.security.sasl.bearer_tokens import BearerUser, TokenRejected
 
@@ -36,7 +35,7 @@ class AuthenticationRefused(Exception):
     """The client is rejected, and gets the message. Counterpart: SaslAuthenticationException."""
 
 
-class SaslExchange(Protocol):
+class SaslExchange:
     """The server's side of one authentication.
 
     Attributes:
@@ -45,9 +44,9 @@ class SaslExchange(Protocol):
         by_token: True if the client has used a delegation token.
     """
 
-    user: str | None
-    expires_ms: int | None
-    by_token: bool
+    user: str | None = None
+    expires_ms: int | None = None
+    by_token = False
 
     def step(self, token: bytes, wall_ms: int) -> bytes:
         """Return the response to a token of the client.
@@ -55,11 +54,11 @@ class SaslExchange(Protocol):
         Raises:
             AuthenticationRefused, InvalidCredentials: the client is rejected.
         """
-        ...
+        raise NotImplementedError
 
 
-class PlainExchange:
-    """Compares a password; see `SaslExchange`.
+class PlainExchange(SaslExchange):
+    """Compares a password.
 
     Args:
         passwords: by name of the user.
@@ -67,9 +66,6 @@ class PlainExchange:
 
     def __init__(self, passwords: Mapping[str, str]) -> None:
         self._passwords = passwords
-        self.user: str | None = None
-        self.expires_ms: int | None = None
-        self.by_token = False
 
     def step(self, token: bytes, wall_ms: int) -> bytes:
         """Check the only token: authorization id, name and password."""
@@ -94,8 +90,8 @@ class PlainExchange:
         return b""
 
 
-class OauthExchange:
-    """Checks a token; see `SaslExchange`.
+class OauthExchange(SaslExchange):
+    """Checks a token.
 
     Args:
         check: returns the user of a token at a time of the wall clock, or raises TokenRejected.
@@ -104,9 +100,6 @@ class OauthExchange:
     def __init__(self, check: Callable[[str, int], BearerUser]) -> None:
         self._check = check
         self._problem: str | None = None
-        self.user: str | None = None
-        self.expires_ms: int | None = None
-        self.by_token = False
 
     def step(self, token: bytes, wall_ms: int) -> bytes:
         """Check the token. If it is rejected, the client first acknowledges the reason."""

@@ -9,13 +9,17 @@ import re
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Mapping
 from types import MappingProxyType
-from typing import Protocol
 
 from msgspec import Struct
 
 from minikafka.core.base.config import NEWEST_RELEASE
+from minikafka.core.base.principal import ScramCredential
 from minikafka.core.base.seeds import Generator
-from minikafka.core.security.sasl.exchange import AuthenticationRefused, InvalidCredentials
+from minikafka.core.security.sasl.exchange import (
+    AuthenticationRefused,
+    InvalidCredentials,
+    SaslExchange,
+)
 
 SCRAM_MECHANISMS: Mapping[str, int] = MappingProxyType({"SCRAM-SHA-256": 1, "SCRAM-SHA-512": 2})
 """Kafka's numbers of the mechanisms, by name."""
@@ -36,40 +40,16 @@ _FINAL = re.compile(
 )
 
 
-class ScramKeys(Protocol):
-    """The stored credential of a user; it does not contain the password."""
-
-    @property
-    def iterations(self) -> int:
-        """How often the password was hashed."""
-        ...
-
-    @property
-    def salt(self) -> bytes:
-        """Random bytes that were hashed with the password."""
-        ...
-
-    @property
-    def stored_key(self) -> bytes:
-        """Checks the client's proof."""
-        ...
-
-    @property
-    def server_key(self) -> bytes:
-        """Proves to the client that the broker has the credential."""
-        ...
-
-
 class ScramAccount(Struct, frozen=True):
     """A user whose credential was found; `expires_ms` is that of a delegation token."""
 
     user: str
-    keys: ScramKeys
+    keys: ScramCredential
     expires_ms: int | None = None
 
 
-class ScramExchange:
-    """Checks a proof of the password; see `SaslExchange`.
+class ScramExchange(SaslExchange):
+    """Checks a proof of the password.
 
     Args:
         mechanism: a name in `SCRAM_MECHANISMS`.
@@ -93,9 +73,6 @@ class ScramExchange:
         self._account: ScramAccount | None = None
         self._messages = ""
         self._nonce = ""
-        self.user: str | None = None
-        self.expires_ms: int | None = None
-        self.by_token = False
 
     def step(self, token: bytes, wall_ms: int) -> bytes:
         """Handle the first or the final message of the client."""

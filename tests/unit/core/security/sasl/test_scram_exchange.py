@@ -10,7 +10,7 @@ from contextlib import suppress
 
 import pytest
 
-from minikafka.core.metadata.image_parts import ScramCredential
+from minikafka.core.base.principal import ScramCredential
 from minikafka.core.security.sasl.exchange import AuthenticationRefused, InvalidCredentials
 from minikafka.core.security.sasl.scram_exchange import ScramAccount, ScramExchange
 
