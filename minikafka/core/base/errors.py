@@ -256,6 +256,16 @@ def described(code: ErrorCode) -> KafkaError:
     return KafkaError(code, DEFAULT_MESSAGES[code])
 
 
+def invalid_request(message: str) -> KafkaError:
+    """Return an INVALID_REQUEST error."""
+    return KafkaError(ErrorCode.INVALID_REQUEST, message)
+
+
+def invalid_config(message: str) -> KafkaError:
+    """Return an INVALID_CONFIG error."""
+    return KafkaError(ErrorCode.INVALID_CONFIG, message)
+
+
 class BrokerBug(AssertionError):
     """An invariant of minikafka is broken. Never catch it to continue."""
 

@@ -11,7 +11,7 @@ from typing import TypeVar
 from msgspec import Struct
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_records import AclCreated, AclRemoved
 from minikafka.core.security.acl import WILDCARD, Acl, AclFilter, PatternType, Permission
@@ -65,22 +65,22 @@ def create_acls(
 def _check(image: MetadataImage, acl: Acl) -> None:
     kind = _known(ResourceType, acl.resource_type)
     if kind == ResourceType.CLUSTER and acl.resource_name != CLUSTER_NAME:
-        raise _invalid(f"The only valid name for the CLUSTER resource is {CLUSTER_NAME}")
+        raise invalid_request(f"The only valid name for the CLUSTER resource is {CLUSTER_NAME}")
     if not acl.resource_name:
-        raise _invalid("Invalid empty resource name")
+        raise invalid_request("Invalid empty resource name")
     if kind in (ResourceType.UNKNOWN, ResourceType.ANY):
-        raise _invalid(f"Invalid resourceType {kind.name}")
+        raise invalid_request(f"Invalid resourceType {kind.name}")
     pattern = _known(PatternType, acl.pattern_type)
     if pattern not in (PatternType.LITERAL, PatternType.PREFIXED):
-        raise _invalid(f"Invalid patternType {pattern.name}")
+        raise invalid_request(f"Invalid patternType {pattern.name}")
     operation = _known(Operation, acl.operation)
     if operation in (Operation.UNKNOWN, Operation.ANY):
-        raise _invalid(f"Invalid operation {operation.name}")
+        raise invalid_request(f"Invalid operation {operation.name}")
     permission = _known(Permission, acl.permission)
     if permission not in (Permission.ALLOW, Permission.DENY):
-        raise _invalid(f"Invalid permissionType {permission.name}")
+        raise invalid_request(f"Invalid permissionType {permission.name}")
     if ":" not in acl.principal:
-        raise _invalid(
+        raise invalid_request(
             f"Could not parse principal from `{acl.principal}` (no colon is present separating "
             "the principal type from the principal name)"
         )
@@ -89,7 +89,7 @@ def _check(image: MetadataImage, acl: Acl) -> None:
 
 def _check_host(image: MetadataImage, host: str) -> None:
     if not host:
-        raise _invalid("Host pattern cannot be null or empty")
+        raise invalid_request("Host pattern cannot be null or empty")
     if host == WILDCARD or "/" not in host:
         return
     if image.feature_level("metadata.version") < _RANGES_FROM_LEVEL:
@@ -100,7 +100,7 @@ def _check_host(image: MetadataImage, host: str) -> None:
     try:
         check_range(host)
     except ValueError as error:
-        raise _invalid(f"Invalid CIDR notation '{host}': {error}") from error
+        raise invalid_request(f"Invalid CIDR notation '{host}': {error}") from error
 
 
 def delete_acls(
@@ -122,7 +122,7 @@ def delete_acls(
         matching = describe_acls(image, each)
         deleted.update(dict.fromkeys(matching))
         if len(deleted) > CHANGES_MAX:
-            raise _invalid(
+            raise invalid_request(
                 f"Cannot remove more than {CHANGES_MAX} acls in a single delete operation."
             )
         results.append(AclDeletion(matching))
@@ -133,9 +133,9 @@ def _check_filter(given: AclFilter) -> None:
     if not (
         _known(ResourceType, given.resource_type) and _known(PatternType, given.pattern_type)
     ):
-        raise _invalid("Unknown patternFilter.")
+        raise invalid_request("Unknown patternFilter.")
     if not (_known(Operation, given.operation) and _known(Permission, given.permission)):
-        raise _invalid("Unknown entryFilter.")
+        raise invalid_request("Unknown entryFilter.")
 
 
 def describe_acls(image: MetadataImage, wanted: AclFilter) -> tuple[Acl, ...]:
@@ -149,7 +149,3 @@ def _known(kind: type[E], number: int) -> E:
         return kind(number)
     except ValueError:
         return kind(0)
-
-
-def _invalid(message: str) -> KafkaError:
-    return KafkaError(ErrorCode.INVALID_REQUEST, message)

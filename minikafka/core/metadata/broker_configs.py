@@ -19,7 +19,7 @@ from minikafka.core.base.config import (
 )
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.config_dynamic import check_reconfiguration
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import invalid_config, invalid_request
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.controller_commands import ConfigOp, ConfigResource, OpType
 from minikafka.core.metadata.image import MetadataImage
@@ -67,37 +67,29 @@ def check_broker_change(
         if receiver is not None:
             check_reconfiguration(image.broker_config(), after)
     except ConfigError as error:
-        raise KafkaError(ErrorCode.INVALID_REQUEST, str(error)) from error
+        raise invalid_request(str(error)) from error
 
 
 def _check_name(name: str, receiver: BrokerId | None) -> None:
     try:
         broker_id = int(name)
     except ValueError:
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST, f"Node id must be an integer, but it is: {name}"
-        ) from None
+        raise invalid_request(f"Node id must be an integer, but it is: {name}") from None
     if receiver is not None and broker_id != receiver:
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST,
-            f"Unexpected broker id, expected {receiver}, but received {name}",
-        )
+        raise invalid_request(f"Unexpected broker id, expected {receiver}, but received {name}")
 
 
 def _check_operation(op: ConfigOp) -> None:
     if op.op not in OpType.__members__.values():
-        raise KafkaError(ErrorCode.INVALID_REQUEST, f"Unknown operations type {op.op}")
+        raise invalid_request(f"Unknown operations type {op.op}")
     if op.op in (OpType.SET, OpType.DELETE):
         return
     key = BROKER_KEYS.get(op.name)
     if key is None:
-        raise KafkaError(ErrorCode.INVALID_CONFIG, f"Unknown config name: {op.name}")
+        raise invalid_config(f"Unknown config name: {op.name}")
     if key.type is not ConfigType.LIST:
         word = OpType(op.op).name.lower()
-        raise KafkaError(
-            ErrorCode.INVALID_CONFIG,
-            f"Config value {word} is not allowed for config key: {op.name}",
-        )
+        raise invalid_config(f"Config value {word} is not allowed for config key: {op.name}")
 
 
 def _after(present: Mapping[str, str], ops: Iterable[ConfigOp]) -> dict[str, str]:
@@ -150,7 +142,7 @@ def _is_per_broker(name: str) -> bool:
 
 def _refuse(reason: str, names: list[str]) -> None:
     if names:
-        raise KafkaError(ErrorCode.INVALID_REQUEST, f"{reason}: [{', '.join(names)}]")
+        raise invalid_request(f"{reason}: [{', '.join(names)}]")
 
 
 def _config_with(image: MetadataImage, name: str, wanted: Mapping[str, str]) -> BrokerConfig:

@@ -14,7 +14,7 @@ from types import MappingProxyType
 from msgspec import Struct
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.metadata.metadata_records import ClientQuotaChanged, MetadataRecord
@@ -62,16 +62,16 @@ class _Quota(Struct, frozen=True):
     def check(self, name: str, value: float) -> None:
         """Raise KafkaError if the quota cannot have this value."""
         if value <= 0:
-            raise _invalid(f"Quota {name} must be greater than 0")
+            raise invalid_request(f"Quota {name} must be greater than 0")
         if self.type_name == "DOUBLE":
             return
         if value > self.limit:
             article = "an" if self.type_name == "INT" else "a"
-            raise _invalid(
+            raise invalid_request(
                 f"Proposed value for {name} is too large for {article} {self.type_name}."
             )
         if value % 1 > _WHOLE_WITHIN:
-            raise _invalid(f"{name} cannot be a fractional value.")
+            raise invalid_request(f"{name} cannot be a fractional value.")
 
 
 _WHOLE_WITHIN = 1e-6
@@ -92,10 +92,6 @@ _ENTITY_TYPES: Mapping[str, str] = MappingProxyType(
     {"client-id": "client_id", "user": "user", "ip": "ip"}
 )
 _HOST = re.compile(r"(?=.*[A-Za-z])[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?")
-
-
-def _invalid(message: str) -> KafkaError:
-    return KafkaError(ErrorCode.INVALID_REQUEST, message)
 
 
 def entity_names(entity: QuotaEntity) -> dict[str, str | None]:
@@ -122,7 +118,7 @@ def alter_client_quotas(
         try:
             values = dict(alteration.values)
             if entity in results or len(values) < len(alteration.values):
-                raise _invalid(f"Ignoring duplicate entity {_shown(entity)}")
+                raise invalid_request(f"Ignoring duplicate entity {_shown(entity)}")
             records += _changes(image, dict(entity), values)
         except KafkaError as error:
             results[entity] = QuotaResult(entity, error.code, error.message)
@@ -148,7 +144,7 @@ def _changes(
         if value is not None:
             quota = quotas.get(name)
             if quota is None:
-                raise _invalid(f"Invalid configuration key {name}")
+                raise invalid_request(f"Invalid configuration key {name}")
             quota.check(name, value)
         if value != present.get(name):
             changes.append(ClientQuotaChanged(*entity, name, value))
@@ -158,22 +154,22 @@ def _changes(
 def _checked(names: Mapping[str, str | None]) -> QuotaEntity:
     """Return the entity; raise KafkaError if it is invalid."""
     if not names:
-        raise _invalid("Invalid empty client quota entity")
+        raise invalid_request("Invalid empty client quota entity")
     for kind, name in names.items():
         if kind not in _ENTITY_TYPES:
-            raise _invalid(f"Unhandled client quota entity type: {kind}")
+            raise invalid_request(f"Unhandled client quota entity type: {kind}")
         if name == "":
-            raise _invalid(f"Empty {kind} not supported")
+            raise invalid_request(f"Empty {kind} not supported")
     entity = QuotaEntity(**{_ENTITY_TYPES[kind]: name or "" for kind, name in names.items()})
     if entity.ip is not None:
         if len(names) > 1:
             # The missing space is Kafka's.
-            raise _invalid(
+            raise invalid_request(
                 "Invalid quota entity combination, IP entity should"
                 "not be combined with User or ClientId"
             )
         if entity.ip and not _is_address(entity.ip):
-            raise _invalid(f"{entity.ip} is not a valid IP or resolvable host.")
+            raise invalid_request(f"{entity.ip} is not a valid IP or resolvable host.")
     return entity
 
 
@@ -207,7 +203,7 @@ def describe_client_quotas(
             None if each.match_type == MATCH_SPECIFIED else each.match or ""
         )
     if "ip" in wanted and len(wanted) > 1:
-        raise _invalid(
+        raise invalid_request(
             "Invalid entity filter component combination. IP filter component should not be "
             "used with user or clientId filter component."
         )
@@ -221,22 +217,24 @@ def describe_client_quotas(
 def _check_filter(given: QuotaFilter, earlier: Mapping[str, str | None]) -> None:
     kind, match = given.entity_type, given.match
     if not kind:
-        raise _invalid("Invalid empty entity type.")
+        raise invalid_request("Invalid empty entity type.")
     if kind in earlier:
-        raise _invalid(f"Entity type {kind} cannot appear more than once in the filter.")
+        raise invalid_request(f"Entity type {kind} cannot appear more than once in the filter.")
     if kind not in _ENTITY_TYPES:
         raise KafkaError(ErrorCode.UNSUPPORTED_VERSION, f"Unsupported entity type {kind}")
     if given.match_type == MATCH_EXACT:
         if match is None:
-            raise _invalid("Request specified MATCH_TYPE_EXACT, but set match string to null.")
+            raise invalid_request(
+                "Request specified MATCH_TYPE_EXACT, but set match string to null."
+            )
     elif given.match_type in (MATCH_DEFAULT, MATCH_SPECIFIED):
         name = "DEFAULT" if given.match_type == MATCH_DEFAULT else "SPECIFIED"
         if match is not None:
-            raise _invalid(
+            raise invalid_request(
                 f"Request specified MATCH_TYPE_{name}, but also specified a match string."
             )
     else:
-        raise _invalid(f"Unknown match type {given.match_type}")
+        raise invalid_request(f"Unknown match type {given.match_type}")
 
 
 def _fits(entity: QuotaEntity, wanted: Mapping[str, str | None], *, strict: bool) -> bool:

@@ -22,7 +22,7 @@ from minikafka.core.base.config import (
 from minikafka.core.base.config_groups import check_group_config
 from minikafka.core.base.config_topics import topic_keys
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_config, invalid_request
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.controller_commands import (
     AlterConfigs,
@@ -72,23 +72,21 @@ def check_topic_configs(broker: BrokerConfig, overrides: Mapping[str, str]) -> L
     keys = topic_keys(broker.release)
     for name in overrides:
         if name not in keys:
-            raise KafkaError(ErrorCode.INVALID_CONFIG, f"Unknown topic config name: {name}")
+            raise invalid_config(f"Unknown topic config name: {name}")
     try:
         config = LogConfig.resolve(broker, overrides)
     except ConfigError as error:
-        raise KafkaError(ErrorCode.INVALID_CONFIG, str(error)) from error
+        raise invalid_config(str(error)) from error
     if config.min_compaction_lag_ms > config.max_compaction_lag_ms:
-        raise KafkaError(
-            ErrorCode.INVALID_CONFIG,
+        raise invalid_config(
             f"conflict topic config setting min.compaction.lag.ms "
             f"({config.min_compaction_lag_ms}) > max.compaction.lag.ms "
-            f"({config.max_compaction_lag_ms})",
+            f"({config.max_compaction_lag_ms})"
         )
     if config.remote_storage_enable:
-        raise KafkaError(
-            ErrorCode.INVALID_CONFIG,
+        raise invalid_config(
             "Tiered Storage functionality is disabled in the broker. "
-            "Topic cannot be configured with remote log storage.",
+            "Topic cannot be configured with remote log storage."
         )
     return config
 
@@ -139,10 +137,9 @@ def preprocess(
     counts = Counter((resource.resource_type, resource.name) for resource in resources)
     refusals: list[ConfigRefusal | None] = []
     for resource in resources:
-        if counts[resource.resource_type, resource.name] > 1:
-            refusals.append(_bad_request("Each resource must appear at most once."))
-            continue
         try:
+            if counts[resource.resource_type, resource.name] > 1:
+                raise invalid_request("Each resource must appear at most once.")
             _check_names(resource)
             if not may_change_brokers and (
                 resource.resource_type == BROKER_RESOURCE
@@ -215,9 +212,7 @@ def _check_values(
     """Raise KafkaError unless these configs are valid for the resource."""
     if resource.resource_type == TOPIC_RESOURCE:
         if not resource.name:
-            raise KafkaError(
-                ErrorCode.INVALID_REQUEST, "Default topic resources are not allowed."
-            )
+            raise invalid_request("Default topic resources are not allowed.")
         check_topic_name(resource.name)
         check_topic_configs(image.broker_config(), wanted)
         if resource.name not in image.topics:
@@ -234,11 +229,11 @@ def _check_values(
 def _check_group_configs(image: MetadataImage, name: str, wanted: Mapping[str, str]) -> None:
     """Raise KafkaError unless these configs are valid for a group; the group need not exist."""
     if not name:
-        raise KafkaError(ErrorCode.INVALID_REQUEST, "Default group resources are not allowed.")
+        raise invalid_request("Default group resources are not allowed.")
     try:
         check_group_config(image.broker_config(), wanted)
     except ConfigError as error:
-        raise KafkaError(ErrorCode.INVALID_CONFIG, str(error)) from error
+        raise invalid_config(str(error)) from error
 
 
 def _check_client_metrics(name: str, wanted: Mapping[str, str]) -> None:
@@ -252,22 +247,18 @@ def _check_client_metrics(name: str, wanted: Mapping[str, str]) -> None:
     try:
         check_client_metrics(name, wanted)
     except ClientMetricsError as error:
-        raise KafkaError(ErrorCode.INVALID_REQUEST, str(error)) from error
+        raise invalid_request(str(error)) from error
     except ConfigError as error:
-        raise KafkaError(ErrorCode.INVALID_CONFIG, str(error)) from error
+        raise invalid_config(str(error)) from error
 
 
 def _check_min_isr(broker: str, value: str | None) -> None:
     """Keep the invariant of `elr_configs`: all brokers have one value, and it is always set."""
     if broker:
-        raise KafkaError(
-            ErrorCode.INVALID_CONFIG,
-            f"Broker-level {_MIN_ISR} cannot be altered while ELR is enabled.",
-        )
+        raise invalid_config(f"Broker-level {_MIN_ISR} cannot be altered while ELR is enabled.")
     if value is None:
-        raise KafkaError(
-            ErrorCode.INVALID_CONFIG,
-            f"Cluster-level {_MIN_ISR} cannot be removed while ELR is enabled.",
+        raise invalid_config(
+            f"Cluster-level {_MIN_ISR} cannot be removed while ELR is enabled."
         )
 
 
@@ -282,9 +273,8 @@ def _new_value(
     topic = resource.resource_type == TOPIC_RESOURCE
     key = _LISTS.get(resource.resource_type, {}).get(op.name)
     if key is None or key.type is not ConfigType.LIST:
-        raise KafkaError(
-            ErrorCode.INVALID_CONFIG,
-            f"Can't {OpType(op.op).name} to key {op.name} because its type is not LIST.",
+        raise invalid_config(
+            f"Can't {OpType(op.op).name} to key {op.name} because its type is not LIST."
         )
     if current is None:
         config = image.static_config
@@ -298,12 +288,10 @@ def _check_names(resource: ConfigResource) -> None:
     """Raise KafkaError if a config is named twice, or has no new value."""
     names = [op.name for op in resource.ops]
     if len(dict.fromkeys(names)) != len(names):
-        raise KafkaError(ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys")
+        raise invalid_request("Error due to duplicate config keys")
     nulls = [op.name for op in resource.ops if op.op != OpType.DELETE and op.value is None]
     if nulls:
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST, f"Null value not supported for : {', '.join(nulls)}"
-        )
+        raise invalid_request(f"Null value not supported for : {', '.join(nulls)}")
 
 
 def _check_form(
@@ -321,16 +309,10 @@ def _check_form(
     ):
         return  # The levels of its loggers are no metadata: `broker/loggers.py` changes them.
     elif resource.resource_type not in _KINDS:
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST, f"Unknown resource type {resource.resource_type}"
-        )
+        raise invalid_request(f"Unknown resource type {resource.resource_type}")
     for op in resource.ops:
         if op.op not in OpType.__members__.values():
             raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
-
-
-def _bad_request(message: str) -> ConfigRefusal:
-    return ConfigRefusal(ErrorCode.INVALID_REQUEST, message)
 
 
 _WITH_EFFECTS = ("min.insync.replicas", "unclean.leader.election.enable")

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from msgspec import Struct
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_config, invalid_request
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, TopicId
 from minikafka.core.metadata.assignments import bad_assignment, check_replicas
 from minikafka.core.metadata.configs import check_topic_configs
@@ -134,9 +134,7 @@ def _create_topic(
 
 def _check_new_name(image: MetadataImage, name: str, taken: Mapping[str, str]) -> None:
     if name == CLUSTER_METADATA_TOPIC:
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST, f"Creation of internal topic {name} is prohibited."
-        )
+        raise invalid_request(f"Creation of internal topic {name} is prohibited.")
     if name in image.topics:
         raise KafkaError(ErrorCode.TOPIC_ALREADY_EXISTS, f"Topic '{name}' already exists.")
     check_topic_name(name)
@@ -158,10 +156,7 @@ def _collision_names(image: MetadataImage, wanted: Iterable[str]) -> dict[str, s
 def _creation_configs(topic: NewTopic) -> dict[str, str]:
     nulls = [name for name, value in topic.configs if value is None]
     if nulls:
-        raise KafkaError(
-            ErrorCode.INVALID_CONFIG,
-            f"Null value not supported for topic configs: {','.join(nulls)}",
-        )
+        raise invalid_config(f"Null value not supported for topic configs: {','.join(nulls)}")
     return {name: value for name, value in topic.configs if value is not None}
 
 
@@ -204,9 +199,8 @@ def _assigned(
         (topic.num_partitions, "numPartitions"),
     ):
         if given != -1:
-            raise KafkaError(
-                ErrorCode.INVALID_REQUEST,
-                f"A manual partition assignment was specified, but {what} was not set to -1.",
+            raise invalid_request(
+                f"A manual partition assignment was specified, but {what} was not set to -1."
             )
     wanted: dict[int, tuple[BrokerId, ...]] = {}
     factor: int | None = None
