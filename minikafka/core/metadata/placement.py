@@ -10,23 +10,11 @@ that is passed in. Counterpart: org.apache.kafka.metadata.placement.StripedRepli
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any, Protocol
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId
+from minikafka.core.base.seeds import Generator
 from minikafka.core.metadata.image_parts import BrokerImage
-
-
-class Generator(Protocol):
-    """The methods of `random.Random` that placement needs."""
-
-    def randrange(self, stop: int, /) -> int:
-        """Return a number from 0 to `stop`, exclusive."""
-        ...
-
-    def shuffle(self, x: list[Any], /) -> None:
-        """Shuffle `x` in place."""
-        ...
 
 
 class _Ring:

@@ -12,11 +12,10 @@ import uuid
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
-from msgspec import Struct
-
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_config, invalid_request
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, TopicId
+from minikafka.core.base.seeds import Generator
 from minikafka.core.metadata.assignments import bad_assignment, check_replicas
 from minikafka.core.metadata.configs import check_topic_configs
 from minikafka.core.metadata.controller_commands import (
@@ -40,16 +39,9 @@ from minikafka.core.metadata.metadata_records import (
     TopicCreated,
 )
 from minikafka.core.metadata.names import check_topic_name, collision_key
-from minikafka.core.metadata.placement import Generator, place
+from minikafka.core.metadata.placement import place
 
 PARTITIONS_PER_REQUEST_MAX = 10_000
-
-
-class _Draws(Struct, frozen=True):
-    """The sources of random values."""
-
-    placement: Generator
-    new_id: Callable[[], uuid.UUID]
 
 
 def create_topics(
@@ -81,14 +73,13 @@ def create_topics(
         "Excessively large number of partitions per request.",
     )
     taken = _collision_names(image, counts)
-    draws = _Draws(placement, new_id)
     records: list[MetadataRecord] = []
     results = []
     for topic in command.topics:
         if counts[topic.name] > 1:
             continue
         try:
-            created, result = _create_topic(image, topic, taken, draws)
+            created, result = _create_topic(image, topic, taken, placement, new_id)
             charge(result.num_partitions)
         except KafkaError as error:
             results.append(NewTopicResult(topic.name, error.code, error.message))
@@ -104,17 +95,21 @@ def create_topics(
 
 
 def _create_topic(
-    image: MetadataImage, topic: NewTopic, taken: Mapping[str, str], draws: _Draws
+    image: MetadataImage,
+    topic: NewTopic,
+    taken: Mapping[str, str],
+    placement: Generator,
+    new_id: Callable[[], uuid.UUID],
 ) -> tuple[list[MetadataRecord], NewTopicResult]:
     """Return the records of one topic and its result; raises KafkaError if the topic is invalid."""
     _check_new_name(image, topic.name, taken)
     overrides = _creation_configs(topic)
     check_topic_configs(image.broker_config(), overrides)
-    topic_id = draws.new_id()
+    topic_id = new_id()
     if topic.assignments:
         partitions = _assigned(image, topic, topic_id)
     else:
-        partitions = _placed(image, topic, topic_id, draws.placement)
+        partitions = _placed(image, topic, topic_id, placement)
     records: list[MetadataRecord] = [TopicCreated(topic.name, topic_id)]
     records += [
         ConfigChanged(TOPIC_RESOURCE, topic.name, name, value)
