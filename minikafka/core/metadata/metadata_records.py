@@ -26,7 +26,12 @@ VERSION = 0
 _DECODED_COUNT = 1024
 
 
-class BrokerRegistered(Struct, frozen=True):
+class _OfBroker(Struct, frozen=True):
+    broker_id: BrokerId
+    broker_epoch: int
+
+
+class BrokerRegistered(_OfBroker, frozen=True):
     """A broker was registered; this replaces any earlier registration with the same id.
 
     `broker_epoch` is the offset of this record, so it only increases. Other brokers connect to
@@ -34,8 +39,6 @@ class BrokerRegistered(Struct, frozen=True):
     directory that the broker has locked (KIP-858), or ZERO_ID.
     """
 
-    broker_id: BrokerId
-    broker_epoch: int
     incarnation_id: uuid.UUID
     host: str
     port: int
@@ -46,32 +49,20 @@ class BrokerRegistered(Struct, frozen=True):
     log_directory: uuid.UUID = ZERO_ID
 
 
-class BrokerFenced(Struct, frozen=True):
+class BrokerFenced(_OfBroker, frozen=True):
     """The broker was fenced: it leads no partition, and clients do not see it."""
 
-    broker_id: BrokerId
-    broker_epoch: int
 
-
-class BrokerUnfenced(Struct, frozen=True):
+class BrokerUnfenced(_OfBroker, frozen=True):
     """The broker was unfenced: it may lead partitions, join ISRs and get new partitions."""
 
-    broker_id: BrokerId
-    broker_epoch: int
 
-
-class BrokerShuttingDown(Struct, frozen=True):
+class BrokerShuttingDown(_OfBroker, frozen=True):
     """The broker started a controlled shutdown, and loses its leaderships (KIP-841)."""
 
-    broker_id: BrokerId
-    broker_epoch: int
 
-
-class BrokerUnregistered(Struct, frozen=True):
+class BrokerUnregistered(_OfBroker, frozen=True):
     """The registration of the broker was deleted."""
-
-    broker_id: BrokerId
-    broker_epoch: int
 
 
 class TopicCreated(Struct, frozen=True):
@@ -153,24 +144,20 @@ class FeatureChanged(Struct, frozen=True):
     level: int
 
 
-class ListenerRegistered(Struct, frozen=True):
+class ListenerRegistered(_OfBroker, frozen=True):
     """A listener for clients of the broker that the last `BrokerRegistered` has registered.
 
     A broker whose only listener is PLAINTEXT has no such record.
     """
 
-    broker_id: BrokerId
-    broker_epoch: int
     name: str
     host: str
     port: int
 
 
-class ProducerIdsAllocated(Struct, frozen=True):
+class ProducerIdsAllocated(_OfBroker, frozen=True):
     """All producer ids below `next_producer_id` are assigned (KIP-730)."""
 
-    broker_id: BrokerId
-    broker_epoch: int
     next_producer_id: ProducerId
 
 
@@ -227,28 +214,22 @@ class DelegationTokenRemoved(Struct, frozen=True):
     token_id: str
 
 
-class AclCreated(Struct, frozen=True):
+class _OfAcl(Struct, frozen=True):
+    resource_type: int
+    resource_name: str
+    pattern_type: int
+    principal: str
+    host: str
+    operation: int
+    permission: int
+
+
+class AclCreated(_OfAcl, frozen=True):
     """An ACL was created; the numbers are Kafka's."""
 
-    resource_type: int
-    resource_name: str
-    pattern_type: int
-    principal: str
-    host: str
-    operation: int
-    permission: int
 
-
-class AclRemoved(Struct, frozen=True):
+class AclRemoved(_OfAcl, frozen=True):
     """An ACL was deleted; it has no id, because no two ACLs are equal."""
-
-    resource_type: int
-    resource_name: str
-    pattern_type: int
-    principal: str
-    host: str
-    operation: int
-    permission: int
 
 
 # The position in this union is the type number in the log, so only append to it.
