@@ -40,52 +40,32 @@ class Cause(Enum):
     )
 
 
-_Table = Mapping[Role, Mapping[Cause, Role]]
-
-
-def _frozen(table: dict[Role, dict[Cause, Role]]) -> _Table:
-    return MappingProxyType({role: MappingProxyType(row) for role, row in table.items()})
-
-
-TRANSITIONS: _Table = _frozen(
-    {
-        Role.UNATTACHED: {
-            Cause.ELECTION_DUE: Role.PROSPECTIVE,
-            Cause.LEADER_FOUND: Role.FOLLOWER,
-            Cause.LATER_EPOCH_SEEN: Role.UNATTACHED,
-            Cause.LED_BEFORE: Role.RESIGNED,
-        },
-        # Without a majority it follows the known leader again, which others may still reach.
-        Role.PROSPECTIVE: {
-            Cause.MAJORITY_GRANTED: Role.CANDIDATE,
-            Cause.ELECTION_OVER: Role.UNATTACHED,
-            Cause.LEADER_FOUND: Role.FOLLOWER,
-            Cause.LATER_EPOCH_SEEN: Role.UNATTACHED,
-        },
-        Role.CANDIDATE: {
-            Cause.MAJORITY_GRANTED: Role.LEADER,
-            Cause.ELECTION_OVER: Role.PROSPECTIVE,
-            Cause.LEADER_FOUND: Role.FOLLOWER,
-            Cause.LATER_EPOCH_SEEN: Role.UNATTACHED,
-        },
-        # A leader never becomes a candidate, nor leader again in the same epoch: it would
-        # write other records at offsets it has used before (KAFKA-10527).
-        Role.LEADER: {
-            Cause.QUORUM_SILENT: Role.RESIGNED,
-            Cause.LEADER_FOUND: Role.FOLLOWER,
-            Cause.LATER_EPOCH_SEEN: Role.UNATTACHED,
-        },
-        Role.RESIGNED: {
-            Cause.LEADER_FOUND: Role.FOLLOWER,
-            Cause.LATER_EPOCH_SEEN: Role.UNATTACHED,
-        },
-        Role.FOLLOWER: {
-            Cause.ELECTION_DUE: Role.PROSPECTIVE,
-            Cause.LEADER_SILENT: Role.UNATTACHED,
-            Cause.LEADER_FOUND: Role.FOLLOWER,
-            Cause.LATER_EPOCH_SEEN: Role.UNATTACHED,
-        },
-    }
+_OF_EVERY_ROLE = {Cause.LEADER_FOUND: Role.FOLLOWER, Cause.LATER_EPOCH_SEEN: Role.UNATTACHED}
+_OF_ONE_ROLE: Mapping[Role, dict[Cause, Role]] = {
+    Role.UNATTACHED: {
+        Cause.ELECTION_DUE: Role.PROSPECTIVE,
+        Cause.LED_BEFORE: Role.RESIGNED,
+    },
+    # Without a majority it follows the known leader again, which others may still reach.
+    Role.PROSPECTIVE: {
+        Cause.MAJORITY_GRANTED: Role.CANDIDATE,
+        Cause.ELECTION_OVER: Role.UNATTACHED,
+    },
+    Role.CANDIDATE: {
+        Cause.MAJORITY_GRANTED: Role.LEADER,
+        Cause.ELECTION_OVER: Role.PROSPECTIVE,
+    },
+    # A leader never becomes a candidate, nor leader again in the same epoch: it would
+    # write other records at offsets it has used before (KAFKA-10527).
+    Role.LEADER: {Cause.QUORUM_SILENT: Role.RESIGNED},
+    Role.RESIGNED: {},
+    Role.FOLLOWER: {
+        Cause.ELECTION_DUE: Role.PROSPECTIVE,
+        Cause.LEADER_SILENT: Role.UNATTACHED,
+    },
+}
+TRANSITIONS: Mapping[Role, Mapping[Cause, Role]] = MappingProxyType(
+    {role: MappingProxyType(row | _OF_EVERY_ROLE) for role, row in _OF_ONE_ROLE.items()}
 )
 
 LEADER_UNKNOWN = (Role.UNATTACHED, Role.PROSPECTIVE, Role.CANDIDATE, Role.RESIGNED)
