@@ -7,16 +7,13 @@ from typing import Any
 from kio.schema.api_versions.v4.request import ApiVersionsRequest
 from kio.schema.api_versions.v4.response import ApiVersionsResponse
 
-from minikafka.core.wire.later.message_classes import Message, fields_of, null
+from minikafka.core.wire.later.message_classes import Message, null
 
 MESSAGES: dict[int, tuple[Any, Any]] = {
     # A client can name the broker that it means to reach (KIP-1242).
     18: (
-        Message(18, 5, is_request=True).body(
-            "ApiVersionsRequest",
-            **fields_of(ApiVersionsRequest),
-            cluster_id=null("string"),
-            node_id=("int32", -1),
+        Message(18, 5, is_request=True).like(
+            ApiVersionsRequest, cluster_id=null("string"), node_id=("int32", -1)
         ),
         ApiVersionsResponse,
     ),

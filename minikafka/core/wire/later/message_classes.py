@@ -49,6 +49,11 @@ class Message(NamedTuple):
         """Return the class of a struct within the message; the fields are in wire order."""
         return self._class(name, fields, is_body=False)
 
+    def like(self, older: EntityClass, /, **changes: FieldType) -> EntityClass:
+        """Return the body or struct `older` in this version; new fields come last."""
+        is_body = older.__type__.name != "nested"
+        return self._class(older.__name__, fields_of(older) | changes, is_body)
+
     def _class(self, name: str, fields: dict[str, FieldType], is_body: bool) -> EntityClass:
         from kio.schema.request_header.v1.header import RequestHeader as FirstRequestHeader
         from kio.schema.request_header.v2.header import RequestHeader

@@ -9,57 +9,33 @@ from kio.schema.delete_groups.v2 import response as deleted
 from kio.schema.txn_offset_commit.v5 import request as commit
 from kio.schema.txn_offset_commit.v5 import response as committed
 
-from minikafka.core.wire.later.message_classes import Message, fields_of, null
+from minikafka.core.wire.later.message_classes import Message, null
 
 _COMMIT = Message(28, 6, is_request=True)
 _COMMITTED = Message(28, 6, is_request=False)
 _DELETE = Message(42, 3, is_request=True)
 _DELETED = Message(42, 3, is_request=False)
 
+_COMMIT_TOPIC = _COMMIT.struct(
+    "TxnOffsetCommitRequestTopic",
+    topic_id="uuid",
+    partitions=[commit.TxnOffsetCommitRequestPartition],
+)
+_COMMITTED_TOPIC = _COMMITTED.struct(
+    "TxnOffsetCommitResponseTopic",
+    topic_id="uuid",
+    partitions=[committed.TxnOffsetCommitResponsePartition],
+)
+_DELETED_GROUP = _DELETED.like(deleted.DeletableGroupResult, error_message=null("string"))
+
 MESSAGES: dict[int, tuple[Any, Any]] = {
     28: (
-        _COMMIT.body(
-            "TxnOffsetCommitRequest",
-            **fields_of(commit.TxnOffsetCommitRequest)
-            | {
-                "topics": [
-                    _COMMIT.struct(
-                        "TxnOffsetCommitRequestTopic",
-                        topic_id="uuid",
-                        partitions=[commit.TxnOffsetCommitRequestPartition],
-                    )
-                ]
-            },
-        ),
-        _COMMITTED.body(
-            "TxnOffsetCommitResponse",
-            **fields_of(committed.TxnOffsetCommitResponse)
-            | {
-                "topics": [
-                    _COMMITTED.struct(
-                        "TxnOffsetCommitResponseTopic",
-                        topic_id="uuid",
-                        partitions=[committed.TxnOffsetCommitResponsePartition],
-                    )
-                ]
-            },
-        ),
+        _COMMIT.like(commit.TxnOffsetCommitRequest, topics=[_COMMIT_TOPIC]),
+        _COMMITTED.like(committed.TxnOffsetCommitResponse, topics=[_COMMITTED_TOPIC]),
     ),
     42: (
-        _DELETE.body("DeleteGroupsRequest", **fields_of(delete.DeleteGroupsRequest)),
-        _DELETED.body(
-            "DeleteGroupsResponse",
-            **fields_of(deleted.DeleteGroupsResponse)
-            | {
-                "results": [
-                    _DELETED.struct(
-                        "DeletableGroupResult",
-                        **fields_of(deleted.DeletableGroupResult),
-                        error_message=null("string"),
-                    )
-                ]
-            },
-        ),
+        _DELETE.like(delete.DeleteGroupsRequest),
+        _DELETED.like(deleted.DeleteGroupsResponse, results=[_DELETED_GROUP]),
     ),
 }
 """The classes of request and response by API key."""

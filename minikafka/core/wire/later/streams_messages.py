@@ -49,15 +49,13 @@ def _topology_description(message: Message) -> Any:
 
 def _describe_response() -> Any:
     message = Message(89, 1, is_request=False)
-    group = message.struct(
-        "DescribedGroup",
-        **fields_of(described.DescribedGroup),
+    group = message.like(
+        described.DescribedGroup,
         topology_description=null(_topology_description(message)),
         topology_description_status="int8",
         assignor_name=null("string"),
     )
-    body = fields_of(described.StreamsGroupDescribeResponse)
-    return message.body("StreamsGroupDescribeResponse", **body | {"groups": [group]})
+    return message.like(described.StreamsGroupDescribeResponse, groups=[group])
 
 
 def _description_update() -> tuple[Any, Any]:
@@ -82,16 +80,12 @@ def _description_update() -> tuple[Any, Any]:
 
 MESSAGES: dict[int, tuple[Any, Any]] = {
     88: (
-        Message(88, 1, is_request=True).body(
-            "StreamsGroupHeartbeatRequest", **fields_of(StreamsGroupHeartbeatRequest)
-        ),
+        Message(88, 1, is_request=True).like(StreamsGroupHeartbeatRequest),
         _heartbeat_response(),
     ),
     89: (
-        Message(89, 1, is_request=True).body(
-            "StreamsGroupDescribeRequest",
-            **fields_of(StreamsGroupDescribeRequest),
-            include_topology_description="bool",
+        Message(89, 1, is_request=True).like(
+            StreamsGroupDescribeRequest, include_topology_description="bool"
         ),
         _describe_response(),
     ),
