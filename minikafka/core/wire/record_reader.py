@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import struct
+from collections.abc import Callable
+from typing import TypeVar
 from uuid import UUID
 
 from minikafka.core.base.ids import uuid_of
@@ -21,6 +23,7 @@ from minikafka.core.wire.primitives import (
 INT64 = struct.Struct(">q")
 _INT8 = struct.Struct(">b")
 _UUID_BYTES = 16
+T = TypeVar("T")
 
 
 class RecordReader:
@@ -63,15 +66,11 @@ class RecordReader:
 
     def string(self) -> str:
         """Return a string with an int16 length."""
-        text, self._position = read_legacy_string(self._view, self._position)
-        self._check()
-        return text
+        return self._read(read_legacy_string)
 
     def nullable(self) -> str | None:
         """Return a string with an int16 length, or null."""
-        text, self._position = read_nullable_legacy_string(self._view, self._position)
-        self._check()
-        return text
+        return self._read(read_nullable_legacy_string)
 
     def data(self) -> bytes:
         """Return bytes with an int32 length."""
@@ -85,24 +84,19 @@ class RecordReader:
 
     def compact_string(self) -> str:
         """Return a compact string."""
-        text, self._position = read_compact_string(self._view, self._position)
-        self._check()
-        return text
+        return self._read(read_compact_string)
 
     def compact_nullable(self) -> str | None:
         """Return a compact string, or null."""
-        text, self._position = read_nullable_compact_string(self._view, self._position)
-        self._check()
-        return text
+        return self._read(read_nullable_compact_string)
 
     def compact_count(self) -> int:
         """Return the length of a compact array."""
-        count, self._position = read_compact_count(self._view, self._position)
-        return count
+        return self._read(read_compact_count)
 
     def compact_nullable_count(self) -> int:
         """Return the length of a compact array; null counts as empty."""
-        return max(0, self._uvarint() - 1)
+        return max(0, self._read(read_uvarint) - 1)
 
     def compact_data(self) -> bytes:
         """Return bytes with a compact length."""
@@ -114,23 +108,23 @@ class RecordReader:
 
     def tagged_fields(self) -> dict[int, bytes]:
         """Return the tagged fields by their tag."""
-        count = self._uvarint()
-        return {self._uvarint(): self._take(self._uvarint()) for _ in range(count)}
+        count = self._read(read_uvarint)
+        return {
+            self._read(read_uvarint): self._take(self._read(read_uvarint)) for _ in range(count)
+        }
 
     def skip_tagged_fields(self) -> None:
         """Skip the tagged fields."""
-        _, self._position = skip_tagged_fields(self._view, self._position)
-        self._check()
+        self._read(skip_tagged_fields)
 
-    def _uvarint(self) -> int:
-        value, self._position = read_uvarint(self._view, self._position)
+    def _read(self, read: Callable[[memoryview, int], tuple[T, int]]) -> T:
+        value, self._position = read(self._view, self._position)
+        if self._position > len(self._view):
+            raise IndexError(self._position)
         return value
 
     def _take(self, size: int) -> bytes:
         start, self._position = self._position, self._position + size
-        self._check()
-        return bytes(self._view[start : self._position])
-
-    def _check(self) -> None:
         if self._position > len(self._view):
             raise IndexError(self._position)
+        return bytes(self._view[start : self._position])

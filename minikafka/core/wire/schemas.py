@@ -26,6 +26,8 @@ from minikafka.core.wire.primitives import UnsupportedVersion
 EntityClass: TypeAlias = Any
 
 NO_DEFAULT: Any = NODEFAULT
+EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
+_NO_TIME = timedelta(0)
 NUMBER_FORMATS = {
     "int8": "b",
     "int16": "h",
@@ -182,6 +184,16 @@ def _describe(item: Any) -> SchemaField:
         return described
     # kio has no default for a tagged struct that is not sent; Kafka uses the default fields.
     return replace(described, default=default_value(described))
+
+
+def duration_of(milliseconds: int) -> timedelta:
+    """Return a duration as entities have it."""
+    return timedelta(milliseconds=milliseconds) if milliseconds else _NO_TIME
+
+
+def time_of(milliseconds: int) -> datetime.datetime | None:
+    """Return a time since 1970 as entities have it; -1 is no time."""
+    return None if milliseconds == -1 else EPOCH + timedelta(milliseconds=milliseconds)
 
 
 _ZEROS: dict[str, Any] = {

@@ -9,7 +9,7 @@ Counterpart: the setters and defaults of Kafka's generated message classes.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from functools import lru_cache
 from typing import Any, TypeAlias
 
@@ -21,11 +21,13 @@ from minikafka.core.wire.schemas import (
     EntityClass,
     SchemaField,
     default_value,
+    duration_of,
     error_codes,
     field_names,
     request_class,
     response_class,
     schema_fields,
+    time_of,
 )
 from minikafka.core.wire.versions import SERVED, ApiKey
 
@@ -91,9 +93,7 @@ REMOVED_NAMES: dict[tuple[int, str], frozenset[str]] = {
     (ApiKey.UPDATE_FEATURES, "response"): frozenset({"results"}),
 }
 
-_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
-_NO_TIME = timedelta(0)
 
 
 def build_response(api_key: int, version: int, shape: Shape) -> Any:
@@ -107,15 +107,15 @@ def build_response(api_key: int, version: int, shape: Shape) -> Any:
         TypeError: no version of the API has a field of the shape, or a struct is missing.
     """
     if SERVED[api_key].internal:
-        return BrokerMessage(shape, lambda: _response_builder(api_key, version)(shape))
-    return _response_builder(api_key, version)(shape)
+        return BrokerMessage(shape, lambda: _builder(api_key, version, "response")(shape))
+    return _builder(api_key, version, "response")(shape)
 
 
 def build_request(api_key: int, version: int, shape: Shape) -> Any:
     """Return the request entity of this version; see `build_response`."""
     if SERVED[api_key].internal:
-        return BrokerMessage(shape, lambda: _request_builder(api_key, version)(shape))
-    return _request_builder(api_key, version)(shape)
+        return BrokerMessage(shape, lambda: _builder(api_key, version, "request")(shape))
+    return _builder(api_key, version, "request")(shape)
 
 
 def new_topic_shape(
@@ -178,14 +178,10 @@ def to_ms(duration: timedelta) -> int:
     return duration // _MILLISECOND
 
 
-@lru_cache(maxsize=512)
-def _response_builder(api_key: int, version: int) -> _Build:
-    return _struct_builder(response_class(api_key, version), (api_key, "response"))
-
-
-@lru_cache(maxsize=512)
-def _request_builder(api_key: int, version: int) -> _Build:
-    return _struct_builder(request_class(api_key, version), (api_key, "request"))
+@lru_cache(maxsize=1024)
+def _builder(api_key: int, version: int, kind: str) -> _Build:
+    load = request_class if kind == "request" else response_class
+    return _struct_builder(load(api_key, version), (api_key, kind))
 
 
 def _struct_builder(struct: EntityClass, where: tuple[int, str]) -> _Build:
@@ -302,22 +298,14 @@ def _error_code(value: int) -> Any:
     return error_codes()[value]
 
 
-def _duration(value: int) -> timedelta:
-    return timedelta(milliseconds=value) if value else _NO_TIME
-
-
-def _time(value: int) -> datetime | None:
-    return None if value == -1 else _EPOCH + timedelta(milliseconds=value)
-
-
 def _id(value: Any) -> Any:
     return None if value == ZERO_ID else value
 
 
 _CONVERTING: dict[str, _Convert] = {
     "error_code": _error_code,
-    "timedelta_i32": _duration,
-    "timedelta_i64": _duration,
-    "datetime_i64": _time,
+    "timedelta_i32": duration_of,
+    "timedelta_i64": duration_of,
+    "datetime_i64": time_of,
     "uuid": _id,
 }

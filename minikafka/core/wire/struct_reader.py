@@ -9,7 +9,6 @@ methods. KIP-482, KIP-893.
 from __future__ import annotations
 
 from collections.abc import Callable
-from datetime import UTC, datetime, timedelta
 from functools import lru_cache
 from struct import Struct
 from typing import Any, TypeAlias
@@ -28,13 +27,13 @@ from minikafka.core.wire.schemas import (
     NUMBER_FORMATS,
     EntityClass,
     SchemaField,
+    duration_of,
     error_codes,
     schema_fields,
+    time_of,
 )
 
 Reader: TypeAlias = Callable[[memoryview, int], tuple[Any, int]]
-
-_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 @lru_cache(maxsize=2048)
@@ -120,9 +119,10 @@ def _number_reader(code: str) -> Reader:
     return read
 
 
-_read_int16 = _number_reader("h")
-_read_int32 = _number_reader("i")
-_read_int64 = _number_reader("q")
+def _converted_reader(code: str, convert: Callable[[int], Any]) -> Reader:
+    number = Struct(">" + code)
+    unpack, size = number.unpack_from, number.size
+    return lambda frame, position: (convert(unpack(frame, position)[0]), position + size)
 
 
 def _array_reader(element: Reader, flexible: bool, nullable: bool) -> Reader:
@@ -176,12 +176,11 @@ def _nullable_struct_reader(reader: Reader) -> Reader:
     return read
 
 
-def _read_error_code(frame: memoryview, position: int) -> tuple[Any, int]:
-    code, position = _read_int16(frame, position)
+def _error_code(code: int) -> Any:
     known = error_codes().get(code)
     if known is None:
         raise FrameError(f"error code {code} is unknown")
-    return known, position
+    return known
 
 
 def _read_id(frame: memoryview, position: int) -> tuple[Any, int]:
@@ -189,25 +188,10 @@ def _read_id(frame: memoryview, position: int) -> tuple[Any, int]:
     return (value if value.int else None), position
 
 
-def _read_duration(frame: memoryview, position: int) -> tuple[Any, int]:
-    value, position = _read_int32(frame, position)
-    return timedelta(milliseconds=value), position
-
-
-def _read_long_duration(frame: memoryview, position: int) -> tuple[Any, int]:
-    value, position = _read_int64(frame, position)
-    return timedelta(milliseconds=value), position
-
-
-def _read_time(frame: memoryview, position: int) -> tuple[Any, int]:
-    value, position = _read_int64(frame, position)
-    return (None if value == -1 else _EPOCH + timedelta(milliseconds=value)), position
-
-
 _CONVERTING: dict[str, Reader] = {
-    "error_code": _read_error_code,
+    "error_code": _converted_reader("h", _error_code),
     "uuid": _read_id,
-    "timedelta_i32": _read_duration,
-    "timedelta_i64": _read_long_duration,
-    "datetime_i64": _read_time,
+    "timedelta_i32": _converted_reader("i", duration_of),
+    "timedelta_i64": _converted_reader("q", duration_of),
+    "datetime_i64": _converted_reader("q", time_of),
 }

@@ -8,7 +8,7 @@ methods. KIP-482, KIP-893.
 from __future__ import annotations
 
 from collections.abc import Callable
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from functools import lru_cache
 from operator import attrgetter
 from struct import Struct
@@ -23,13 +23,18 @@ from minikafka.core.wire.primitives import (
     legacy_string,
     uvarint,
 )
-from minikafka.core.wire.schemas import NUMBER_FORMATS, EntityClass, SchemaField, schema_fields
+from minikafka.core.wire.schemas import (
+    EPOCH,
+    NUMBER_FORMATS,
+    EntityClass,
+    SchemaField,
+    schema_fields,
+)
 
 Writer: TypeAlias = Callable[[bytearray, Any], None]
 
 _NUMBERS = {**NUMBER_FORMATS, "error_code": "h"}
 _INT64 = Struct(">q")
-_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
 
 
@@ -223,7 +228,7 @@ def _write_long_duration(out: bytearray, value: timedelta) -> None:
 
 
 def _write_time(out: bytearray, value: datetime | None) -> None:
-    out += _INT64.pack(-1 if value is None else (value - _EPOCH) // _MILLISECOND)
+    out += _INT64.pack(-1 if value is None else (value - EPOCH) // _MILLISECOND)
 
 
 _CONVERTING: dict[str, Writer] = {
