@@ -220,36 +220,25 @@ def _check_values(
                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                 f"The topic '{resource.name}' does not exist.",
             )
-    if resource.resource_type == GROUP_RESOURCE:
-        _check_group_configs(image, resource.name, wanted)
-    if resource.resource_type == CLIENT_METRICS_RESOURCE:
-        _check_client_metrics(resource.name, wanted)
-
-
-def _check_group_configs(image: MetadataImage, name: str, wanted: Mapping[str, str]) -> None:
-    """Raise KafkaError unless these configs are valid for a group; the group need not exist."""
-    if not name:
-        raise invalid_request("Default group resources are not allowed.")
     try:
-        check_group_config(image.broker_config(), wanted)
+        if resource.resource_type == GROUP_RESOURCE:  # the group need not exist
+            if not resource.name:
+                raise invalid_request("Default group resources are not allowed.")
+            check_group_config(image.broker_config(), wanted)
+        if resource.resource_type == CLIENT_METRICS_RESOURCE:
+            _check_client_metrics(resource.name, wanted)
     except ConfigError as error:
         raise invalid_config(str(error)) from error
 
 
 def _check_client_metrics(name: str, wanted: Mapping[str, str]) -> None:
-    """Raise KafkaError unless these configs are valid for a client metrics subscription."""
-    # Few clusters need the modules that these functions import.
-    from minikafka.core.base.config_client_metrics import (
-        ClientMetricsError,
-        check_client_metrics,
-    )
+    """Raise KafkaError or ConfigError unless these configs are valid for a subscription."""
+    from minikafka.core.base import config_client_metrics  # few clusters need it
 
     try:
-        check_client_metrics(name, wanted)
-    except ClientMetricsError as error:
+        config_client_metrics.check_client_metrics(name, wanted)
+    except config_client_metrics.ClientMetricsError as error:
         raise invalid_request(str(error)) from error
-    except ConfigError as error:
-        raise invalid_config(str(error)) from error
 
 
 def _check_min_isr(broker: str, value: str | None) -> None:
@@ -342,15 +331,13 @@ def config_effects(
     changes = []
     for name, topic in sorted(after.topics.items()):
         if name in image.topics and after.topic_config(name) != image.topic_config(name):
-            changes += _topic_effects(after, name, topic)
+            changes += _topic_effects(after, topic)
     return changes
 
 
-def _topic_effects(
-    image: MetadataImage, name: str, topic: TopicImage
-) -> list[PartitionChanged]:
+def _topic_effects(image: MetadataImage, topic: TopicImage) -> list[PartitionChanged]:
     changes = []
-    allowed = image.topic_config(name).unclean_leader_election_enable
+    allowed = image.topic_config(topic.name).unclean_leader_election_enable
     for number, partition in enumerate(topic.partitions):
         unclean = allowed and not partition.has_leader
         if not partition.elr and not unclean:

@@ -11,12 +11,13 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+from msgspec.structs import replace
+
 from minikafka.core.base.config import (
     BROKER_KEYS,
     TOPIC_SYNONYMS,
     ConfigKey,
     ConfigType,
-    ConfigValue,
     UpdateMode,
     config_text,
 )
@@ -24,7 +25,6 @@ from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.config_client_metrics import CLIENT_METRICS_KEYS
 from minikafka.core.base.config_groups import GROUP_KEYS, GROUP_SYNONYMS, group_default
 from minikafka.core.base.config_topics import topic_keys
-from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.controller_commands import ConfigEntry, ConfigSynonym
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import (
@@ -58,9 +58,9 @@ _FAMILY = {name: family for family in _FAMILIES for name in family} | {
 class _Sources:
     """The config layers of one broker, highest precedence first."""
 
-    def __init__(self, image: MetadataImage, broker_id: BrokerId) -> None:
+    def __init__(self, image: MetadataImage) -> None:
         static = image.static_config
-        own = image.configs.get((BROKER_RESOURCE, str(broker_id)), {})
+        own = image.configs.get((BROKER_RESOURCE, str(static.node_id)), {})
         default = image.configs.get((BROKER_RESOURCE, ""), {})
         self.dynamic = {**default, **own}
         self._layers: tuple[tuple[int, Mapping[str, str]], ...] = (
@@ -105,7 +105,7 @@ def effective_topic_configs(
             DescribeConfigs shows the parsed values.
     """
     broker = image.broker_config()
-    sources = _Sources(image, image.static_config.node_id)
+    sources = _Sources(image)
     entries = []
     for name, key in topic_keys(broker.release).items():
         given = overrides.get(name)
@@ -118,7 +118,7 @@ def effective_topic_configs(
             value = given
         if given is not None:
             synonyms.insert(0, ConfigSynonym(name, value, TOPIC_SOURCE))
-        entries.append(_entry(name, key, value, synonyms, read_only=False))
+        entries.append(_entry(name, key, value, synonyms))
     return entries
 
 
@@ -126,7 +126,7 @@ def describe_group(image: MetadataImage, name: str) -> list[ConfigEntry]:
     """Return the configs of a group, even if it does not exist."""
     overrides = image.configs.get((GROUP_RESOURCE, name), {})
     broker = image.broker_config()
-    sources = _Sources(image, broker.node_id)
+    sources = _Sources(image)
     entries = []
     for config, key in GROUP_KEYS.items():
         given, synonym = overrides.get(config), GROUP_SYNONYMS.get(config)
@@ -139,7 +139,7 @@ def describe_group(image: MetadataImage, name: str) -> list[ConfigEntry]:
             synonyms = sources.synonyms(synonym)
         if given is not None:
             synonyms.insert(0, ConfigSynonym(config, value, GROUP_SOURCE))
-        entries.append(_entry(config, key, value, synonyms, read_only=False))
+        entries.append(_entry(config, key, value, synonyms))
     return entries
 
 
@@ -150,24 +150,21 @@ def describe_client_metrics(image: MetadataImage, name: str) -> list[ConfigEntry
     for config, key in CLIENT_METRICS_KEYS.items():
         value = _shown(key, overrides.get(config, key.default))
         synonyms = [ConfigSynonym(config, value, CLIENT_METRICS_SOURCE)]
-        entries.append(
-            _entry(config, key, value, synonyms if config in overrides else [], read_only=False)
-        )
+        entries.append(_entry(config, key, value, synonyms if config in overrides else []))
     return entries
 
 
 def describe_broker(image: MetadataImage) -> list[ConfigEntry]:
     """Return all configs of the broker of `image`, dynamic ones included."""
     config = image.broker_config()
-    sources = _Sources(image, config.node_id)
+    sources = _Sources(image)
     entries = []
     for name, key in BROKER_KEYS.items():
         if key.internal and name not in config.explicit:
             continue
         value = None if key.sensitive else _shown(key, config.text(name))
         synonyms = sources.synonyms(name, sensitive=key.sensitive)
-        read_only = key.mode is UpdateMode.READ_ONLY
-        entries.append(_entry(name, key, value, synonyms, read_only=read_only))
+        entries.append(_entry(name, key, value, synonyms))
     given = dict.fromkeys((*config.explicit, *sources.dynamic))
     entries += [_other_entry(name, sources) for name in given if name not in BROKER_KEYS]
     return entries
@@ -175,7 +172,7 @@ def describe_broker(image: MetadataImage) -> list[ConfigEntry]:
 
 def describe_all_brokers(image: MetadataImage) -> list[ConfigEntry]:
     """Return the dynamic defaults of all brokers; only those that are set."""
-    sources = _Sources(image, image.static_config.node_id)
+    sources = _Sources(image)
     entries = []
     for name, text in image.configs.get((BROKER_RESOURCE, ""), {}).items():
         key = BROKER_KEYS.get(name)
@@ -188,23 +185,17 @@ def describe_all_brokers(image: MetadataImage) -> list[ConfigEntry]:
             if synonym.source == DYNAMIC_DEFAULT_SOURCE
         ]
         value = None if key.sensitive else text
-        read_only = key.mode is UpdateMode.READ_ONLY
-        entries.append(_entry(name, key, value, synonyms, read_only=read_only))
+        entries.append(_entry(name, key, value, synonyms))
     return entries
 
 
 def _entry(
-    name: str,
-    key: ConfigKey,
-    value: str | None,
-    synonyms: list[ConfigSynonym],
-    *,
-    read_only: bool,
+    name: str, key: ConfigKey, value: str | None, synonyms: list[ConfigSynonym]
 ) -> ConfigEntry:
     return ConfigEntry(
         name=name,
         value=value,
-        read_only=read_only,
+        read_only=key.mode is UpdateMode.READ_ONLY,
         config_source=synonyms[0].source if synonyms else DEFAULT_SOURCE,
         is_sensitive=key.sensitive,
         synonyms=tuple(synonyms),
@@ -223,16 +214,13 @@ def _other_entry(name: str, sources: _Sources) -> ConfigEntry:
         source = synonyms[0].source if synonyms else DEFAULT_SOURCE
         return ConfigEntry(name, None, True, source, True, tuple(synonyms), ConfigType.UNKNOWN)
     value = synonyms[0].value if synonyms else None
-    return _entry(name, key, value, synonyms, read_only=name not in DYNAMIC_KEYS)
+    return replace(_entry(name, key, value, synonyms), read_only=name not in DYNAMIC_KEYS)
 
 
 def _shown(key: ConfigKey, text: str | None) -> str | None:
     """Return `text` as Kafka prints the parsed value."""
     if text is None or text == key.default:
         return text
-    value: ConfigValue = key.parse(text)
-    if isinstance(value, bool):
-        return str(value).lower()
-    if isinstance(value, tuple):
-        return ",".join(value)
-    return config_text(value) if isinstance(value, float) else str(value)
+    value = key.parse(text)
+    assert value is not None
+    return ",".join(value) if isinstance(value, tuple) else config_text(value)

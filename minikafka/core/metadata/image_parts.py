@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec import Struct
+from msgspec.structs import astuple
 
 from minikafka.core.base.addresses import DEFAULT_LISTENER, AdvertisedListener
 from minikafka.core.base.ids import (
@@ -176,10 +177,4 @@ class MetadataDelta(Struct, frozen=True):
     @property
     def empty(self) -> bool:
         """True if nothing changed that affects a broker."""
-        return not (
-            self.topics_created
-            or self.topics_removed
-            or self.partitions_changed
-            or self.brokers_changed
-            or self.configs_changed
-        )
+        return not any(astuple(self))
