@@ -26,6 +26,7 @@ from minikafka.schema_registry.avro_types import (
     parse_avro,
 )
 from minikafka.schema_registry.schema_limits import (
+    PATH_LENGTH_MAX,
     Comparing,
     TypePair,
     check_depth,
@@ -37,7 +38,6 @@ from minikafka.schema_registry.schema_limits import (
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema
 
-_PATH_LENGTH_MAX = 1_000
 
 # The types that a reader of each type accepts, besides its own.
 _PROMOTED: Mapping[str, tuple[str, ...]] = {
@@ -224,18 +224,13 @@ class _Comparison:
 
     def compare(self, pair: TypePair) -> Comparing:
         """Yield why the first type cannot read all data of the other one."""
-        reader, writer, path = pair.one, pair.other, pair.context[:_PATH_LENGTH_MAX]
+        reader, writer, path = pair.one, pair.other, pair.context[:PATH_LENGTH_MAX]
         place = path or "/"
         if writer.kind == "union":
             yield from self._compare_branches(reader, writer, path)
         elif reader.kind == "union":
             if not (yield from self._has_reading_branch(reader, writer, path)):
-                yield _Problem(
-                    "MISSING_UNION_BRANCH",
-                    f"The {self._reader} schema is missing a type inside a union field at path '{place}' in "
-                    f"the {self._writer} schema",
-                    f"reader union lacking writer type: {writer.kind.upper()}",
-                )
+                yield self._missing_branch(writer, place)
         elif reader.kind != writer.kind:
             if writer.kind not in _PROMOTED.get(reader.kind, ()):
                 yield _Problem(
@@ -277,12 +272,15 @@ class _Comparison:
             if reader.kind != "union":
                 yield from _inner(reader, branch, path)
             elif (yield TypePair(reader, branch, path)):
-                yield _Problem(
-                    "MISSING_UNION_BRANCH",
-                    f"The {self._reader} schema is missing a type inside a union field at path "
-                    f"'{path}/{number}' in the {self._writer} schema",
-                    f"reader union lacking writer type: {branch.kind.upper()}",
-                )
+                yield self._missing_branch(branch, f"{path}/{number}")
+
+    def _missing_branch(self, written: AvroType, path: str) -> _Problem:
+        return _Problem(
+            "MISSING_UNION_BRANCH",
+            f"The {self._reader} schema is missing a type inside a union field at path '{path}' in "
+            f"the {self._writer} schema",
+            f"reader union lacking writer type: {written.kind.upper()}",
+        )
 
     def _compare_named(
         self, reader: AvroType, writer: AvroType, path: str

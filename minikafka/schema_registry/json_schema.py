@@ -13,13 +13,20 @@ from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from fractions import Fraction
 from hashlib import sha256
 from itertools import chain
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
 from minikafka.schema_registry.java_regex import JavaPattern
 from minikafka.schema_registry.json_types import ANYTHING, COMBINATIONS, JsonDocuments, JsonType
-from minikafka.schema_registry.schema_limits import Comparing, TypePair, compare_deeply, spend
+from minikafka.schema_registry.schema_limits import (
+    PATH_LENGTH_MAX,
+    Comparing,
+    SchemaChange,
+    TypePair,
+    compare_deeply,
+    spend,
+)
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema
@@ -66,27 +73,14 @@ class JsonSchema:
         ]
 
 
-_PATH_LENGTH_MAX = 1_000
 _sorted_json = msgspec.json.Encoder(order="sorted").encode
 
 
-class JsonChange(NamedTuple):
-    """A change that makes data of the old schema invalid.
-
-    Attributes:
-        kind: its name in Confluent Schema Registry.
-        path: the place in the schema.
-    """
-
-    kind: str
-    path: str
-
-
-def forbidden_changes(old: JsonDocuments, new: JsonDocuments) -> list[JsonChange]:
+def forbidden_changes(old: JsonDocuments, new: JsonDocuments) -> list[SchemaChange]:
     """Return why `new` cannot read all data of `old`."""
     forward = _Comparison(old, new)
     found = compare_deeply(_compare, forward.pair(old.root, new.root))
-    return [JsonChange(kind, f"#{path or '/'}") for kind, path in found]
+    return [SchemaChange(kind, f"#{path or '/'}") for kind, path in found]
 
 
 def _compare(pair: TypePair) -> Comparing:
@@ -110,7 +104,7 @@ class _Comparison:
         """Yield the changes between two inner schemas, and return True if there are some."""
         found = yield self.pair(old, new)
         for kind, inner in found:
-            yield JsonChange(kind, f"/{path}{inner}"[:_PATH_LENGTH_MAX])
+            yield SchemaChange(kind, f"/{path}{inner}"[:PATH_LENGTH_MAX])
         return bool(found)
 
     def compare(self, old: JsonType, new: JsonType) -> Comparing:
@@ -127,7 +121,7 @@ class _Comparison:
             yield from self._compare_combinations(old, new)
         elif old.kind != new.kind:
             if not (_is_connect_bytes(old) and _is_connect_bytes(new)):
-                yield JsonChange("TYPE_CHANGED", "")
+                yield SchemaChange("TYPE_CHANGED", "")
         elif old.kind in _PLAIN:
             yield from _PLAIN[old.kind](old, new)
         elif old.kind == "object":
@@ -140,7 +134,7 @@ class _Comparison:
     def _compare_opposites(self, old: JsonType, new: JsonType) -> Comparing:
         """Compare the schemas of two `not` keywords, in the opposite direction."""
         if (yield _Comparison(self._new, self._old).pair(new.parts[0], old.parts[0])):
-            yield JsonChange("NOT_TYPE_EXTENDED", "/not")
+            yield SchemaChange("NOT_TYPE_EXTENDED", "/not")
 
     # --- combinations ----------------------------------------------------------------------
 
@@ -152,19 +146,19 @@ class _Comparison:
             or (single_new and old.kind == "allOf")
         )
         if old.kind != new.kind and not is_wider:
-            yield JsonChange("COMBINED_TYPE_CHANGED", "")
+            yield SchemaChange("COMBINED_TYPE_CHANGED", "")
             return
         before, after = self._distinct(old, self._old), self._distinct(new, self._new)
         if len(before) < len(after) and new.kind == "allOf":
-            yield JsonChange("PRODUCT_TYPE_EXTENDED", "")
+            yield SchemaChange("PRODUCT_TYPE_EXTENDED", "")
         if len(before) > len(after) and old.kind != "allOf":
-            yield JsonChange("SUM_TYPE_NARROWED", "")
+            yield SchemaChange("SUM_TYPE_NARROWED", "")
         if len(before) <= len(after):
             matching = _Matching(before, after, self.pair)
         else:
             matching = _Matching(after, before, lambda one, other: self.pair(other, one))
         if not (yield from matching.is_complete()):
-            yield JsonChange("COMBINED_TYPE_SUBSCHEMAS_CHANGED", "")
+            yield SchemaChange("COMBINED_TYPE_SUBSCHEMAS_CHANGED", "")
 
     def _distinct(self, combined: JsonType, documents: JsonDocuments) -> dict[object, Any]:
         """Return the parts without repetitions, by their content."""
@@ -190,13 +184,14 @@ class _Comparison:
         for name, schema in after.items():
             is_new = name in before and name in required and name not in formerly
             if is_new and not _has_default(schema):
-                yield JsonChange("REQUIRED_ATTRIBUTE_ADDED", f"/required/{name}")
+                yield SchemaChange("REQUIRED_ATTRIBUTE_ADDED", f"/required/{name}")
         for name in {**before, **after}:
             spend()
             if name in before and name in after:
                 yield from self._below(f"properties/{name}", before[name], after[name])
             elif name in before:
-                yield from self._property_removed(before[name], new, name)
+                rest = self._rest_of_object(new, name)
+                yield from self._removed("PROPERTY", f"properties/{name}", before[name], rest)
             else:
                 yield from self._property_added(old, after[name], name, name in required)
         yield from self._compare_dependencies(old, new)
@@ -218,16 +213,14 @@ class _Comparison:
         # The registry does not count a schema with patterns as open.
         return None if patterns and rest is ANYTHING else rest
 
-    def _property_removed(self, before: Any, new: JsonType, name: str) -> Comparing:
-        path = f"properties/{name}"
-        rest = self._rest_of_object(new, name)
+    def _removed(self, part: str, path: str, before: Any, rest: Any) -> Comparing:
+        """Compare a removed PROPERTY or ITEM with `rest`, the schema that now applies to it."""
         if rest is None:
             if before is not False:
-                yield JsonChange("PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL", f"/{path}")
+                yield SchemaChange(f"{part}_REMOVED_FROM_CLOSED_CONTENT_MODEL", f"/{path}")
         elif (yield from self._below(path, before, rest)):
-            yield JsonChange(
-                "PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", f"/{path}"
-            )
+            kind = f"{part}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL"
+            yield SchemaChange(kind, f"/{path}")
 
     def _property_added(
         self, old: JsonType, after: Any, name: str, is_required: bool
@@ -239,12 +232,14 @@ class _Comparison:
             if not self._is_empty(after):
                 part = "OPTIONAL" if not is_required else "REQUIRED"
                 part += "_PROPERTY_WITH_DEFAULT" if is_required and has_default else "_PROPERTY"
-                yield JsonChange(f"{part}_ADDED_TO_OPEN_CONTENT_MODEL", path)
+                yield SchemaChange(f"{part}_ADDED_TO_OPEN_CONTENT_MODEL", path)
             return
         if rest is not None and (yield from self._below(path[1:], rest, after)):
-            yield JsonChange("PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", path)
+            yield SchemaChange(
+                "PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", path
+            )
         if is_required and not has_default:
-            yield JsonChange("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL", path)
+            yield SchemaChange("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL", path)
 
     def _is_empty(self, schema: Any) -> bool:
         """Return True if a new schema permits all values, without a reference."""
@@ -258,14 +253,14 @@ class _Comparison:
                 path, former = f"dependencies/{name}", _dependency(old, name, needs)
                 if not isinstance(needs, list):
                     if former is None:
-                        yield JsonChange("DEPENDENCY_SCHEMA_ADDED", f"/{path}")
+                        yield SchemaChange("DEPENDENCY_SCHEMA_ADDED", f"/{path}")
                     else:
                         yield from self._below(path, former, needs)
                 elif needs and not former:
-                    yield JsonChange("DEPENDENCY_ARRAY_ADDED", f"/{path}")
+                    yield SchemaChange("DEPENDENCY_ARRAY_ADDED", f"/{path}")
                 elif needs and not set(needs) <= set(former):
                     part = "EXTENDED" if set(former) <= set(needs) else "CHANGED"
-                    yield JsonChange(f"DEPENDENCY_ARRAY_{part}", f"/{path}")
+                    yield SchemaChange(f"DEPENDENCY_ARRAY_{part}", f"/{path}")
 
     def _compare_rest(self, keyword: str, kind: str, old: JsonType, new: JsonType) -> Comparing:
         """Compare the schemas for properties or items that have no schema of their own."""
@@ -273,9 +268,9 @@ class _Comparison:
         if after is True or before is False:
             return
         if after is False:
-            yield JsonChange(f"{kind}_REMOVED", f"/{keyword}")
+            yield SchemaChange(f"{kind}_REMOVED", f"/{keyword}")
         elif before is True:
-            yield JsonChange(f"{kind}_NARROWED", f"/{keyword}")
+            yield SchemaChange(f"{kind}_NARROWED", f"/{keyword}")
         else:
             yield from self._below(keyword, before, after)
 
@@ -284,7 +279,7 @@ class _Comparison:
     def _compare_arrays(self, old: JsonType, new: JsonType) -> Comparing:
         (each_old, before), (each_new, after) = _items(old), _items(new)
         if each_new is not None and each_old is None:
-            yield JsonChange("SCHEMA_ADDED", "/items")
+            yield SchemaChange("SCHEMA_ADDED", "/items")
         elif each_new is not None:
             yield from self._below("items", each_old, each_new)
         for number in range(max(len(before), len(after))):
@@ -293,7 +288,8 @@ class _Comparison:
             if number < len(before) and number < len(after):
                 yield from self._below(path, before[number], after[number])
             elif number < len(before):
-                yield from self._item_removed(path, before[number], new)
+                rest = _rest(new, "additionalItems", "unevaluatedItems")
+                yield from self._removed("ITEM", path, before[number], rest)
             else:
                 yield from self._item_added(path, old, after[number])
         yield from self._compare_rest("additionalItems", "ADDITIONAL_ITEMS", old, new)
@@ -301,25 +297,15 @@ class _Comparison:
         yield from _limits(old.keywords, new.keywords, "maxItems", "minItems")
         yield from _limits(_contains(old), _contains(new), "maxContains", "minContains")
         if new.keywords.get("uniqueItems") and not old.keywords.get("uniqueItems"):
-            yield JsonChange("UNIQUE_ITEMS_ADDED", "/uniqueItems")
-
-    def _item_removed(self, path: str, before: Any, new: JsonType) -> Comparing:
-        rest = _rest(new, "additionalItems", "unevaluatedItems")
-        if rest is None:
-            if before is not False:
-                yield JsonChange("ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL", f"/{path}")
-        elif (yield from self._below(path, before, rest)):
-            yield JsonChange(
-                "ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", f"/{path}"
-            )
+            yield SchemaChange("UNIQUE_ITEMS_ADDED", "/uniqueItems")
 
     def _item_added(self, path: str, old: JsonType, after: Any) -> Comparing:
         rest = _rest(old, "additionalItems", "unevaluatedItems")
         if rest is ANYTHING:
             if not self._is_empty(after):
-                yield JsonChange("ITEM_ADDED_TO_OPEN_CONTENT_MODEL", f"/{path}")
+                yield SchemaChange("ITEM_ADDED_TO_OPEN_CONTENT_MODEL", f"/{path}")
         elif rest is not None and (yield from self._below(path, rest, after)):
-            yield JsonChange(
+            yield SchemaChange(
                 "ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", f"/{path}"
             )
 
@@ -450,15 +436,17 @@ def _is_connect_bytes(schema: JsonType) -> bool:
 # --- plain values ----------------------------------------------------------------------------
 
 
-def _compare_constants(old: JsonType, new: JsonType) -> Iterator[JsonChange]:
+def _compare_constants(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
     if _values([old.keywords["const"]]) != _values([new.keywords["const"]]):
-        yield JsonChange("ENUM_ARRAY_CHANGED", "/const")
+        yield SchemaChange("ENUM_ARRAY_CHANGED", "/const")
 
 
-def _compare_enums(old: JsonType, new: JsonType) -> Iterator[JsonChange]:
+def _compare_enums(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
     before, after = _values(old.keywords["enum"]), _values(new.keywords["enum"])
     if not before <= after:
-        yield JsonChange(f"ENUM_ARRAY_{'NARROWED' if after <= before else 'CHANGED'}", "/enum")
+        yield SchemaChange(
+            f"ENUM_ARRAY_{'NARROWED' if after <= before else 'CHANGED'}", "/enum"
+        )
 
 
 def _values(values: list[Any]) -> set[bytes]:
@@ -470,31 +458,31 @@ def _values(values: list[Any]) -> set[bytes]:
     return found
 
 
-def _compare_strings(old: JsonType, new: JsonType) -> Iterator[JsonChange]:
+def _compare_strings(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
     yield from _limits(old.keywords, new.keywords, "maxLength", "minLength")
     before, after = old.keywords.get("pattern"), new.keywords.get("pattern")
     if after is not None and before != after:
         part = "ADDED" if before is None else "CHANGED"
-        yield JsonChange(f"PATTERN_{part}", "/pattern")
+        yield SchemaChange(f"PATTERN_{part}", "/pattern")
 
 
-def _compare_numbers(old: JsonType, new: JsonType) -> Iterator[JsonChange]:
+def _compare_numbers(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
     yield from _limits(old.keywords, new.keywords, "maximum", "minimum")
     yield from _limits(old.keywords, new.keywords, "exclusiveMaximum", "exclusiveMinimum")
     before, after = old.keywords.get("multipleOf"), new.keywords.get("multipleOf")
     if after is not None:
         if before is None:
-            yield JsonChange("MULTIPLE_OF_ADDED", "/multipleOf")
+            yield SchemaChange("MULTIPLE_OF_ADDED", "/multipleOf")
         elif Fraction(str(before)) % Fraction(str(after)):
             part = "CHANGED" if Fraction(str(after)) % Fraction(str(before)) else "EXPANDED"
-            yield JsonChange(f"MULTIPLE_OF_{part}", "/multipleOf")
+            yield SchemaChange(f"MULTIPLE_OF_{part}", "/multipleOf")
     if new.integer and not old.integer:
-        yield JsonChange("TYPE_NARROWED", "")
+        yield SchemaChange("TYPE_NARROWED", "")
 
 
 def _limits(
     old: Mapping[str, Any], new: Mapping[str, Any], highest: str, lowest: str
-) -> Iterator[JsonChange]:
+) -> Iterator[SchemaChange]:
     """Yield limits that are new or tighter."""
     tighter: tuple[tuple[str, str, Callable[[Any, Any], bool]], ...] = (
         (highest, "DECREASED", lambda before, after: after < before),
@@ -504,7 +492,7 @@ def _limits(
         before, after = (_number(keywords.get(keyword)) for keywords in (old, new))
         if after is not None and (before is None or is_tighter(before, after)):
             kind = re.sub("([A-Z])", r"_\1", keyword).upper()
-            yield JsonChange(f"{kind}_{'ADDED' if before is None else change}", f"/{keyword}")
+            yield SchemaChange(f"{kind}_{'ADDED' if before is None else change}", f"/{keyword}")
 
 
 def _number(value: Any) -> int | float | None:
@@ -512,7 +500,7 @@ def _number(value: Any) -> int | float | None:
     return value if isinstance(value, int | float) and not isinstance(value, bool) else None
 
 
-_PLAIN: Mapping[str, Callable[[JsonType, JsonType], Iterator[JsonChange]]] = {
+_PLAIN: Mapping[str, Callable[[JsonType, JsonType], Iterator[SchemaChange]]] = {
     "const": _compare_constants,
     "enum": _compare_enums,
     "string": _compare_strings,

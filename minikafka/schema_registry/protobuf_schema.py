@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 from proto_schema_parser import ast
 
@@ -25,7 +25,14 @@ from minikafka.schema_registry.protobuf_types import (
     ProtobufField,
     ProtobufTypes,
 )
-from minikafka.schema_registry.schema_limits import Comparing, TypePair, compare_deeply, spend
+from minikafka.schema_registry.schema_limits import (
+    PATH_LENGTH_MAX,
+    Comparing,
+    SchemaChange,
+    TypePair,
+    compare_deeply,
+    spend,
+)
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.parsed_schema import ParsedSchema
@@ -185,22 +192,9 @@ def _check_unique(values: Iterable[Hashable], kind: str, place: str) -> None:
 
 _ENUM = SCALARS["int32"]
 _TEXT = SCALARS["string"]
-_PATH_LENGTH_MAX = 1_000
 
 
-class ProtobufChange(NamedTuple):
-    """A change that breaks the reading of older data.
-
-    Attributes:
-        kind: its name in Confluent Schema Registry.
-        path: names of messages, then the number of the field.
-    """
-
-    kind: str
-    path: str
-
-
-def changed_encodings(old: ProtobufTypes, new: ProtobufTypes) -> list[ProtobufChange]:
+def changed_encodings(old: ProtobufTypes, new: ProtobufTypes) -> list[SchemaChange]:
     """Return why `new` cannot read all data of `old`."""
     return compare_deeply(_Comparison(old, new).compare, TypePair(old, new))
 
@@ -213,11 +207,11 @@ class _Comparison:
         """Yield the changes of two files, or of two messages with their path as the context."""
         if pair.context is None:
             return self._files()
-        return self._messages(pair.one, pair.other, pair.context[:_PATH_LENGTH_MAX])
+        return self._messages(pair.one, pair.other, pair.context[:PATH_LENGTH_MAX])
 
     def _files(self) -> Comparing:
         if self._old.package != self._new.package:
-            yield ProtobufChange("PACKAGE_CHANGED", "#/")
+            yield SchemaChange("PACKAGE_CHANGED", "#/")
         for name, before in self._old.own.items():
             spend(10)
             after = self._new.own.get(name)
@@ -225,7 +219,7 @@ class _Comparison:
             if before.is_enum:
                 continue
             if after is None or after.is_enum:
-                yield ProtobufChange("MESSAGE_REMOVED", path)
+                yield SchemaChange("MESSAGE_REMOVED", path)
             else:
                 yield from self._messages(before, after, path)
 
@@ -241,13 +235,13 @@ class _Comparison:
             place = path if field is None or not field.one_of else f"{path}/{field.one_of}"
             if former is None:
                 if field is not None and field.label == "required":
-                    yield ProtobufChange("REQUIRED_FIELD_ADDED", f"{place}/{number}")
+                    yield SchemaChange("REQUIRED_FIELD_ADDED", f"{place}/{number}")
             elif field is not None:
                 yield from self._fields(former, field, before, after, f"{place}/{number}")
             elif former.label == "required":
-                yield ProtobufChange("REQUIRED_FIELD_REMOVED", f"{path}/{number}")
+                yield SchemaChange("REQUIRED_FIELD_REMOVED", f"{path}/{number}")
             elif former.one_of and former.one_of not in gone:
-                yield ProtobufChange("ONEOF_FIELD_REMOVED", f"{path}/{former.one_of}/{number}")
+                yield SchemaChange("ONEOF_FIELD_REMOVED", f"{path}/{former.one_of}/{number}")
 
     def _fields(
         self,
@@ -261,20 +255,20 @@ class _Comparison:
         if former.key_type and field.key_type:
             pairs.insert(0, (former.key_type, field.key_type))
         elif former.key_type or field.key_type:
-            yield ProtobufChange("FIELD_KIND_CHANGED", path)
+            yield SchemaChange("FIELD_KIND_CHANGED", path)
             return
         for old_name, new_name in pairs:
             old_type = self._old.find(old_name, before.full_name)
             new_type = self._new.find(new_name, after.full_name)
             old_code, new_code = _encoding(old_name, old_type), _encoding(new_name, new_type)
             if (old_code is None) != (new_code is None):
-                yield ProtobufChange("FIELD_KIND_CHANGED", path)
+                yield SchemaChange("FIELD_KIND_CHANGED", path)
             elif old_code is None:
                 yield from self._types(old_name, old_type, new_name, new_type, path)
             elif old_code != new_code:
-                yield ProtobufChange("FIELD_SCALAR_KIND_CHANGED", path)
+                yield SchemaChange("FIELD_SCALAR_KIND_CHANGED", path)
             elif _other_label(former, field) and old_code != _TEXT:
-                yield ProtobufChange("FIELD_NUMERIC_LABEL_CHANGED", path)
+                yield SchemaChange("FIELD_NUMERIC_LABEL_CHANGED", path)
 
     def _types(
         self,
@@ -287,14 +281,14 @@ class _Comparison:
         """Compare the messages of two fields."""
         if old_type is None or new_type is None:
             if old_name != new_name:
-                yield ProtobufChange("FIELD_NAMED_TYPE_CHANGED", path)
+                yield SchemaChange("FIELD_NAMED_TYPE_CHANGED", path)
         elif old_type.local_name != new_type.local_name:
-            yield ProtobufChange("FIELD_NAMED_TYPE_CHANGED", path)
+            yield SchemaChange("FIELD_NAMED_TYPE_CHANGED", path)
         elif (old_type.file or new_type.file) and (
             found := (yield TypePair(old_type, new_type, path))
         ):
             yield from found
-            yield ProtobufChange("FIELD_NAMED_TYPE_CHANGED", path)
+            yield SchemaChange("FIELD_NAMED_TYPE_CHANGED", path)
 
 
 def _one_ofs(fields: Iterable[ProtobufField]) -> set[str]:
@@ -316,7 +310,7 @@ def _encoding(name: str, found: NamedType | None) -> int | None:
     return SCALARS.get(name)
 
 
-def _joined(before: NamedType, after: NamedType, path: str) -> Iterator[ProtobufChange]:
+def _joined(before: NamedType, after: NamedType, path: str) -> Iterator[SchemaChange]:
     """Yield each `oneof` whose fields older data can have at the same time."""
     groups: dict[str, set[object]] = {}
     moved: dict[str, int] = {}
@@ -331,4 +325,4 @@ def _joined(before: NamedType, after: NamedType, path: str) -> Iterator[Protobuf
             kind = (
                 "MULTIPLE_FIELDS_MOVED_TO_ONEOF" if several else "FIELD_MOVED_TO_EXISTING_ONEOF"
             )
-            yield ProtobufChange(kind, f"{path}/{name}")
+            yield SchemaChange(kind, f"{path}/{name}")

@@ -90,17 +90,11 @@ class StoredSchema(Struct, frozen=True, rename="camel"):
     @property
     def content(self) -> tuple[object, ...]:
         """The fields that decide whether two schemas are equal, in any subject."""
-        return (
-            self.schema_type,
-            self.schema,
-            self.references,
-            None
-            if self.metadata is None
-            else msgspec.json.encode(self.metadata, order="sorted"),
-            None
-            if self.rule_set is None
-            else msgspec.json.encode(self.rule_set, order="sorted"),
+        metadata, rules = (
+            None if each is None else msgspec.json.encode(each, order="sorted")
+            for each in (self.metadata, self.rule_set)
         )
+        return self.schema_type, self.schema, self.references, metadata, rules
 
     @property
     def digest(self) -> bytes:

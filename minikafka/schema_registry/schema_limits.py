@@ -118,6 +118,19 @@ def parse_json(text: str) -> Any:
 
 PROBLEMS_MAX = 100
 """The limit of problems that one pair of types reports."""
+PATH_LENGTH_MAX = 1_000
+
+
+class SchemaChange(NamedTuple):
+    """A change of a JSON or Protobuf schema that breaks the reading of older data.
+
+    Attributes:
+        kind: its name in Confluent Schema Registry.
+        path: the place in the schema; in Protobuf, names of messages and the number of the field.
+    """
+
+    kind: str
+    path: str
 
 
 class TypePair(NamedTuple):

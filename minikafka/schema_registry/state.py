@@ -14,7 +14,6 @@ from minikafka.schema_registry.records import (
     ContextKey,
     RegistryRecord,
     SchemaKey,
-    SchemaReference,
     StoredSchema,
 )
 from minikafka.schema_registry.subject_names import GLOBAL_CONTEXT, SubjectName, has_prefix
@@ -187,8 +186,5 @@ class RegistryState:
 
 def _referred(schema: StoredSchema) -> list[SchemaKey]:
     """Return the versions that a schema refers to."""
-    return [_target(schema.subject, each) for each in schema.references]
-
-
-def _target(subject: str, reference: SchemaReference) -> SchemaKey:
-    return SchemaKey(SubjectName.parse(subject).sibling(reference.subject), reference.version)
+    owner = SubjectName.parse(schema.subject)
+    return [SchemaKey(owner.sibling(each.subject), each.version) for each in schema.references]
