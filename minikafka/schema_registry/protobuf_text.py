@@ -7,13 +7,14 @@ keep their order, because serialized records name them by their position.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
-from typing import Any
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any, TypeVar
 
 from proto_schema_parser import ast
 
 from minikafka.schema_registry.schema_limits import spend
 
+T = TypeVar("T")
 _ESCAPES = dict(zip("\a\b\f\n\r\t\v\\'\"", "abfnrtv\\'\"", strict=True))
 # Surrogates stand for bytes that are not UTF-8.
 _SPECIAL = re.compile("[\x00-\x1f\\\\'\"\udc80-\udcff]")
@@ -34,8 +35,8 @@ def protobuf_text(file: ast.File) -> str:
         [f"import {_modifier(each)}{_quoted(each.name)};" for each in imports],
         _options(elements),
         _types(elements),
-        _lines(_extension(each) for each in elements if isinstance(each, ast.Extension)),
-        _lines(_service(each) for each in elements if isinstance(each, ast.Service)),
+        _all(ast.Extension, _extension, elements),
+        _all(ast.Service, _service, elements),
     ]
     lines = head
     for section in sections:
@@ -48,9 +49,12 @@ def _modifier(found: ast.Import) -> str:
 
 
 def _types(elements: Sequence[Any]) -> list[str]:
-    messages = (_message(each) for each in elements if isinstance(each, ast.Message))
-    enums = (_enum(each) for each in elements if isinstance(each, ast.Enum))
-    return [*_lines(messages), *_lines(enums)]
+    return _all(ast.Message, _message, elements) + _all(ast.Enum, _enum, elements)
+
+
+def _all(kind: type[T], write: Callable[[T], list[str]], elements: Sequence[Any]) -> list[str]:
+    """Return the lines of all declarations of one kind."""
+    return _lines(write(each) for each in elements if isinstance(each, kind))
 
 
 def _lines(blocks: Iterable[list[str]]) -> list[str]:
@@ -75,46 +79,40 @@ def _indented(lines: Sequence[str]) -> list[str]:
 def _message(found: ast.Message) -> list[str]:
     # A message can have very many fields, so only one pass goes over them.
     elements = [each for each in found.elements if not isinstance(each, ast.Field)]
-    one_ofs = (
-        _block(
-            f"oneof {each.name}",
-            _options(each.elements),
-            _fields(each.elements),
-            _groups(each.elements),
-        )
-        for each in elements
-        if isinstance(each, ast.OneOf)
-    )
-    ranges = (each for each in elements if isinstance(each, ast.ExtensionRange))
     return _block(
         f"message {found.name}",
-        [_reserved(each) for each in elements if isinstance(each, ast.Reserved)],
+        _all(ast.Reserved, _reserved, elements),
         _options(elements),
         _fields(found.elements),
-        _lines(one_ofs),
+        _all(ast.OneOf, _one_of, elements),
         _groups(elements),
-        _lines(
-            _statement(f"extensions {', '.join(each.ranges)}", each.options) for each in ranges
-        ),
-        _lines(_extension(each) for each in elements if isinstance(each, ast.Extension)),
+        _all(ast.ExtensionRange, _extension_range, elements),
+        _all(ast.Extension, _extension, elements),
         _types(elements),
     )
 
 
+def _one_of(found: ast.OneOf) -> list[str]:
+    inner = found.elements
+    return _block(f"oneof {found.name}", _options(inner), _fields(inner), _groups(inner))
+
+
+def _extension_range(found: ast.ExtensionRange) -> list[str]:
+    return _statement(f"extensions {', '.join(found.ranges)}", found.options)
+
+
 def _enum(found: ast.Enum) -> list[str]:
-    reserved = [
-        _reserved(each) for each in found.elements if isinstance(each, ast.EnumReserved)
-    ]
-    values = _lines(
-        _statement(f"{each.name} = {each.number}", each.options)
-        for each in found.elements
-        if isinstance(each, ast.EnumValue)
-    )
+    reserved = _all(ast.EnumReserved, _reserved, found.elements)
+    values = _all(ast.EnumValue, _enum_value, found.elements)
     return _block(f"enum {found.name}", [*reserved, *_options(found.elements), *values])
 
 
+def _enum_value(found: ast.EnumValue) -> list[str]:
+    return _statement(f"{found.name} = {found.number}", found.options)
+
+
 def _groups(elements: Sequence[Any]) -> list[str]:
-    return _lines(_group(each) for each in elements if isinstance(each, ast.Group))
+    return _all(ast.Group, _group, elements)
 
 
 def _group(found: ast.Group) -> list[str]:
@@ -131,8 +129,8 @@ def _extension(found: ast.Extension) -> list[str]:
 
 
 def _service(found: ast.Service) -> list[str]:
-    methods = (_method(each) for each in found.elements if isinstance(each, ast.Method))
-    return _block(f"service {found.name}", _options(found.elements), _lines(methods))
+    methods = _all(ast.Method, _method, found.elements)
+    return _block(f"service {found.name}", _options(found.elements), methods)
 
 
 def _method(found: ast.Method) -> list[str]:
@@ -159,13 +157,12 @@ def _fields(elements: Sequence[Any]) -> list[str]:
     return lines
 
 
-def _reserved(found: ast.Reserved | ast.EnumReserved) -> str:
-    return f"reserved {', '.join([*found.ranges, *map(_quoted, found.names)])};"
+def _reserved(found: ast.Reserved | ast.EnumReserved) -> list[str]:
+    return [f"reserved {', '.join([*found.ranges, *map(_quoted, found.names)])};"]
 
 
 def _options(elements: Sequence[Any]) -> list[str]:
-    found = (each for each in elements if isinstance(each, ast.Option))
-    return _lines(_framed("option ", _option(each), ";") for each in found)
+    return _all(ast.Option, lambda each: _framed("option ", _option(each), ";"), elements)
 
 
 def _option(found: ast.Option) -> list[str]:
