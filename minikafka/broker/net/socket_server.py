@@ -153,11 +153,6 @@ class Server:
         """The open connections."""
         return tuple(self._connections)
 
-    @property
-    def connection_count(self) -> int:
-        """The number of open connections."""
-        return len(self._connections)
-
     async def start(
         self,
         host: str,

@@ -101,7 +101,7 @@ async def test_connection_that_is_only_coming_is_closed_by_a_stop() -> None:
         assert not stopping.done()
         connection.connection_lost(None)
     await stopping
-    assert server.connection_count == 0
+    assert len(server.connections) == 0
 
 
 async def test_stop_closes_every_connection_and_the_port() -> None:
@@ -110,9 +110,9 @@ async def test_stop_closes_every_connection_and_the_port() -> None:
     reader, writer = await asyncio.open_connection(HOST, server.port)
     writer.write(b"\0\0\0\x01a")
     await reader.readexactly(5)
-    assert server.connection_count == 1
+    assert len(server.connections) == 1
     await server.stop()
-    assert server.connection_count == 0
+    assert len(server.connections) == 0
     assert await reader.read() == b""
     with pytest.raises(ConnectionRefusedError):
         await asyncio.open_connection(HOST, server.port)
@@ -130,10 +130,10 @@ async def test_lost_connections_are_forgotten() -> None:
         writer.close()
         await writer.wait_closed()
     for _ in range(1_000):
-        if not server.connection_count:
+        if not server.connections:
             break
         await asyncio.sleep(0.001)
-    assert server.connection_count == 0
+    assert len(server.connections) == 0
     await server.stop()
 
 
@@ -195,7 +195,7 @@ async def test_reset_is_heard_by_the_client_at_once(held: bool) -> None:
     await server.stop(reset=True)
     with pytest.raises(ConnectionResetError):
         await reader.read(1)
-    assert server.connection_count == 0
+    assert len(server.connections) == 0
     writer.close()
     with pytest.raises(ConnectionRefusedError):
         await asyncio.open_connection(HOST, server.port)
@@ -292,7 +292,7 @@ async def test_stop_needs_neither_readers_nor_socket_options(
         patch.setattr(loop, "remove_reader", Mock(side_effect=NotImplementedError))
         patch.setattr(socket.socket, "setsockopt", Mock(side_effect=OSError(errno.EINVAL, "")))
         await server.stop(reset=True)
-    assert server.connection_count == 0
+    assert len(server.connections) == 0
     writer.close()
 
 
@@ -319,7 +319,7 @@ async def test_stop_ends_although_a_connection_was_never_set_up(
         while not transports:  # noqa: ASYNC110 - no event reports it
             await asyncio.sleep(0)
         await server.stop()
-    assert server.connection_count == 0
+    assert len(server.connections) == 0
     transports[0].abort()
 
 

@@ -171,7 +171,7 @@ async def test_stop_ends_a_handshake_that_is_under_way(tmp_path: Path) -> None:
     hello = outgoing.read()
     writer.write(hello[: len(hello) // 2])
     other_reader, other_writer = await asyncio.open_connection(HOST, server.port, ssl=ours)
-    assert server.connection_count == 2
+    assert len(server.connections) == 2
     await server.stop()
     assert await reader.read() == await other_reader.read() == b""
     writer.close()
