@@ -62,8 +62,6 @@ class RecordsRefused(KafkaError):
         self.record_errors = tuple(record_errors)
 
 
-__all__ = ["RecordError", "RecordsRefused", "only_batch", "validate_produced"]
-
 _LAST_CODEC = int(Codec.ZSTD)
 # Length, attributes, timestamp, offset, key, value and headers need at least one byte each.
 _RECORD_BYTES_MIN = 7

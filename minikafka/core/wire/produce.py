@@ -14,16 +14,6 @@ from msgspec import Struct
 
 from minikafka.core.wire.endpoints import NodeEndpoint
 
-__all__ = [
-    "NodeEndpoint",
-    "ProducePartition",
-    "ProducePartitionResult",
-    "ProduceRequest",
-    "ProduceResponse",
-    "ProduceTopic",
-    "ProduceTopicResult",
-]
-
 
 class ProducePartition(Struct):
     """The records for one partition.

@@ -31,18 +31,6 @@ from minikafka.core.wire.schemas import (
 )
 from minikafka.core.wire.versions import SERVED, ApiKey
 
-__all__ = [
-    "REMOVED_NAMES",
-    "Shape",
-    "build_request",
-    "build_response",
-    "by_topic",
-    "new_topic_shape",
-    "optional",
-    "partition_results",
-    "to_ms",
-]
-
 Shape: TypeAlias = Mapping[str, object]
 
 _Build: TypeAlias = Callable[[Shape], Any]

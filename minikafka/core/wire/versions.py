@@ -10,14 +10,6 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import Self
 
-__all__ = [
-    "SERVED",
-    "ApiKey",
-    "request_is_flexible",
-    "response_header_is_flexible",
-]
-
-
 _TO_CLIENTS, _BETWEEN_BROKERS = False, True
 _NO_SASL = "only on listeners with SASL"
 _TOKENS = "only for clients that are authenticated, and not by a token"
