@@ -21,9 +21,7 @@ from minikafka.core.metadata.controller_commands import (
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
-from minikafka.core.metadata.leadership import (
-    change_in,
-)
+from minikafka.core.metadata.leadership import change_in
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
 

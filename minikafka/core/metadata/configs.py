@@ -39,9 +39,7 @@ from minikafka.core.metadata.image_parts import (
     GROUP_RESOURCE,
     TOPIC_RESOURCE,
 )
-from minikafka.core.metadata.leadership import (
-    change_in,
-)
+from minikafka.core.metadata.leadership import change_in
 from minikafka.core.metadata.metadata_records import (
     ConfigChanged,
     MetadataRecord,

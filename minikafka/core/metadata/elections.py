@@ -22,11 +22,7 @@ from minikafka.core.metadata.controller_commands import (
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
-from minikafka.core.metadata.leadership import (
-    all_partitions,
-    change_in,
-    is_unclean,
-)
+from minikafka.core.metadata.leadership import all_partitions, change_in, is_unclean
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
 ELECTIONS_MAX = 1000

@@ -24,10 +24,7 @@ from minikafka.core.metadata.assignments import (
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage, TopicImage
-from minikafka.core.metadata.leadership import (
-    all_partitions,
-    change_in,
-)
+from minikafka.core.metadata.leadership import all_partitions, change_in
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
 
