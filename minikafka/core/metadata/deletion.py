@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import Counter
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError, described, invalid_request
 from minikafka.core.base.ids import ZERO_ID, TopicId
 from minikafka.core.metadata.controller_commands import (
     Charge,
@@ -18,6 +18,7 @@ from minikafka.core.metadata.controller_commands import (
     no_charge,
 )
 from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import TopicImage
 from minikafka.core.metadata.metadata_records import TopicRemoved
 
 
@@ -41,26 +42,24 @@ def delete_topics(
     results: dict[TopicRef, DeletedTopic] = {}
     # Ids first: if a name refers to the same topic, the name gets the error.
     for ref in sorted(counts, key=lambda ref: ref.name is not None):
-        result = _find(image, ref, counts[ref])
-        earlier = by_id.pop(result.topic_id, None) if not result.error else None
-        if result.error:
-            results[ref] = result
-        elif earlier is not None:
-            del results[earlier]
+        try:
+            topic = _find(image, ref, counts[ref])
+        except KafkaError as error:
+            results[ref] = DeletedTopic(ref.name, ref.topic_id, error.code, error.message)
+            continue
+        if topic.topic_id in by_id:
+            del results[by_id.pop(topic.topic_id)]
+            message = "The provided topic name maps to an ID that was already supplied."
             results[ref] = DeletedTopic(
-                ref.name,
-                result.topic_id,
-                ErrorCode.INVALID_REQUEST,
-                "The provided topic name maps to an ID that was already supplied.",
+                ref.name, topic.topic_id, ErrorCode.INVALID_REQUEST, message
             )
         else:
-            by_id[result.topic_id] = ref
-            results[ref] = result
+            by_id[topic.topic_id] = ref
+            results[ref] = DeletedTopic(topic.name, topic.topic_id)
     records = []
     for topic_id, ref in by_id.items():
-        topic = image.topic_by_id(topic_id)
         try:
-            charge(0 if topic is None else len(topic.partitions))
+            charge(len(image.topics[image.topic_names[topic_id]].partitions))
         except KafkaError as error:
             results[ref] = DeletedTopic(results[ref].name, topic_id, error.code, error.message)
         else:
@@ -68,28 +67,18 @@ def delete_topics(
     return Decision(tuple(records), tuple(results[ref] for ref in counts if ref in results))
 
 
-def _find(image: MetadataImage, ref: TopicRef, count: int) -> DeletedTopic:
-    """Return the topic to which `ref` refers, or an error."""
-    if ref.name is not None and ref.topic_id != ZERO_ID:
-        return _refused(ref, "You may not specify both topic name and topic id.")
-    if ref.name is not None:
-        if count > 1:
-            return _refused(ref, "Duplicate topic name.")
-        topic = image.topics.get(ref.name)
-        if topic is None:
-            code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-            return DeletedTopic(ref.name, ZERO_ID, code, DEFAULT_MESSAGES[code])
-        return DeletedTopic(topic.name, topic.topic_id)
-    if ref.topic_id == ZERO_ID:
-        return _refused(ref, "Neither topic name nor id were specified.")
+def _find(image: MetadataImage, ref: TopicRef, count: int) -> TopicImage:
+    """Return the topic to which `ref` refers, or raise KafkaError."""
+    has_id = ref.topic_id != ZERO_ID
+    if ref.name is not None and has_id:
+        raise invalid_request("You may not specify both topic name and topic id.")
+    if ref.name is None and not has_id:
+        raise invalid_request("Neither topic name nor id were specified.")
     if count > 1:
-        return _refused(ref, "Duplicate topic id.")
-    topic = image.topic_by_id(ref.topic_id)
+        raise invalid_request("Duplicate topic id." if has_id else "Duplicate topic name.")
+    topic = image.topic_by_id(ref.topic_id) if ref.name is None else image.topics.get(ref.name)
     if topic is None:
-        code = ErrorCode.UNKNOWN_TOPIC_ID
-        return DeletedTopic(None, ref.topic_id, code, DEFAULT_MESSAGES[code])
-    return DeletedTopic(topic.name, topic.topic_id)
-
-
-def _refused(ref: TopicRef, message: str) -> DeletedTopic:
-    return DeletedTopic(ref.name, ref.topic_id, ErrorCode.INVALID_REQUEST, message)
+        raise described(
+            ErrorCode.UNKNOWN_TOPIC_ID if has_id else ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        )
+    return topic

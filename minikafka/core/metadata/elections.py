@@ -13,7 +13,7 @@ from itertools import islice
 from msgspec import Struct
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError, described
 from minikafka.core.base.ids import TopicId
 from minikafka.core.metadata.controller_commands import (
     ElectionResult,
@@ -116,45 +116,39 @@ def elect_leaders(
     done: dict[tuple[str, int], None] = {}
     existing = ((each.name, number) for each, number, _ in all_partitions(image))
     for topic, number in existing if every else command.partitions or ():
-        record, result = _elect(image, topic, number, command.election_type)
-        if (topic, number) in done:
-            record, result = None, _refused(topic, number, ErrorCode.ELECTION_NOT_NEEDED)
-        done[topic, number] = None
-        if record is not None:
-            records.append(record)
-        if not every or result.error is not ErrorCode.ELECTION_NOT_NEEDED:
-            results.append(result)
+        try:
+            if (topic, number) in done:
+                raise described(ErrorCode.ELECTION_NOT_NEEDED)
+            done[topic, number] = None
+            records.append(_elect(image, topic, number, command.election_type))
+        except KafkaError as error:
+            if not every or error.code is not ErrorCode.ELECTION_NOT_NEEDED:
+                results.append(ElectionResult(topic, number, error.code, error.message))
+        else:
+            results.append(ElectionResult(topic, number))
     return Decision(tuple(records), tuple(results))
 
 
 def _elect(
     image: MetadataImage, topic: str, number: int, election_type: int
-) -> tuple[PartitionChanged | None, ElectionResult]:
-    """Return the record of one election and its result."""
+) -> PartitionChanged:
+    """Return the record of one election; raise KafkaError if there is none."""
     found = image.topics.get(topic)
     if found is None:
-        return None, _refused(
-            topic, number, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"No such topic as {topic}"
-        )
+        raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"No such topic as {topic}")
     if not 0 <= number < len(found.partitions):
-        return None, _refused(
-            topic,
-            number,
-            ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-            f"No such partition as {topic}-{number}",
+        raise KafkaError(
+            ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"No such partition as {topic}-{number}"
         )
     preferred = election_type == ElectionType.PREFERRED
     if not _is_needed(found.partitions[number], preferred=preferred):
-        return None, _refused(topic, number, ErrorCode.ELECTION_NOT_NEEDED)
+        raise described(ErrorCode.ELECTION_NOT_NEEDED)
     record = change_in(image, found, number, unclean=not preferred, preferred=preferred)
-    if record is None:
-        code = (
-            ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE
-            if preferred
-            else ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE
-        )
-        return None, _refused(topic, number, code)
-    return record, ElectionResult(topic, number)
+    if record is not None:
+        return record
+    if preferred:
+        raise described(ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE)
+    raise described(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE)
 
 
 def preferred_elections(image: MetadataImage) -> list[PartitionChanged]:
@@ -180,9 +174,3 @@ def _is_needed(partition: PartitionImage, *, preferred: bool) -> bool:
     if preferred:
         return partition.leader != partition.preferred_leader
     return not partition.has_leader
-
-
-def _refused(
-    topic: str, number: int, error: ErrorCode, message: str | None = None
-) -> ElectionResult:
-    return ElectionResult(topic, number, error, message or DEFAULT_MESSAGES[error])
