@@ -12,6 +12,7 @@ from minikafka.broker.apis.permissions import (
     refused_topics,
     shown_operations,
 )
+from minikafka.broker.apis.registry import error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -161,8 +162,7 @@ def describe_groups(
             for member in group.members.values()
         ]
         return {
-            "error_code": ErrorCode.NONE,
-            "error_message": None,
+            **error_fields(None),
             "group_id": group_id,
             "group_state": group.state_name,
             "group_epoch": group.epoch,
@@ -215,8 +215,7 @@ def describe_refused(request: Any, error: KafkaError, version: int) -> Shape:
 
 def _refused(group_id: str, error: KafkaError) -> Shape:
     return {
-        "error_code": error.code,
-        "error_message": error.message,
+        **error_fields(error),
         "group_id": group_id,
         "group_state": "",
         "group_epoch": 0,

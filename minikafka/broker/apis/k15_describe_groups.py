@@ -19,7 +19,7 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.broker.apis.permissions import NOT_ASKED, check_permission, shown_operations
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import DescribedGroup
@@ -69,8 +69,7 @@ def _group(group_id: str, context: RequestContext, *, asked: bool) -> Shape:
 
 def _shape(group: DescribedGroup, operations: int, error: KafkaError | None = None) -> Shape:
     return {
-        "error_code": ErrorCode.NONE if error is None else error.code,
-        "error_message": None if error is None else error.message,
+        **error_fields(error),
         "group_id": group.group_id,
         "group_state": group.state,
         "protocol_type": group.protocol_type,

@@ -17,7 +17,7 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.broker.apis.permissions import require_cluster
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.acls import AclDeletion, delete_acls
@@ -38,8 +38,7 @@ def _result(deletion: AclDeletion) -> Shape:
         "error_message": deletion.message,
         "matching_acls": [
             {
-                "error_code": ErrorCode.NONE,
-                "error_message": None,
+                **error_fields(None),
                 "resource_type": acl.resource_type,
                 "resource_name": acl.resource_name,
                 "pattern_type": acl.pattern_type,

@@ -19,7 +19,7 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.broker.apis.permissions import require_cluster
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.reassignment import (
@@ -74,8 +74,7 @@ def _shape(request: Any, results: list[MovedPartition], version: int) -> Shape:
     """Group the results by topic; they have the order of the request."""
     rest = iter(results)
     shape: dict[str, object] = {
-        "error_code": ErrorCode.NONE,
-        "error_message": None,
+        **error_fields(None),
         "responses": [
             {"name": topic.name, "partitions": [_result(next(rest)) for _ in topic.partitions]}
             for topic in request.topics

@@ -19,7 +19,7 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.broker.apis.permissions import cluster_operations
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_and_message, error_fields
 from minikafka.broker.apis.topic_shapes import shown_controller
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -41,8 +41,7 @@ def describe_cluster(request: Any, context: RequestContext) -> Shape:
     addresses = image.addresses(context.listener)
     asked = request.include_cluster_authorized_operations
     return {
-        "error_code": ErrorCode.NONE,
-        "error_message": None,
+        **error_fields(None),
         "endpoint_type": _BROKERS,
         "cluster_id": context.broker.cluster_id,
         "controller_id": shown_controller(image, context.broker.metadata.controller_id),

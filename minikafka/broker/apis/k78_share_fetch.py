@@ -24,7 +24,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_fields, error_only
 from minikafka.broker.apis.share_requests import (
     Place,
     acknowledged,
@@ -205,8 +205,7 @@ def _shape(
     results += [(place[0], _acknowledged(place, error)) for place, error in owed.items()]
     refused = [(each.target.place, each.error) for each in found]
     return {
-        "error_code": ErrorCode.NONE,
-        "error_message": None,
+        **error_fields(None),
         "acquisition_lock_timeout": record_lock_duration_ms(context.broker.image, group_id),
         "responses": by_topic(results, "topic_id"),
         "node_endpoints": shown_nodes(refused, context),
@@ -220,8 +219,7 @@ def _partition(
     place = each.target.place
     return {
         "partition_index": place[1],
-        "error_code": ErrorCode.NONE if error is None else error.code,
-        "error_message": None if error is None else error.message,
+        **error_fields(error),
         "acknowledge_error_code": 0 if refused is None else int(refused.code),
         "acknowledge_error_message": None if refused is None else refused.message,
         "current_leader": leader_shape(place, error, context),
@@ -237,8 +235,7 @@ def _acknowledged(place: Place, error: KafkaError | None) -> Shape:
     """Return a partition that has only acknowledgements and no records."""
     return {
         "partition_index": place[1],
-        "error_code": ErrorCode.NONE,
-        "error_message": None,
+        **error_fields(None),
         "acknowledge_error_code": 0 if error is None else int(error.code),
         "acknowledge_error_message": None if error is None else error.message,
         "current_leader": {"leader_id": 0, "leader_epoch": 0},

@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_fields, error_only
 from minikafka.broker.apis.share_requests import (
     Place,
     acknowledged,
@@ -53,8 +53,7 @@ async def share_acknowledge(request: Any, context: RequestContext) -> Shape:
         shares.end_session(key)
     results = [(place[0], _partition(place, error, context)) for place, error in errors.items()]
     return {
-        "error_code": ErrorCode.NONE,
-        "error_message": None,
+        **error_fields(None),
         "acquisition_lock_timeout": record_lock_duration_ms(
             context.broker.image, request.group_id
         ),
@@ -66,7 +65,6 @@ async def share_acknowledge(request: Any, context: RequestContext) -> Shape:
 def _partition(place: Place, error: KafkaError | None, context: RequestContext) -> Shape:
     return {
         "partition_index": place[1],
-        "error_code": ErrorCode.NONE if error is None else error.code,
-        "error_message": None if error is None else error.message,
+        **error_fields(error),
         "current_leader": leader_shape(place, error, context),
     }

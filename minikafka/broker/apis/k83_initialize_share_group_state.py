@@ -31,5 +31,4 @@ async def initialize_share_group_state(request: Any, context: RequestContext) ->
         lambda coordinator, key, each, now: coordinator.initialize(
             key, each.state_epoch, each.start_offset, now
         ),
-        lambda found: {},
     )

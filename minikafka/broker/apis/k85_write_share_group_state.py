@@ -33,7 +33,6 @@ async def write_share_group_state(request: Any, context: RequestContext) -> Shap
         request,
         context,
         lambda coordinator, key, each, now: coordinator.write(_command(key, each), now),
-        lambda found: {},
     )
 
 

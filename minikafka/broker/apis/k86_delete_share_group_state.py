@@ -26,8 +26,5 @@ from minikafka.core.wire.versions import ApiKey
 async def delete_share_group_state(request: Any, context: RequestContext) -> Shape:
     """Delete the states of share-partitions."""
     return await answer_each(
-        request,
-        context,
-        lambda coordinator, key, each, now: coordinator.delete(key),
-        lambda found: {},
+        request, context, lambda coordinator, key, each, now: coordinator.delete(key)
     )

@@ -20,7 +20,7 @@ from typing import Any
 
 from minikafka.broker.apis.group_requests import check_description, check_protocol
 from minikafka.broker.apis.permissions import NOT_ASKED, refused_topics, shown_operations
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.apis.streams_requests import task_shapes
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -93,8 +93,7 @@ def _check_topics(topology: Any, context: RequestContext) -> None:
 
 def _refused(group_id: str, error: KafkaError) -> Shape:
     return {
-        "error_code": error.code,
-        "error_message": error.message,
+        **error_fields(error),
         "group_id": group_id,
         "topology": None,
         "members": [],
@@ -107,8 +106,7 @@ def _refused(group_id: str, error: KafkaError) -> Shape:
 def _group(group: StreamsGroup, latest: StreamsGroup) -> dict[str, Any]:
     assert group.topology is not None
     return {
-        "error_code": ErrorCode.NONE,
-        "error_message": None,
+        **error_fields(None),
         "group_id": group.group_id,
         "group_state": group.state_name,
         "group_epoch": group.epoch,

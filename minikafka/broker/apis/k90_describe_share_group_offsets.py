@@ -23,7 +23,7 @@ from contextlib import suppress
 from typing import Any
 
 from minikafka.broker.apis.permissions import refused_topics
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.latest_offset import latest_offset
@@ -45,12 +45,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 def _refused(group_id: str, error: KafkaError) -> Shape:
-    return {
-        "group_id": group_id,
-        "topics": [],
-        "error_code": error.code,
-        "error_message": error.message,
-    }
+    return {"group_id": group_id, "topics": [], **error_fields(error)}
 
 
 @api(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, on_error=_error_shape)
@@ -76,12 +71,7 @@ async def _group(group: Any, context: RequestContext) -> Shape:
             topics += [_hidden(name, numbers) for name, numbers in asked if name in refused]
     except KafkaError as error:
         return _refused(group.group_id, error)
-    return {
-        "group_id": group.group_id,
-        "topics": topics,
-        "error_code": ErrorCode.NONE,
-        "error_message": None,
-    }
+    return {"group_id": group.group_id, "topics": topics, **error_fields(None)}
 
 
 def _hidden(name: str, numbers: Iterable[int]) -> Shape:
@@ -128,8 +118,7 @@ def _partition(number: int, found: ShareSummary, lag: int, error: KafkaError | N
         "start_offset": found.start_offset,
         "leader_epoch": found.leader_epoch,
         "lag": lag,
-        "error_code": ErrorCode.NONE if error is None else error.code,
-        "error_message": None if error is None else error.message,
+        **error_fields(error),
     }
 
 

@@ -17,7 +17,7 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.broker.apis.permissions import refused_topics
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_and_message, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError, described
@@ -73,8 +73,4 @@ async def alter_share_group_offsets(request: Any, context: RequestContext) -> Sh
 
 
 def _partition(index: int, error: KafkaError | None) -> Shape:
-    return {
-        "partition_index": index,
-        "error_code": ErrorCode.NONE if error is None else error.code,
-        "error_message": None if error is None else error.message,
-    }
+    return {"partition_index": index, **error_fields(error)}

@@ -18,7 +18,7 @@ from typing import Any
 
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.permissions import refused_topics
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_and_message, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError, described
@@ -56,12 +56,6 @@ async def delete_share_group_offsets(request: Any, context: RequestContext) -> S
             error = found.get(topic_id, _NOTHING if name in ids else _UNKNOWN)
             if name in refused:
                 error = _REFUSED
-            responses.append(
-                {
-                    "topic_name": name,
-                    "topic_id": topic_id if topic_id in found else ZERO_ID,
-                    "error_code": ErrorCode.NONE if error is None else error.code,
-                    "error_message": None if error is None else error.message,
-                }
-            )
+            shown_id = topic_id if topic_id in found else ZERO_ID
+            responses.append({"topic_name": name, "topic_id": shown_id, **error_fields(error)})
     return {"error_code": ErrorCode.NONE, "error_message": None, "responses": responses}

@@ -13,7 +13,7 @@ from typing import Any, TypeAlias, TypeVar
 
 from msgspec import Struct
 
-from minikafka.core.base.errors import BrokerBug, KafkaError
+from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import SERVED, ApiKey
 
@@ -31,6 +31,13 @@ def error_only(request: Any, error: KafkaError, version: int) -> Shape:
 
 def error_and_message(request: Any, error: KafkaError, version: int) -> Shape:
     """Return a response with the error code and the message."""
+    return error_fields(error)
+
+
+def error_fields(error: KafkaError | None) -> Shape:
+    """Return the code and the message of an error, or those of a success for None."""
+    if error is None:
+        return {"error_code": ErrorCode.NONE, "error_message": None}
     return {"error_code": error.code, "error_message": error.message}
 
 

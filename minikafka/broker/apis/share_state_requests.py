@@ -6,12 +6,12 @@ from collections.abc import Callable
 from types import MappingProxyType
 from typing import Any, TypeVar
 
-from minikafka.broker.apis.registry import ErrorShape
+from minikafka.broker.apis.registry import ErrorShape, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import settled
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.deferred import Deferred
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.shares.share_coordinator import ShareCoordinator
@@ -33,7 +33,7 @@ def refusing(blank: Shape) -> ErrorShape:
     def refuse(request: Any, error: KafkaError, version: int) -> Shape:
         results = partition_results(
             request.topics,
-            lambda _, each: _refused(each.partition, error, blank),
+            lambda _, each: _result(each.partition, error, blank),
             name="topic_id",
         )
         return {"results": results}
@@ -41,16 +41,15 @@ def refusing(blank: Shape) -> ErrorShape:
     return refuse
 
 
-def _refused(partition: int, error: KafkaError, blank: Shape) -> Shape:
-    fields = {"partition": partition, "error_code": error.code, "error_message": error.message}
-    return {**fields, **blank}
+def _result(partition: int, error: KafkaError | None, fields: Shape) -> Shape:
+    return {"partition": partition, **error_fields(error), **fields}
 
 
 async def answer_each(
     request: Any,
     context: RequestContext,
     ask: Asked[T],
-    shape: Callable[[T], Shape],
+    shape: Callable[[T], Shape] = lambda _: {},
     blank: Shape = MappingProxyType({}),
 ) -> Shape:
     """Require CLUSTER_ACTION, and return the response; `shape` builds the fields of each success.
@@ -70,10 +69,9 @@ async def answer_each(
         try:
             found = await settled(answer)
         except KafkaError as error:
-            results.append((topic_id, _refused(each.partition, error, blank)))
-            continue
-        fields = {"partition": each.partition, "error_code": ErrorCode.NONE}
-        results.append((topic_id, {**fields, "error_message": None, **shape(found)}))
+            results.append((topic_id, _result(each.partition, error, blank)))
+        else:
+            results.append((topic_id, _result(each.partition, None, shape(found))))
     return {"results": by_topic(results, "topic_id")}
 
 
