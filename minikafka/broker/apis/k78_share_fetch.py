@@ -24,17 +24,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from minikafka.broker.apis.registry import api, error_fields, error_only
+from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.share_requests import (
-    Place,
     acknowledged,
     begin_acknowledging,
     check_enabled,
     check_member,
-    leader_shape,
     partition_refusal,
     session_key,
-    shown_nodes,
+    share_partition_shape,
+    share_response,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_targets import is_unknown
@@ -45,14 +44,13 @@ from minikafka.broker.shares.share_fetch import (
     ShareFetchResult,
     ShareFetchTarget,
 )
-from minikafka.broker.shares.share_group_config import record_lock_duration_ms
-from minikafka.broker.shares.share_sessions import ShareSession
+from minikafka.broker.shares.share_sessions import Place, ShareSession
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID, TopicId
 from minikafka.core.shares.acquisition import AcquireMode
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
-from minikafka.core.wire.shapes import Shape, by_topic, optional, to_ms
+from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 
@@ -202,43 +200,24 @@ def _shape(
             )
         if is_included:
             results.append((place[0], _partition(each, owed.pop(place, None), context)))
-    results += [(place[0], _acknowledged(place, error)) for place, error in owed.items()]
+    for place, error in owed.items():
+        # These partitions have only acknowledgements and no records.
+        empty = ShareFetchResult(ShareFetchTarget(*place))
+        results.append((place[0], _partition(empty, error, context)))
     refused = [(each.target.place, each.error) for each in found]
-    return {
-        **error_fields(None),
-        "acquisition_lock_timeout": record_lock_duration_ms(context.broker.image, group_id),
-        "responses": by_topic(results, "topic_id"),
-        "node_endpoints": shown_nodes(refused, context),
-    }
+    return share_response(group_id, results, refused, context)
 
 
 def _partition(
     each: ShareFetchResult, refused: KafkaError | None, context: RequestContext
 ) -> Shape:
-    error = each.error
-    place = each.target.place
     return {
-        "partition_index": place[1],
-        **error_fields(error),
+        **share_partition_shape(each.target.place, each.error, context),
         "acknowledge_error_code": 0 if refused is None else int(refused.code),
         "acknowledge_error_message": None if refused is None else refused.message,
-        "current_leader": leader_shape(place, error, context),
         "records": b"".join(batch.view for batch in each.batches),
         "acquired_records": [
             {"first_offset": first, "last_offset": last, "delivery_count": count}
             for first, last, count in each.acquired
         ],
-    }
-
-
-def _acknowledged(place: Place, error: KafkaError | None) -> Shape:
-    """Return a partition that has only acknowledgements and no records."""
-    return {
-        "partition_index": place[1],
-        **error_fields(None),
-        "acknowledge_error_code": 0 if error is None else int(error.code),
-        "acknowledge_error_message": None if error is None else error.message,
-        "current_leader": {"leader_id": 0, "leader_epoch": 0},
-        "records": b"",
-        "acquired_records": [],
     }

@@ -19,22 +19,20 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.broker.apis.registry import api, error_fields, error_only
+from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.share_requests import (
-    Place,
     acknowledged,
     begin_acknowledging,
     check_enabled,
     check_member,
-    leader_shape,
     session_key,
-    shown_nodes,
+    share_partition_shape,
+    share_response,
 )
 from minikafka.broker.context import RequestContext
-from minikafka.broker.shares.share_group_config import record_lock_duration_ms
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, described
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
-from minikafka.core.wire.shapes import Shape, by_topic
+from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
 
@@ -51,20 +49,8 @@ async def share_acknowledge(request: Any, context: RequestContext) -> Shape:
     errors = await acknowledged(begin_acknowledging(request, context))
     if epoch == FINAL_EPOCH:
         shares.end_session(key)
-    results = [(place[0], _partition(place, error, context)) for place, error in errors.items()]
-    return {
-        **error_fields(None),
-        "acquisition_lock_timeout": record_lock_duration_ms(
-            context.broker.image, request.group_id
-        ),
-        "responses": by_topic(results, "topic_id"),
-        "node_endpoints": shown_nodes(errors.items(), context),
-    }
-
-
-def _partition(place: Place, error: KafkaError | None, context: RequestContext) -> Shape:
-    return {
-        "partition_index": place[1],
-        **error_fields(error),
-        "current_leader": leader_shape(place, error, context),
-    }
+    results = [
+        (place[0], share_partition_shape(place, error, context))
+        for place, error in errors.items()
+    ]
+    return share_response(request.group_id, results, errors.items(), context)

@@ -6,9 +6,11 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from minikafka.broker.apis.leader_hints import current_leader, endpoints
+from minikafka.broker.apis.registry import error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import settled
-from minikafka.broker.shares.share_sessions import SessionKey
+from minikafka.broker.shares.share_group_config import record_lock_duration_ms
+from minikafka.broker.shares.share_sessions import Place, SessionKey
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError, described
 from minikafka.core.base.ids import ZERO_ID, BrokerId, LeaderEpoch, TopicId, TopicPartition
@@ -16,9 +18,8 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.shares.share_partition import RENEW, AcknowledgementBatch
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import NodeEndpoint
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, by_topic, optional
 
-Place = tuple[TopicId, int]
 MEMBER_ID_MAX = 36
 _HINTED = (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.FENCED_LEADER_EPOCH)
 
@@ -153,10 +154,13 @@ def partition_refusal(place: Place, context: RequestContext) -> KafkaError | Non
 # --- answering ---------------------------------------------------------------------------
 
 
-def leader_shape(place: Place, error: KafkaError | None, context: RequestContext) -> Shape:
-    """Return the current leader if the error means that another broker leads."""
+def share_partition_shape(
+    place: Place, error: KafkaError | None, context: RequestContext
+) -> Shape:
+    """Return a partition, with the current leader if the error means that another broker leads."""
     leader_id, leader_epoch = _leader(place, error, context)
-    return {"leader_id": leader_id, "leader_epoch": leader_epoch}
+    leader = {"leader_id": leader_id, "leader_epoch": leader_epoch}
+    return {"partition_index": place[1], **error_fields(error), "current_leader": leader}
 
 
 def _leader(
@@ -170,17 +174,25 @@ def _leader(
     return (0, 0) if found is None else found
 
 
-def shown_nodes(
-    refused: Iterable[tuple[Place, KafkaError | None]], context: RequestContext
-) -> list[Shape]:
-    """Return the addresses of the leaders that a response names."""
+def share_response(
+    group_id: str,
+    results: Iterable[tuple[TopicId, Shape]],
+    refused: Iterable[tuple[Place, KafkaError | None]],
+    context: RequestContext,
+) -> Shape:
+    """Return a response with its partitions, and the addresses of the leaders that they name."""
     image = context.broker.image
     nodes: Sequence[NodeEndpoint] = ()
     for place, error in refused:
         if error is not None and error.code in _HINTED:
             leader = _leader(place, error, context)
             nodes = endpoints(image, nodes, leader[0], context.listener)
-    return [
-        {"node_id": node.node_id, "host": node.host, "port": node.port, "rack": node.rack}
-        for node in nodes
-    ]
+    return {
+        **error_fields(None),
+        "acquisition_lock_timeout": record_lock_duration_ms(image, group_id),
+        "responses": by_topic(results, "topic_id"),
+        "node_endpoints": [
+            {"node_id": node.node_id, "host": node.host, "port": node.port, "rack": node.rack}
+            for node in nodes
+        ],
+    }
