@@ -28,25 +28,22 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, by_topic
 from minikafka.core.wire.versions import ApiKey
 
-_UNKNOWN_BYTES = -1
+_UNKNOWN_VOLUME = {"total_bytes": -1, "usable_bytes": -1}
 
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
     # Before version 3 only a directory has an error code. A client without permission gets no
     # directory.
-    refused = {"error_code": error.code, "log_dir": "", "topics": [], **_volume(version)}
+    refused = {"error_code": error.code, "log_dir": "", "topics": [], **_UNKNOWN_VOLUME}
     is_shown = version < 3 and error.code is not ErrorCode.CLUSTER_AUTHORIZATION_FAILED
-    shape: dict[str, object] = {"results": [refused] if is_shown else []}
-    if version >= 3:
-        shape["error_code"] = error.code
-    return shape
+    return {"results": [refused] if is_shown else [], "error_code": error.code}
 
 
 @api(ApiKey.DESCRIBE_LOG_DIRS, on_error=_error_shape)
 def describe_log_dirs(request: Any, context: RequestContext) -> Shape:
     """Return the replicas that this broker stores."""
     context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
-    broker, version = context.broker, context.api_version
+    broker = context.broker
     wanted = None
     if request.topics is not None:
         wanted = {(each.topic, index) for each in request.topics for index in each.partitions}
@@ -59,12 +56,9 @@ def describe_log_dirs(request: Any, context: RequestContext) -> Shape:
         "error_code": ErrorCode.NONE,
         "log_dir": broker.config.log_directory,
         "topics": topics,
-        **_volume(version),
+        **_UNKNOWN_VOLUME,
     }
-    shape: dict[str, object] = {"results": [result]}
-    if version >= 3:
-        shape["error_code"] = ErrorCode.NONE
-    return shape
+    return {"results": [result], "error_code": ErrorCode.NONE}
 
 
 def _described(partition: Partition) -> Shape:
@@ -75,9 +69,3 @@ def _described(partition: Partition) -> Shape:
         "offset_lag": max(log.high_watermark - log.log_end_offset, 0),
         "is_future_key": False,
     }
-
-
-def _volume(version: int) -> dict[str, object]:
-    if version < 4:
-        return {}
-    return {"total_bytes": _UNKNOWN_BYTES, "usable_bytes": _UNKNOWN_BYTES}

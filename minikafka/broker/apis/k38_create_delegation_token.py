@@ -20,7 +20,8 @@ from minikafka.broker.apis.token_requests import (
     check_token_request,
     error_time,
     forward_token_request,
-    principal_shape,
+    people_shape,
+    token_shape,
 )
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
@@ -30,7 +31,7 @@ from minikafka.core.base.ids import short_id
 from minikafka.core.base.principal import ANONYMOUS, USER_TYPE, Principal
 from minikafka.core.base.seeds import random_id
 from minikafka.core.metadata.controller import Controller
-from minikafka.core.metadata.delegation_tokens import NewToken, create_token, token_hmac
+from minikafka.core.metadata.delegation_tokens import NewToken, create_token
 from minikafka.core.metadata.image_parts import DelegationToken
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, to_ms
@@ -38,21 +39,14 @@ from minikafka.core.wire.versions import ApiKey
 
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    return _refusal(request, error, version, ANONYMOUS)
+    return _refusal(request, error, ANONYMOUS)
 
 
-def _refusal(request: Any, error: KafkaError, version: int, requester: Principal) -> Shape:
+def _refusal(request: Any, error: KafkaError, requester: Principal) -> Shape:
     time_ms = error_time(error)
     times = dict.fromkeys(("issue_timestamp", "expiry_timestamp", "max_timestamp"), time_ms)
-    people = _people(_owner(request, requester), requester, version)
+    people = people_shape(_owner(request, requester), requester)
     return {"error_code": error.code, **people, **times}
-
-
-def _people(owner: Principal, requester: Principal, version: int) -> Shape:
-    shape = principal_shape(owner)
-    return (
-        {**shape, **principal_shape(requester, "token_requester_")} if version >= 3 else shape
-    )
 
 
 def _owner(request: Any, requester: Principal) -> Principal:
@@ -70,16 +64,9 @@ async def create_delegation_token(request: Any, context: RequestContext) -> Any:
             return await forward_token_request(ApiKey.CREATE_DELEGATION_TOKEN, request, context)
         token_id, token = await _create(wanted, context.broker)
     except KafkaError as error:
-        return _refusal(request, error, context.api_version, requester)
-    return {
-        "error_code": ErrorCode.NONE,
-        **_people(_owner(request, requester), requester, context.api_version),
-        "issue_timestamp": token.issued_ms,
-        "expiry_timestamp": token.expires_ms,
-        "max_timestamp": token.expires_ms_max,
-        "token_id": token_id,
-        "hmac": token_hmac(context.broker.config, token_id),
-    }
+        return _refusal(request, error, requester)
+    people = people_shape(_owner(request, requester), requester)
+    return {"error_code": ErrorCode.NONE, **people, **token_shape(token_id, token, context)}
 
 
 def _checked(request: Any, context: RequestContext) -> NewToken:

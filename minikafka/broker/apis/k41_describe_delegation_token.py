@@ -15,14 +15,18 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.broker.apis.registry import api, error_only
-from minikafka.broker.apis.token_requests import check_token_request, principal_shape
+from minikafka.broker.apis.token_requests import (
+    check_token_request,
+    people_shape,
+    principal_shape,
+    token_shape,
+)
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
 from minikafka.core.metadata.delegation_tokens import (
     describe_tokens,
     principal_of,
-    token_hmac,
     tokens_are_enabled,
 )
 from minikafka.core.metadata.image_parts import DelegationToken
@@ -35,8 +39,7 @@ from minikafka.core.wire.versions import ApiKey
 def describe_delegation_token(request: Any, context: RequestContext) -> Shape:
     """Return the tokens that the client may see."""
     check_token_request(context)
-    config = context.broker.config
-    if not tokens_are_enabled(config):
+    if not tokens_are_enabled(context.broker.config):
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED)
     owners = request.owners
     if owners is not None:
@@ -48,23 +51,13 @@ def describe_delegation_token(request: Any, context: RequestContext) -> Shape:
         ) or context.may(Operation.DESCRIBE_TOKENS, ResourceType.USER, str(owner))
 
     found = describe_tokens(context.broker.image, context.principal, owners, may_see)
-    tokens = [
-        _described(token_id, token, token_hmac(config, token_id), context.api_version)
-        for token_id, token in found
-    ]
+    tokens = [_described(token_id, token, context) for token_id, token in found]
     return {"error_code": ErrorCode.NONE, "tokens": tokens}
 
 
-def _described(token_id: str, token: DelegationToken, proof: bytes, version: int) -> Shape:
-    shape = {
-        **principal_shape(principal_of(token.owner)),
-        "issue_timestamp": token.issued_ms,
-        "expiry_timestamp": token.expires_ms,
-        "max_timestamp": token.expires_ms_max,
-        "token_id": token_id,
-        "hmac": proof,
+def _described(token_id: str, token: DelegationToken, context: RequestContext) -> Shape:
+    return {
+        **people_shape(principal_of(token.owner), principal_of(token.requester)),
+        **token_shape(token_id, token, context),
         "renewers": [principal_shape(principal_of(each)) for each in token.renewers],
     }
-    if version >= 3:
-        shape |= principal_shape(principal_of(token.requester), "token_requester_")
-    return shape

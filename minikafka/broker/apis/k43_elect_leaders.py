@@ -41,7 +41,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
         ElectionResult(topic, number, error.code, error.message)
         for topic, number in _partitions(topics)
     ]
-    return _answer(_names(topics), refused, error.code, version)
+    return _answer(_names(topics), refused, error.code)
 
 
 @api(ApiKey.ELECT_LEADERS, controller=True, on_error=_error_shape)
@@ -59,7 +59,7 @@ async def elect_leaders(request: Any, context: RequestContext) -> Shape:
         lambda controller, _: controller.elect_leaders(command)
     )
     names = sorted(context.broker.image.topics) if asked is None else _names(asked)
-    return _answer(names, results, ErrorCode.NONE, context.api_version)
+    return _answer(names, results, ErrorCode.NONE)
 
 
 def _names(topics: Iterable[Any]) -> list[str]:
@@ -70,9 +70,7 @@ def _partitions(topics: Iterable[Any]) -> tuple[tuple[str, int], ...]:
     return tuple((topic.topic, number) for topic in topics for number in topic.partitions)
 
 
-def _answer(
-    names: Iterable[str], results: Iterable[ElectionResult], code: ErrorCode, version: int
-) -> Shape:
+def _answer(names: Iterable[str], results: Iterable[ElectionResult], code: ErrorCode) -> Shape:
     topics: dict[str, list[Shape]] = {name: [] for name in names}
     for result in results:
         topics.setdefault(result.topic, []).append(
@@ -83,7 +81,7 @@ def _answer(
             }
         )
     return {
-        **({"error_code": code} if version >= 1 else {}),
+        "error_code": code,
         "replica_election_results": [
             {"topic": topic, "partition_result": partitions}
             for topic, partitions in topics.items()

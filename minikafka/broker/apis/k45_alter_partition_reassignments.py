@@ -31,14 +31,15 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+_MAY_CHANGE = "allow_replication_factor_change"
+
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
     refused = [
         MovedPartition(move.topic, move.partition, error.code, error.message)
         for move in _moves(request)
     ]
-    shape = _shape(request, refused, version)
-    return {**shape, "error_code": error.code, "error_message": error.message}
+    return {**_shape(request, refused), **error_fields(error)}
 
 
 @api(ApiKey.ALTER_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_shape)
@@ -47,19 +48,14 @@ async def alter_partition_reassignments(request: Any, context: RequestContext) -
     require_cluster(context, Operation.ALTER)
     if not request.topics:
         # Kafka responds before any other check, with the default values.
-        nothing: dict[str, object] = {"error_message": "", "responses": []}
-        if context.api_version >= 1:
-            nothing["allow_replication_factor_change"] = True
-        return {"error_code": ErrorCode.NONE, **nothing}
+        return {**_shape(request, []), "error_message": "", _MAY_CHANGE: True}
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
-    command = AlterReassignments(
-        _moves(request), optional(request, "allow_replication_factor_change", True)
-    )
+    command = AlterReassignments(_moves(request), optional(request, _MAY_CHANGE, True))
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.alter_reassignments(command)
     )
-    return _shape(request, list(results), context.api_version)
+    return _shape(request, list(results))
 
 
 def _moves(request: Any) -> tuple[Reassignment, ...]:
@@ -70,19 +66,17 @@ def _moves(request: Any) -> tuple[Reassignment, ...]:
     )
 
 
-def _shape(request: Any, results: list[MovedPartition], version: int) -> Shape:
+def _shape(request: Any, results: list[MovedPartition]) -> Shape:
     """Group the results by topic; they have the order of the request."""
     rest = iter(results)
-    shape: dict[str, object] = {
+    return {
         **error_fields(None),
         "responses": [
             {"name": topic.name, "partitions": [_result(next(rest)) for _ in topic.partitions]}
             for topic in request.topics
         ],
+        _MAY_CHANGE: optional(request, _MAY_CHANGE, True),
     }
-    if version >= 1:
-        shape["allow_replication_factor_change"] = request.allow_replication_factor_change
-    return shape
 
 
 def _result(result: MovedPartition) -> Shape:

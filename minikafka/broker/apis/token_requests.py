@@ -10,6 +10,8 @@ from minikafka.broker.forwarding import forward
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import ANONYMOUS, Principal
+from minikafka.core.metadata.delegation_tokens import token_hmac
+from minikafka.core.metadata.image_parts import DelegationToken
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
@@ -48,6 +50,22 @@ def principal_shape(principal: Principal, prefix: str = "") -> Shape:
     return {
         f"{prefix}principal_type": principal.type,
         f"{prefix}principal_name": principal.name,
+    }
+
+
+def people_shape(owner: Principal, requester: Principal) -> Shape:
+    """Return the fields for the owner of a token and for the user who requested it."""
+    return {**principal_shape(owner), **principal_shape(requester, "token_requester_")}
+
+
+def token_shape(token_id: str, token: DelegationToken, context: RequestContext) -> Shape:
+    """Return the times, the id and the HMAC of a token."""
+    return {
+        "issue_timestamp": token.issued_ms,
+        "expiry_timestamp": token.expires_ms,
+        "max_timestamp": token.expires_ms_max,
+        "token_id": token_id,
+        "hmac": token_hmac(context.broker.config, token_id),
     }
 
 
