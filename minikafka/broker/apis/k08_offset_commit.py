@@ -30,13 +30,11 @@ from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_refus
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, mapped
-from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.group_commands import CommitOffsets
+from minikafka.core.base.errors import KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
-_NO_RETENTION = -1
 _NO_GENERATION = -1
 _EPOCHS_FROM = 9
 
@@ -48,17 +46,8 @@ def offset_commit(request: Any, context: RequestContext) -> Shape | Deferred[Sha
     offsets = OffsetsInRequest(request, context)
     if not offsets.wanted:
         return offsets.response()
-    speaks_epochs = context.api_version >= _EPOCHS_FROM
-    command = CommitOffsets(
-        request.group_id,
-        optional(request, "generation_id_or_member_epoch", _NO_GENERATION),
-        optional(request, "member_id", ""),
-        optional(request, "group_instance_id", None),
-        offsets.wanted,
-        _retention_ms(request),
-        ErrorCode.GROUP_ID_NOT_FOUND if speaks_epochs else ErrorCode.ILLEGAL_GENERATION,
-        speaks_epochs=speaks_epochs,
-    )
+    generation_id = optional(request, "generation_id_or_member_epoch", _NO_GENERATION)
+    command = offsets.command(generation_id, speaks_epochs=context.api_version >= _EPOCHS_FROM)
     try:
         answer = context.broker.groups.write(
             request.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
@@ -66,8 +55,3 @@ def offset_commit(request: Any, context: RequestContext) -> Shape | Deferred[Sha
     except KafkaError as error:
         return offsets.refused(error.code)
     return mapped(answer, offsets.committed, lambda error: offsets.refused(error.code))
-
-
-def _retention_ms(request: Any) -> int:
-    retention = optional(request, "retention_time", None)
-    return _NO_RETENTION if retention is None else to_ms(retention)

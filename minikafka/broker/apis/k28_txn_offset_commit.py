@@ -51,17 +51,9 @@ async def txn_offset_commit(request: Any, context: RequestContext) -> Shape:
     offsets = OffsetsInRequest(request, context)
     if not offsets.wanted:
         return offsets.response()
-    speaks_epochs = context.api_version >= _EPOCHS_FROM
-    command = CommitOffsets(
-        request.group_id,
+    command = offsets.command(
         optional(request, "generation_id", _NO_GENERATION),
-        optional(request, "member_id", ""),
-        optional(request, "group_instance_id", None),
-        offsets.wanted,
-        unknown_group_error=(
-            ErrorCode.GROUP_ID_NOT_FOUND if speaks_epochs else ErrorCode.ILLEGAL_GENERATION
-        ),
-        speaks_epochs=speaks_epochs,
+        speaks_epochs=context.api_version >= _EPOCHS_FROM,
         producer=(request.producer_id, request.producer_epoch),
     )
     try:

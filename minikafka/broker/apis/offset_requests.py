@@ -10,10 +10,10 @@ from typing import Any
 
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import NO_LEADER_EPOCH, TopicPartition
-from minikafka.core.groups.group_commands import OffsetToCommit, PartitionResult
+from minikafka.core.base.ids import NO_LEADER_EPOCH, ProducerId, TopicPartition
+from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, optional, to_ms
 
 
 class OffsetsInRequest:
@@ -57,12 +57,33 @@ class OffsetsInRequest:
                 )
         self.wanted = tuple(wanted.values())
 
+    def command(
+        self,
+        generation_id: int,
+        *,
+        speaks_epochs: bool,
+        producer: tuple[ProducerId, int] | None = None,
+    ) -> CommitOffsets:
+        """Return the command that commits the wanted offsets."""
+        request = self._request
+        retention = optional(request, "retention_time", None)
+        return CommitOffsets(
+            request.group_id,
+            generation_id,
+            optional(request, "member_id", ""),
+            optional(request, "group_instance_id", None),
+            self.wanted,
+            -1 if retention is None else to_ms(retention),
+            ErrorCode.GROUP_ID_NOT_FOUND if speaks_epochs else ErrorCode.ILLEGAL_GENERATION,
+            speaks_epochs,
+            producer,
+        )
+
     def refused(self, code: ErrorCode) -> Shape:
         """Return a response with this error. Partitions that do not exist keep their own error."""
-        self._codes.update(
-            {TopicPartition(each.topic, each.partition): code for each in self.wanted}
+        return self.committed(
+            PartitionResult(each.topic, each.partition, code) for each in self.wanted
         )
-        return self.response()
 
     def committed(self, results: Iterable[PartitionResult]) -> Shape:
         """Return a response with the error of each partition."""
