@@ -14,6 +14,7 @@ Versions
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 from minikafka.broker.apis.permissions import require_cluster
@@ -35,19 +36,25 @@ from minikafka.core.wire.versions import ApiKey
 _EPOCH_MAX = 2**15 - 1
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    def refused(topic: str, index: int) -> Shape:
-        return {"partition_index": index, "error_code": error.code}
+def _shape(request: Any, code: Callable[[Any, str, int], ErrorCode]) -> Shape:
+    """Return a response in which each partition has `code(marker, topic, index)`."""
+
+    def results(marker: Any) -> list[Shape]:
+        def result(topic: str, index: int) -> Shape:
+            return {"partition_index": index, "error_code": code(marker, topic, index)}
+
+        return partition_results(marker.topics, result, "partition_indexes")
 
     return {
         "markers": [
-            {
-                "producer_id": marker.producer_id,
-                "topics": partition_results(marker.topics, refused, "partition_indexes"),
-            }
+            {"producer_id": marker.producer_id, "topics": results(marker)}
             for marker in request.markers
         ]
     }
+
+
+def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+    return _shape(request, lambda *_: error.code)
 
 
 @api(ApiKey.WRITE_TXN_MARKERS, on_error=_error_shape)
@@ -64,27 +71,7 @@ async def write_txn_markers(request: Any, context: RequestContext) -> Shape:
         (_name(marker), topic.name, index): await _code(answer)
         for marker, topic, index, answer in asked
     }
-    return {
-        "markers": [
-            {
-                "producer_id": marker.producer_id,
-                "topics": [
-                    {
-                        "name": topic.name,
-                        "partitions": [
-                            {
-                                "partition_index": index,
-                                "error_code": codes[_name(marker), topic.name, index],
-                            }
-                            for index in topic.partition_indexes
-                        ],
-                    }
-                    for topic in marker.topics
-                ],
-            }
-            for marker in request.markers
-        ]
-    }
+    return _shape(request, lambda marker, topic, index: codes[_name(marker), topic, index])
 
 
 def _name(marker: Any) -> tuple[int, int]:
@@ -97,7 +84,7 @@ def _written(
 ) -> Deferred[ErrorCode] | ErrorCode:
     end_marker = EndTransactionMarker(marker.transaction_result, marker.coordinator_epoch)
     try:
-        producer = marker.producer_id, marker.producer_epoch
+        producer = _name(marker)
         if optional(marker, "transaction_version", 0) >= V2:
             _check_late(context.broker, partition, producer)
         return _write_marker(context.broker, partition, producer, end_marker)

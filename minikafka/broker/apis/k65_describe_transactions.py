@@ -16,13 +16,14 @@ from __future__ import annotations
 
 from typing import Any
 
+from minikafka.broker.apis.permissions import refused_topics
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import settled
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.transactions.metadata import TransactionMetadata
-from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.shapes import Shape, by_topic
 from minikafka.core.wire.versions import ApiKey
 
 
@@ -68,9 +69,8 @@ async def _described(transactional_id: str, context: RequestContext) -> Shape:
 
 
 def _shape(transactional_id: str, known: TransactionMetadata, context: RequestContext) -> Shape:
-    topics: dict[str, list[int]] = {}
-    for topic, index in known.topic_partitions:
-        topics.setdefault(topic, []).append(index)
+    partitions = known.topic_partitions
+    hidden = refused_topics(context, Operation.DESCRIBE, (each.topic for each in partitions))
     return {
         "error_code": ErrorCode.NONE,
         "transactional_id": transactional_id,
@@ -79,9 +79,5 @@ def _shape(transactional_id: str, known: TransactionMetadata, context: RequestCo
         "transaction_start_time": known.start_timestamp_ms,
         "producer_id": known.producer_id,
         "producer_epoch": known.producer_epoch,
-        "topics": [
-            {"topic": topic, "partitions": indexes}
-            for topic, indexes in topics.items()
-            if context.may(Operation.DESCRIBE, ResourceType.TOPIC, topic)
-        ],
+        "topics": by_topic((each for each in partitions if each.topic not in hidden), "topic"),
     }
