@@ -10,40 +10,35 @@ from types import MappingProxyType
 
 from minikafka.broker.apis.k19_create_topics import create_topics
 from minikafka.broker.context import RequestContext
+from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
+from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.broker.forwarding import forward
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape, build_request, build_response, new_topic_shape
 from minikafka.core.wire.versions import SERVED, ApiKey
 
-_OFFSETS_TOPIC = "__consumer_offsets"
-_TRANSACTIONS_TOPIC = "__transaction_state"
-_SHARE_TOPIC = "__share_group_state"
-# Kafka's configs of its own topics: GroupCoordinatorConfig, TransactionLogConfig,
-# ShareCoordinatorConfig.
-_INTERNAL_CONFIGS: Mapping[str, Mapping[str, str]] = MappingProxyType(
+# Kafka's own topics: the prefix of the broker configs for each, and its fixed configs. See
+# GroupCoordinatorConfig, TransactionLogConfig and ShareCoordinatorConfig.
+_INTERNAL: Mapping[str, tuple[str, Mapping[str, str]]] = MappingProxyType(
     {
-        _OFFSETS_TOPIC: {
-            "cleanup.policy": "compact",
-            "compression.type": "producer",
-        },
-        _TRANSACTIONS_TOPIC: {
-            "unclean.leader.election.enable": "false",
-            "compression.type": "uncompressed",
-            "cleanup.policy": "compact",
-        },
-        _SHARE_TOPIC: {
-            "cleanup.policy": "delete",
-            "compression.type": "producer",
-            "retention.ms": "-1",
-        },
-    }
-)
-# The prefixes of the broker configs for these topics.
-_COORDINATORS_PREFIXES: Mapping[str, str] = MappingProxyType(
-    {
-        _TRANSACTIONS_TOPIC: "transaction.state.log",
-        _SHARE_TOPIC: "share.coordinator.state.topic",
+        OFFSETS_TOPIC: (
+            "offsets.topic",
+            {"cleanup.policy": "compact", "compression.type": "producer"},
+        ),
+        TRANSACTIONS_TOPIC: (
+            "transaction.state.log",
+            {
+                "unclean.leader.election.enable": "false",
+                "compression.type": "uncompressed",
+                "cleanup.policy": "compact",
+            },
+        ),
+        SHARE_STATE_TOPIC: (
+            "share.coordinator.state.topic",
+            {"cleanup.policy": "delete", "compression.type": "producer", "retention.ms": "-1"},
+        ),
     }
 )
 
@@ -101,39 +96,20 @@ def creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shape:
     replicas, by default 3, than there are brokers. Here the number of brokers is the limit,
     unless a config sets the replicas.
     """
-    if name == _OFFSETS_TOPIC:
-        partitions = config.offsets_topic_num_partitions
-        factor = config.offsets_topic_replication_factor
-        if "offsets.topic.replication.factor" not in config.explicit:
-            factor = min(factor, brokers)
-    elif name == _TRANSACTIONS_TOPIC:
-        partitions = config.transaction_state_log_num_partitions
-        factor = config.transaction_state_log_replication_factor
-        if "transaction.state.log.replication.factor" not in config.explicit:
-            factor = min(factor, brokers)
-    elif name == _SHARE_TOPIC:
-        partitions = config.whole("share.coordinator.state.topic.num.partitions")
-        factor = config.whole("share.coordinator.state.topic.replication.factor")
-        if "share.coordinator.state.topic.replication.factor" not in config.explicit:
-            factor = min(factor, brokers)
-    else:
-        partitions, factor = config.num_partitions, config.default_replication_factor
-    return new_topic_shape(name, partitions, factor, _configs(name, config, factor).items())
+    if name not in _INTERNAL:
+        return new_topic_shape(
+            name, config.num_partitions, config.default_replication_factor, ()
+        )
+    prefix, fixed = _INTERNAL[name]
 
+    def limited(key: str, most: int) -> int:
+        return config.whole(key) if key in config.explicit else min(config.whole(key), most)
 
-def _configs(name: str, config: BrokerConfig, factor: int) -> Mapping[str, str]:
-    configs = _INTERNAL_CONFIGS.get(name, {})
-    if name == _OFFSETS_TOPIC:
-        return {**configs, "segment.bytes": str(config.offsets_topic_segment_bytes)}
-    prefix = _COORDINATORS_PREFIXES.get(name)
-    if prefix is None:
-        return configs
-    in_sync = config.whole(f"{prefix}.min.isr")
-    if f"{prefix}.min.isr" not in config.explicit:
+    factor = limited(f"{prefix}.replication.factor", brokers)
+    configs = dict(fixed)
+    if name != OFFSETS_TOPIC:
         # DIVERGENCE(internal-topic-replicas): otherwise a single broker could write nothing.
-        in_sync = min(in_sync, factor)
-    return {
-        **configs,
-        "min.insync.replicas": str(in_sync),
-        "segment.bytes": str(config.whole(f"{prefix}.segment.bytes")),
-    }
+        configs["min.insync.replicas"] = str(limited(f"{prefix}.min.isr", factor))
+    configs["segment.bytes"] = str(config.whole(f"{prefix}.segment.bytes"))
+    partitions = config.whole(f"{prefix}.num.partitions")
+    return new_topic_shape(name, partitions, factor, configs.items())
