@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 from msgspec import structs
 
@@ -37,6 +37,7 @@ from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
+    from minikafka.broker.net.connection import Connection
 
 # Kafka answers these requests with errors per partition or topic. Their responses have no error
 # for the whole request, or only one that clients expect in rare cases.
@@ -52,20 +53,6 @@ _WITH_TOPIC_ERRORS = (ApiKey.METADATA, ApiKey.DESCRIBE_TOPIC_PARTITIONS)
 _HELD_MS = 10 * 365 * 86_400_000
 
 
-class Muted(Protocol):
-    """A connection whose next requests can wait."""
-
-    closed: bool
-
-    def mute(self) -> None:
-        """Handle no further request until `unmute`."""
-        ...
-
-    def unmute(self) -> None:
-        """Continue with the requests that arrived meanwhile."""
-        ...
-
-
 @dataclass(frozen=True, slots=True)
 class FaultyRequest:
     """A request that meets fault rules.
@@ -78,7 +65,7 @@ class FaultyRequest:
     registration: Registration
     request: Any
     context: RequestContext
-    connection: Muted | None
+    connection: Connection | None
 
     @property
     def key(self) -> ApiKey:
@@ -137,15 +124,13 @@ class FaultInjector:
         """Run a request with its faults; the value is a response object, or None without one."""
         injection, connection = faulty.injection, faulty.connection
         waits = any(fault.rule.delay or fault.rule.hold for fault in injection.faults)
-        if connection is None or not (waits or injection.dropped or injection.throttle_s):
-            return (
-                self._broker.work.spawn(self._slowly(faulty)) if waits else self._effect(faulty)
-            )
-        connection.mute()
+        mutes = connection is not None and (waits or injection.dropped or injection.throttle_s)
+        if connection is not None and mutes:
+            connection.mute()
         answer = (
             self._broker.work.spawn(self._slowly(faulty)) if waits else self._effect(faulty)
         )
-        return answer if injection.dropped else self._unmuting(answer, faulty)
+        return self._unmuting(answer, faulty) if mutes and not injection.dropped else answer
 
     def _unmuting(self, answer: Deferred[Any], faulty: FaultyRequest) -> Deferred[Any]:
         """Return the same value; the connection continues after the response, or later."""
@@ -179,21 +164,18 @@ class FaultInjector:
         return value
 
     async def _wait(self, injection: Injection, *, after: bool) -> None:
-        purgatory = self._broker.purgatory
         delay_s = injection.delay_s(after=after)
         if delay_s:
-            await purgatory.pause(round(delay_s * 1000))
+            await self._broker.purgatory.pause(round(delay_s * 1000))
         for fault in injection.holding(after=after):
-            await settled(purgatory.wait(*self._released(fault)))
+            await settled(self._released(fault))
 
-    def _released(
-        self, fault: ActiveFault
-    ) -> tuple[Callable[[], bool], tuple[Condition, ...], int]:
-        """Return the arguments of `Purgatory.wait` for the end of a hold."""
+    def _released(self, fault: ActiveFault) -> Deferred[bool]:
+        """Return a value that is set at the end of a hold."""
         condition = Condition(fault)
         fault.on_release.append(condition.wake)
         deadline_ms = self._broker.clock.monotonic_ms() + _HELD_MS
-        return lambda: fault.released, (condition,), deadline_ms
+        return self._broker.purgatory.wait(lambda: fault.released, (condition,), deadline_ms)
 
     def _effect(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run the request as far as the rules let it, and write their errors into the response."""

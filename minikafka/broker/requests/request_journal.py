@@ -8,7 +8,7 @@ Rules of this file
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from minikafka.core.wire.codec import RequestHeader
@@ -133,37 +133,23 @@ def _reduced(
     return kept, answer, size
 
 
-def _without_records(request: ProduceRequest, bytes_max: int) -> ProduceRequest:
+def _without_records(request: ProduceRequest, bytes_max: int) -> Any:
     """Return the request with null in place of larger records."""
-    return changed(
-        request,
-        topics=[
-            changed(
-                topic,
-                partitions=[
-                    changed(each, records=None)
-                    if len(each.records or b"") > bytes_max
-                    else each
-                    for each in topic.partitions
-                ],
-            )
-            for topic in request.topics
-        ],
-    )
+    return _emptied(request, lambda each: len(each.records or b"") > bytes_max, records=None)
 
 
-def _without_batches(response: FetchResponse, bytes_max: int) -> FetchResponse:
+def _without_batches(response: FetchResponse, bytes_max: int) -> Any:
     """Return the response without larger records; `size` still has their length."""
-    return changed(
-        response,
-        topics=[
-            changed(
-                topic,
-                partitions=[
-                    changed(each, batches=(), records=None) if each.size > bytes_max else each
-                    for each in topic.partitions
-                ],
-            )
-            for topic in response.topics
-        ],
-    )
+    return _emptied(response, lambda each: each.size > bytes_max, batches=(), records=None)
+
+
+def _emptied(message: Any, is_large: Callable[[Any], bool], **fields: object) -> Any:
+    """Return the message with these values in its large partitions."""
+
+    def partitions(topic: Any) -> list[Any]:
+        return [
+            changed(each, **fields) if is_large(each) else each for each in topic.partitions
+        ]
+
+    topics = [changed(topic, partitions=partitions(topic)) for topic in message.topics]
+    return changed(message, topics=topics)

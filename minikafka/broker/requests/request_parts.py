@@ -162,21 +162,13 @@ def _keep(message: Any, outer: Part, gone: Callable[[Part], bool]) -> tuple[Any,
     """Return a struct without the `gone` parts, and whether anything is left of it."""
     here = _here(message, outer)
     kept_arrays: dict[str, Any] = {}
-    named = left = False
     for name, values in _inner(message, here):
         kept = []
         for value, part in values:
-            if part is not None:
-                named = True
-                if not gone(part):
-                    kept.append(value)
-            else:
-                rest, some = _keep(value, here, gone)
-                named = True
-                if some:
-                    kept.append(rest)
-        left = left or bool(kept)
+            rest, some = _keep(value, here, gone) if part is None else (value, not gone(part))
+            if some:
+                kept.append(rest)
         kept_arrays[name] = type(getattr(message, name))(kept)
-    if named:
-        return (changed(message, **kept_arrays) if kept_arrays else message), left
+    if kept_arrays:
+        return changed(message, **kept_arrays), any(kept_arrays.values())
     return message, not (here != outer and gone(here))
