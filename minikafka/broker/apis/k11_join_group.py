@@ -59,14 +59,7 @@ def _shape(answer: JoinAnswer, version: int) -> Shape:
         "leader": answer.leader,
         "skip_assignment": answer.skip_assignment,
         "member_id": answer.member_id,
-        "members": [
-            {
-                "member_id": member.member_id,
-                "group_instance_id": member.group_instance_id,
-                "metadata": member.metadata,
-            }
-            for member in answer.members
-        ],
+        "members": [member._asdict() for member in answer.members],
     }
 
 

@@ -47,11 +47,7 @@ def leave_group(request: Any, context: RequestContext) -> Deferred[Shape]:
         return {
             "error_code": ErrorCode.NONE,
             "members": [
-                {
-                    "member_id": member.member_id,
-                    "group_instance_id": member.group_instance_id,
-                    "error_code": error,
-                }
+                {**member._asdict(), "error_code": error}
                 for member, error in zip(members, errors, strict=True)
             ],
         }

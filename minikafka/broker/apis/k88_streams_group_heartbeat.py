@@ -30,7 +30,10 @@ from minikafka.broker.apis.group_requests import (
 )
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api, error_and_message
-from minikafka.broker.apis.streams_requests import create_internal_topics, task_shapes
+from minikafka.broker.apis.streams_requests import (
+    assigned_tasks,
+    create_internal_topics,
+)
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import settled
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -208,7 +211,6 @@ def _offsets(given: Sequence[Any] | None) -> dict[TaskId, int] | None:
 
 
 def _response(answer: StreamsHeartbeatAnswer, failures: str, version: int) -> Shape:
-    tasks = answer.assigned
     return {
         "member_id": answer.member_id,
         "member_epoch": answer.member_epoch,
@@ -225,9 +227,7 @@ def _response(answer: StreamsHeartbeatAnswer, failures: str, version: int) -> Sh
             }
             for status in answer.statuses
         ],
-        "active_tasks": None if tasks is None else task_shapes(tasks.active),
-        "standby_tasks": None if tasks is None else task_shapes(tasks.standby),
-        "warmup_tasks": None if tasks is None else task_shapes(tasks.warmup),
+        **assigned_tasks(answer.assigned),
         "endpoint_information_epoch": answer.endpoint_epoch,
         "partitions_by_user_endpoint": None
         if answer.endpoints is None

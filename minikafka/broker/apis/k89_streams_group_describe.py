@@ -21,7 +21,7 @@ from typing import Any
 from minikafka.broker.apis.group_requests import check_description, check_protocol
 from minikafka.broker.apis.permissions import NOT_ASKED, refused_topics, shown_operations
 from minikafka.broker.apis.registry import api, error_fields
-from minikafka.broker.apis.streams_requests import task_shapes
+from minikafka.broker.apis.streams_requests import assigned_tasks
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.records.streams_group_records import (
@@ -32,6 +32,7 @@ from minikafka.core.groups.records.streams_group_records import (
     Topology,
 )
 from minikafka.core.groups.state.streams_group import (
+    ConfiguredSubtopology,
     ConfiguredTopology,
     StreamsGroup,
     StreamsMember,
@@ -129,29 +130,21 @@ def _group(group: StreamsGroup, latest: StreamsGroup) -> dict[str, Any]:
 
 
 def _topology(topology: Topology, configured: ConfiguredTopology | None) -> Shape:
-    parts = [
-        (each, each.repartition_source_topics, each.state_changelog_topics)
-        for each in sorted(topology.subtopologies, key=lambda each: each.subtopology_id)
-    ]
     if configured is not None and configured.subtopologies and configured.problem is None:
-        parts = [
-            (each.source, each.repartition_source_topics, each.state_changelog_topics)
-            for each in configured.subtopologies.values()
-        ]
-    return {"epoch": topology.epoch, "subtopologies": [_subtopology(*part) for part in parts]}
+        shapes = [_subtopology(each.source, each) for each in configured.subtopologies.values()]
+    else:
+        sent = sorted(topology.subtopologies, key=lambda each: each.subtopology_id)
+        shapes = [_subtopology(each, each) for each in sent]
+    return {"epoch": topology.epoch, "subtopologies": shapes}
 
 
-def _subtopology(
-    source: Subtopology,
-    repartition_topics: Iterable[InternalTopic],
-    changelog_topics: Iterable[InternalTopic],
-) -> Shape:
+def _subtopology(source: Subtopology, internal: Subtopology | ConfiguredSubtopology) -> Shape:
     return {
         "subtopology_id": source.subtopology_id,
         "source_topics": sorted(source.source_topics),
         "repartition_sink_topics": sorted(source.repartition_sink_topics),
-        "state_changelog_topics": _internal_topics(changelog_topics),
-        "repartition_source_topics": _internal_topics(repartition_topics),
+        "state_changelog_topics": _internal_topics(internal.state_changelog_topics),
+        "repartition_source_topics": _internal_topics(internal.repartition_source_topics),
     }
 
 
@@ -171,7 +164,7 @@ def _internal_topics(topics: Iterable[InternalTopic]) -> list[Shape]:
 
 
 def _member(member: StreamsMember, target: TargetTasks, offsets: TaskOffsets) -> Shape:
-    assigned, endpoint = member.assigned, member.endpoint
+    endpoint = member.endpoint
     return {
         "member_id": member.member_id,
         "member_epoch": member.epoch,
@@ -187,16 +180,8 @@ def _member(member: StreamsMember, target: TargetTasks, offsets: TaskOffsets) ->
         "client_tags": [{"key": name, "value": value} for name, value in member.tags],
         "task_offsets": _offsets(offsets.offsets),
         "task_end_offsets": _offsets(offsets.end_offsets),
-        "assignment": {
-            "active_tasks": task_shapes(assigned.active),
-            "standby_tasks": task_shapes(assigned.standby),
-            "warmup_tasks": task_shapes(assigned.warmup),
-        },
-        "target_assignment": {
-            "active_tasks": task_shapes(target.active),
-            "standby_tasks": task_shapes(target.standby),
-            "warmup_tasks": task_shapes(target.warmup),
-        },
+        "assignment": assigned_tasks(member.assigned),
+        "target_assignment": assigned_tasks(target),
         "is_classic": False,
     }
 

@@ -8,7 +8,9 @@ from minikafka.broker.apis.auto_topics import request_topics
 from minikafka.broker.apis.permissions import refused_topics
 from minikafka.broker.context import RequestContext
 from minikafka.core.groups.records.streams_group_records import (
+    AssignedTasks,
     InternalTopic,
+    TargetTasks,
     TaskId,
     by_subtopology,
 )
@@ -75,7 +77,15 @@ def _creatable(topic: InternalTopic) -> Shape:
     return new_topic_shape(topic.name, topic.partitions, factor, topic.configs)
 
 
-def task_shapes(tasks: Iterable[TaskId]) -> list[Shape]:
+def assigned_tasks(tasks: AssignedTasks | TargetTasks | None) -> Shape:
+    """Return the active, standby and warm-up tasks; all are null for None."""
+    return {
+        f"{role}_tasks": None if tasks is None else _task_shapes(getattr(tasks, role))
+        for role in ("active", "standby", "warmup")
+    }
+
+
+def _task_shapes(tasks: Iterable[TaskId]) -> list[Shape]:
     """Return tasks by subtopology."""
     return [
         {"subtopology_id": subtopology_id, "partitions": numbers}

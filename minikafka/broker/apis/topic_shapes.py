@@ -8,10 +8,13 @@ from __future__ import annotations
 from collections.abc import Container, Iterable
 
 from minikafka.broker.apis.permissions import NOT_ASKED
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicId
 from minikafka.core.metadata.image import MetadataImage, PartitionImage
-from minikafka.core.metadata.names import check_topic_name, is_internal_topic
+from minikafka.core.metadata.names import (
+    is_internal_topic,
+    topic_name_problem,
+)
 from minikafka.core.wire.shapes import Shape
 
 
@@ -29,10 +32,8 @@ def shown_controller(image: MetadataImage, controller_id: BrokerId | None) -> Br
 
 def absent_topic_code(name: str) -> ErrorCode:
     """Return the error code of a missing topic: it does not exist, or its name is invalid."""
-    try:
-        check_topic_name(name)
-    except KafkaError as error:
-        return error.code
+    if topic_name_problem(name):
+        return ErrorCode.INVALID_TOPIC_EXCEPTION
     return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 
 
