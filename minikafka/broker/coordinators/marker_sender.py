@@ -33,29 +33,23 @@ _PAUSE_MS, _PAUSE_MAX_MS = 50, 1_000
 
 
 class MarkerSender:
-    """Sends the markers for all transaction coordinators of one broker."""
+    """Sends the markers of one decision."""
 
-    def __init__(self, services: BrokerServices) -> None:
+    def __init__(
+        self,
+        services: BrokerServices,
+        coordinated: CoordinatorRunner[TransactionCoordinator],
+        owed: MarkersOwed,
+        coordinator_epoch: LeaderEpoch,
+    ) -> None:
         self._services = services
+        self._coordinated = coordinated
+        self._owed = owed
+        self._coordinator_epoch = coordinator_epoch
 
-    def send(
-        self,
-        coordinated: CoordinatorRunner[TransactionCoordinator],
-        owed: MarkersOwed,
-        coordinator_epoch: LeaderEpoch,
-    ) -> None:
-        """Start to send the markers of one decision; return at once."""
-        self._services.work.keep_going(
-            "markers", self._finish(coordinated, owed, coordinator_epoch)
-        )
-
-    async def _finish(
-        self,
-        coordinated: CoordinatorRunner[TransactionCoordinator],
-        owed: MarkersOwed,
-        coordinator_epoch: LeaderEpoch,
-    ) -> None:
+    async def run(self) -> None:
         """Send all markers and complete the transaction; stop if the coordinator moves."""
+        coordinated, owed = self._coordinated, self._owed
         if delay_ms := self._services.config.transaction_marker_delay_ms:
             await self._services.purgatory.pause(delay_ms)
             if coordinated.closed:
@@ -65,10 +59,7 @@ class MarkerSender:
         while left:
             asked, gone = by_leader(left, self._leader_of)
             outcomes = dict.fromkeys(gone, MarkerOutcome.NEEDLESS)
-            answers = [
-                (partitions, self._ask(leader, owed, partitions, coordinator_epoch))
-                for leader, partitions in asked.items()
-            ]
+            answers = [(each, self._ask(leader, each)) for leader, each in asked.items()]
             for partitions, answer in answers:
                 outcomes.update(await _outcomes(partitions, answer))
             if coordinated.closed or MarkerOutcome.FENCED in outcomes.values():
@@ -81,8 +72,19 @@ class MarkerSender:
             if left:
                 coordinated.coordinator.mark(owed, left)
                 pause_ms = await self._pause(pause_ms)
-        while not await _completed(coordinated, owed):
+        while not await self._completed():
             pause_ms = await self._pause(pause_ms)
+
+    async def _completed(self) -> bool:
+        """Let the coordinator complete the transaction; return False if that must be tried again."""
+        owed = self._owed
+        try:
+            await settled(
+                self._coordinated.write(lambda machine, now: machine.complete(owed, now))
+            )
+        except KafkaError as error:
+            return error.code is ErrorCode.NOT_COORDINATOR
+        return True
 
     def _leader_of(self, partition: TopicPartition) -> BrokerId | None:
         # A new coordinator has applied all metadata that its predecessor had. So a partition
@@ -90,19 +92,14 @@ class MarkerSender:
         state = self._services.metadata.image.partition(partition)
         return None if state is None else state.leader
 
-    def _ask(
-        self,
-        leader: BrokerId,
-        owed: MarkersOwed,
-        partitions: Sequence[TopicPartition],
-        coordinator_epoch: LeaderEpoch,
-    ) -> Deferred[Any]:
+    def _ask(self, leader: BrokerId, partitions: Sequence[TopicPartition]) -> Deferred[Any]:
+        owed = self._owed
         marker = {
             "producer_id": owed.producer_id,
             "producer_epoch": owed.producer_epoch,
             "transaction_result": owed.committed,
             "topics": by_topic(partitions, partitions="partition_indexes"),
-            "coordinator_epoch": coordinator_epoch,
+            "coordinator_epoch": self._coordinator_epoch,
             "transaction_version": owed.version,
         }
         request = build_request(
@@ -132,14 +129,3 @@ async def _outcomes(
         for topic in marker.topics
         for each in topic.partitions
     }
-
-
-async def _completed(
-    coordinated: CoordinatorRunner[TransactionCoordinator], owed: MarkersOwed
-) -> bool:
-    """Let the coordinator complete the transaction; return False if the caller must try again."""
-    try:
-        await settled(coordinated.write(lambda machine, now: machine.complete(owed, now)))
-    except KafkaError as error:
-        return error.code is ErrorCode.NOT_COORDINATOR
-    return True

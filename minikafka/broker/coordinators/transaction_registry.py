@@ -10,7 +10,6 @@ Counterpart: ProducerIdManager. KIP-730.
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import cached_property
 from typing import TYPE_CHECKING, TypeVar
 
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
@@ -27,7 +26,6 @@ from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
-    from minikafka.broker.coordinators.marker_sender import MarkerSender
     from minikafka.broker.coordinators.transaction_runner import TransactionCoordinatorRunner
     from minikafka.core.transactions.transaction_commands import EndTransaction
     from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
@@ -105,12 +103,6 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         self._producer_ids = producer_ids
         self._on_end_asked = on_end_asked
 
-    @cached_property
-    def _sender(self) -> MarkerSender:
-        from minikafka.broker.coordinators.marker_sender import MarkerSender
-
-        return MarkerSender(self._services)
-
     def _coordinate(
         self, partition: Partition, leader_epoch: int
     ) -> TransactionCoordinatorRunner:
@@ -129,12 +121,7 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         if self._on_end_asked is not None:
             coordinator.on_command = self._on_end_asked
         return TransactionCoordinatorRunner(
-            partition,
-            coordinator,
-            self._replicas,
-            self._sender,
-            leader_epoch,
-            commit_timeout_ms=services.config.request_timeout_ms,
+            partition, coordinator, self._replicas, services, leader_epoch
         )
 
     async def write_with_id(

@@ -12,6 +12,7 @@ from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, 
 from minikafka.broker.coordinators.marker_sender import MarkerSender
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
+from minikafka.broker.services import BrokerServices
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import LeaderEpoch
@@ -29,31 +30,28 @@ class TransactionCoordinatorRunner(CoordinatorRunner[TransactionCoordinator]):
     """Runs the transactional ids of one partition; see `CoordinatorRunner`.
 
     Args:
-        sender: sends the markers of decided transactions.
         leader_epoch: the leader epoch of this tenure. Markers carry it as the coordinator
             epoch.
     """
 
-    __slots__ = ("_sender", "leader_epoch")
+    __slots__ = ("_services", "leader_epoch")
 
     def __init__(
         self,
         partition: Partition,
         coordinator: TransactionCoordinator,
         replicas: ReplicaManager,
-        sender: MarkerSender,
+        services: BrokerServices,
         leader_epoch: LeaderEpoch,
-        *,
-        commit_timeout_ms: int,
     ) -> None:
-        self._sender = sender
+        self._services = services
         self.leader_epoch = leader_epoch
-        super().__init__(
-            partition, coordinator, _CODEC, replicas, commit_timeout_ms=commit_timeout_ms
-        )
+        timeout_ms = services.config.request_timeout_ms
+        super().__init__(partition, coordinator, _CODEC, replicas, commit_timeout_ms=timeout_ms)
 
     def _coordinated(
         self, decision: Decision[Any] | None, answer: Deferred[Any] | None
     ) -> None:
         for owed in self.coordinator.take_owed():
-            self._sender.send(self, owed, self.leader_epoch)
+            sender = MarkerSender(self._services, self, owed, self.leader_epoch)
+            self._services.work.keep_going("markers", sender.run())
