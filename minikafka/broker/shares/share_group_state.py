@@ -7,16 +7,26 @@ GroupCoordinatorService that use the Persister. KIP-932.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import TypeVar
 
 from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
 from minikafka.broker.purgatory import settled
 from minikafka.broker.shares.persister import Persister
-from minikafka.core.base.deferred import Deferred
+from minikafka.broker.shares.share_sessions import Place
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.deferred import Deferred, mapped
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset, TopicId
-from minikafka.core.groups.assignable_topics import NO_PARTITIONS, Partitions, partitions_of
+from minikafka.core.groups.assignable_topics import (
+    NO_PARTITIONS,
+    Partitions,
+    from_pairs,
+    pairs_of,
+)
 from minikafka.core.groups.group_commands import ShareHeartbeat, ShareHeartbeatAnswer
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.share.share_heartbeat import check_share_heartbeat
@@ -27,7 +37,10 @@ from minikafka.core.groups.share.share_state import (
     share_state_begun,
     state_to_delete,
 )
+from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.shares.share_state_records import ShareKey
+
+T = TypeVar("T")
 
 
 class ShareGroupState:
@@ -46,86 +59,58 @@ class ShareGroupState:
         answer = self._groups.write(
             command.group_id, lambda coordinator, now: coordinator.share_heartbeat(command, now)
         )
-        later: Deferred[ShareHeartbeatAnswer] = Deferred()
 
-        def go_on(done: Deferred[ShareHeartbeatAnswer]) -> None:
-            try:
-                found = done.result()
-            except KafkaError as error:
-                later.fail(error)
-                return
+        def go_on(found: ShareHeartbeatAnswer) -> ShareHeartbeatAnswer:
             if found.initialize:
                 self._work.spawn(self._begin(command.group_id, found))
-            later.set(found)
+            return found
 
-        answer.on_done(go_on)
-        return later
+        return mapped(answer, go_on)
+
+    async def _write(self, group_id: str, decide: Callable[[GroupTable], Decision[T]]) -> T:
+        return await settled(
+            self._groups.write(group_id, lambda coordinator, _: decide(coordinator.table))
+        )
 
     async def _begin(self, group_id: str, found: ShareHeartbeatAnswer) -> None:
         """Create share state, and record the partitions that have it in the group."""
-        asked = [
-            (
-                topic_id,
-                number,
-                self._work.spawn(
-                    self._persister.initialize(
-                        ShareKey(group_id, topic_id, number), found.group_epoch
-                    )
-                ),
+        asked = {
+            place: self._work.spawn(
+                self._persister.initialize(ShareKey(group_id, *place), found.group_epoch)
             )
-            for topic_id, numbers in found.initialize.items()
-            for number in numbers
-        ]
-        begun: list[tuple[TopicId, tuple[int]]] = []
-        failed: list[tuple[TopicId, tuple[int]]] = []
-        for topic_id, number, answer in asked:
-            refused = await self._tried(settled(answer))
-            (begun if refused is None else failed).append((topic_id, (number,)))
-        await self._note(group_id, partitions_of(begun), ok=True)
-        await self._note(group_id, partitions_of(failed), ok=False)
+            for place in pairs_of(found.initialize)
+        }
+        results = {place: await self._tried(settled(each)) for place, each in asked.items()}
+        await self._note(group_id, results)
 
-    async def _note(self, group_id: str, partitions: Partitions, *, ok: bool) -> None:
-        if not partitions:
-            return
-        try:
-            await settled(
-                self._groups.write(
-                    group_id,
-                    lambda coordinator, now: share_state_begun(
-                        coordinator.table, group_id, partitions, ok=ok
-                    ),
-                )
-            )
-        except KafkaError:
-            # The next coordinator or a later heartbeat tries again.
-            return
+    async def _note(self, group_id: str, results: Mapping[Place, KafkaError | None]) -> None:
+        """Record the partitions that have their share state now, then those that failed."""
+        for ok in (True, False):
+            done = from_pairs(each for each, error in results.items() if (error is None) is ok)
+            begun = partial(share_state_begun, group_id=group_id, begun=done, ok=ok)
+            if done:
+                # After an error, the next coordinator or a later heartbeat tries again.
+                with suppress(KafkaError):
+                    await self._write(group_id, begun)
 
     async def reset_offsets(
-        self, group_id: str, offsets: Mapping[tuple[TopicId, int], Offset]
-    ) -> dict[tuple[TopicId, int], KafkaError | None]:
+        self, group_id: str, offsets: Mapping[Place, Offset]
+    ) -> dict[Place, KafkaError | None]:
         """Reset share-partitions of a group without members to these offsets.
 
         Raises:
             KafkaError: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP; and as
                 `GroupCoordinatorRunner.write`.
         """
-        places = partitions_of((topic_id, (number,)) for topic_id, number in offsets)
-        epoch = await settled(
-            self._groups.write(
-                group_id,
-                lambda coordinator, now: begin_altering(coordinator.table, group_id, places),
-            )
+        places = from_pairs(offsets)
+        epoch = await self._write(
+            group_id, lambda table: begin_altering(table, group_id, places)
         )
-        results: dict[tuple[TopicId, int], KafkaError | None] = {}
-        for (topic_id, number), offset in offsets.items():
-            key = ShareKey(group_id, topic_id, number)
-            results[topic_id, number] = await self._tried(
-                self._persister.initialize(key, epoch, offset)
-            )
-        for ok in (True, False):
-            done = [place for place, error in results.items() if (error is None) is ok]
-            noted = partitions_of((topic_id, (number,)) for topic_id, number in done)
-            await self._note(group_id, noted, ok=ok)
+        results: dict[Place, KafkaError | None] = {}
+        for place, offset in offsets.items():
+            key = ShareKey(group_id, *place)
+            results[place] = await self._tried(self._persister.initialize(key, epoch, offset))
+        await self._note(group_id, results)
         return results
 
     async def delete_topics(
@@ -139,11 +124,8 @@ class ShareGroupState:
         Returns:
             The topics that had share state, each with its error or None.
         """
-        found = await settled(
-            self._groups.write(
-                group_id,
-                lambda coordinator, now: begin_deletion(coordinator.table, group_id, topic_ids),
-            )
+        found = await self._write(
+            group_id, lambda table: begin_deletion(table, group_id, topic_ids)
         )
         results: dict[TopicId, KafkaError | None] = {}
         for topic_id, numbers in found.items():
@@ -154,12 +136,7 @@ class ShareGroupState:
                 results[topic_id] = results[topic_id] or refused
         gone = [topic_id for topic_id, error in results.items() if error is None]
         if gone:
-            await settled(
-                self._groups.write(
-                    group_id,
-                    lambda coordinator, now: end_deletion(coordinator.table, group_id, gone),
-                )
-            )
+            await self._write(group_id, lambda table: end_deletion(table, group_id, gone))
         return results
 
     async def _tried(self, asked: Awaitable[None]) -> KafkaError | None:
@@ -187,10 +164,7 @@ class ShareGroupState:
         found = self._groups.of(group_id).read(
             lambda coordinator: state_to_delete(coordinator.table, group_id)
         )
-        for topic_id, numbers in found.items():
-            for number in numbers:
-                try:
-                    await self._persister.delete(ShareKey(group_id, topic_id, number))
-                except KafkaError as error:
-                    if error.code is not ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-                        raise
+        for place in pairs_of(found):
+            error = await self._tried(self._persister.delete(ShareKey(group_id, *place)))
+            if error is not None and error.code is not ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+                raise error

@@ -140,3 +140,8 @@ def partitions_of(pairs: Iterable[tuple[TopicId, Iterable[int]]]) -> Partitions:
         for topic_id, numbers in sorted(found.items())
         if numbers
     }
+
+
+def from_pairs(pairs: Iterable[tuple[TopicId, int]]) -> Partitions:
+    """Return the `Partitions` of topic ids and numbers; the inverse of `pairs_of`."""
+    return partitions_of((topic_id, (number,)) for topic_id, number in pairs)

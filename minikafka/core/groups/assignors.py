@@ -9,13 +9,18 @@ SimpleAssignor. KIP-848, KIP-932.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeAlias
 
 from msgspec import Struct
 
 from minikafka.core.base.ids import TopicId, java_hash
-from minikafka.core.groups.assignable_topics import Partitions, partitions_of
+from minikafka.core.groups.assignable_topics import (
+    Partitions,
+    from_pairs,
+    pairs_of,
+)
 
 
 class MemberSpec(Struct, frozen=True):
@@ -38,16 +43,6 @@ class GroupSpec(Struct, frozen=True):
 
 
 Assignor: TypeAlias = Callable[[GroupSpec], dict[str, Partitions]]
-
-
-def is_assigned(spec: GroupSpec) -> dict[tuple[TopicId, int], str]:
-    """Return the owner of each partition in the previous target assignment."""
-    return {
-        (topic_id, number): member_id
-        for member_id, member in spec.members.items()
-        for topic_id, numbers in member.assigned.items()
-        for number in numbers
-    }
 
 
 class _Ranges:
@@ -75,10 +70,7 @@ def assign_ranges(spec: GroupSpec) -> dict[str, Partitions]:
     order = sorted(
         spec.members, key=lambda member_id: _rank(member_id, spec.members[member_id])
     )
-    wanted: dict[TopicId, int] = {}
-    for member_id in order:
-        for topic_id in spec.members[member_id].topic_ids:
-            wanted[topic_id] = wanted.get(topic_id, 0) + 1
+    wanted = Counter(each for member in spec.members.values() for each in member.topic_ids)
     ranges = {
         topic_id: _Ranges(spec.partition_counts[topic_id], count)
         for topic_id, count in wanted.items()
@@ -191,15 +183,12 @@ class _Sharing:
 
     def result(self) -> dict[str, Partitions]:
         """Return the finished assignment."""
-        pairs: list[list[tuple[TopicId, tuple[int]]]] = [[] for _ in self._members]
+        pairs: list[list[tuple[TopicId, int]]] = [[] for _ in self._members]
         for topic_id, owners in self._owners.items():
             for partition, owner in enumerate(owners):
                 assert owner is not None
-                pairs[owner].append((topic_id, (partition,)))
-        return {
-            member_id: partitions_of(mine)
-            for member_id, mine in zip(self._members, pairs, strict=True)
-        }
+                pairs[owner].append((topic_id, partition))
+        return dict(zip(self._members, map(from_pairs, pairs), strict=True))
 
 
 def assign_uniformly(spec: GroupSpec) -> dict[str, Partitions]:
@@ -213,7 +202,7 @@ def _assign_same(spec: GroupSpec) -> dict[str, Partitions]:
     topic_ids = next(iter(spec.members.values())).topic_ids
     if not topic_ids:
         return {}
-    taken = is_assigned(spec)
+    taken = set(pairs_of(*(member.assigned for member in spec.members.values())))
     free = [
         (topic_id, number)
         for topic_id in topic_ids
@@ -227,22 +216,14 @@ def _assign_same(spec: GroupSpec) -> dict[str, Partitions]:
     for member_id, member in spec.members.items():
         mine = quota + (1 if extra > 0 else 0)
         extra -= 1
-        had = [
-            (topic_id, number)
-            for topic_id, numbers in member.assigned.items()
-            if topic_id in topic_ids
-            for number in numbers
-        ]
+        had = [each for each in pairs_of(member.assigned) if each[0] in topic_ids]
         kept[member_id] = had[:mine]
         free += had[mine:]
         room[member_id] = mine - len(kept[member_id])
     handed = iter(free)
     for member_id, count in room.items():
         kept[member_id] += [pair for _, pair in zip(range(count), handed, strict=False)]
-    return {
-        member_id: partitions_of((topic_id, (number,)) for topic_id, number in pairs)
-        for member_id, pairs in kept.items()
-    }
+    return {member_id: from_pairs(pairs) for member_id, pairs in kept.items()}
 
 
 _Place = tuple[TopicId, int]
@@ -272,10 +253,7 @@ def assign_simply(spec: GroupSpec, assignable: Partitions) -> dict[str, Partitio
     for place, member_ids in owners.items():
         for member_id in dict.fromkeys(member_ids):
             found[member_id].append(place)
-    return {
-        member_id: partitions_of((topic_id, (number,)) for topic_id, number in places)
-        for member_id, places in found.items()
-    }
+    return {member_id: from_pairs(places) for member_id, places in found.items()}
 
 
 def _places(topic_ids: Iterable[TopicId], assignable: Partitions) -> list[_Place]:
@@ -298,17 +276,12 @@ def _deal_evenly(
     places = next(iter(wanted.values()), ())
     share = -(-len(places) // max(1, len(wanted)))
     owners = {place: list(begun.get(place, ())) for place in places}
-    counts = dict.fromkeys(wanted, 0)
-    for member_ids in begun.values():
-        for member_id in member_ids:
-            counts[member_id] += 1
+    counts = Counter(member_id for member_ids in begun.values() for member_id in member_ids)
     for member_id, member in spec.members.items():
-        for topic_id, numbers in member.assigned.items():
-            for number in numbers:
-                place = (topic_id, number)
-                if place in owners and place not in begun and counts[member_id] < share:
-                    owners[place].append(member_id)
-                    counts[member_id] += 1
+        for place in pairs_of(member.assigned):
+            if place in owners and place not in begun and counts[member_id] < share:
+                owners[place].append(member_id)
+                counts[member_id] += 1
     turn = [member_id for member_id in wanted if counts[member_id] <= share]
     for member_ids in owners.values():
         if member_ids:
@@ -331,7 +304,7 @@ def _deal_unlike(
     for member_id, member in spec.members.items():
         for topic_id in member.topic_ids:
             readers.setdefault(topic_id, []).append(member_id)
-        for place in _places(member.assigned, member.assigned):
+        for place in pairs_of(member.assigned):
             if place in wanted[member_id] and place not in begun:
                 kept.setdefault(place, []).append(member_id)
     owners |= kept

@@ -17,7 +17,9 @@ from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
     Topics,
+    from_pairs,
     group_hash,
+    pairs_of,
     partitions_of,
 )
 from minikafka.core.groups.classic.rebalance import expect_heartbeat, prepare_rebalance
@@ -68,7 +70,8 @@ def upgrade(
         raise _stays(classic, "the group does not use the consumer embedded protocol.")
     if len(classic.members) > limits.max_size:
         raise _stays(classic, "the group size exceeds the consumer group maximum size.")
-    members = _converted(classic, table.topics)
+    taken: set[tuple[TopicId, int]] = set()
+    members = [_member(classic, each, table.topics, taken) for each in classic.members.values()]
     group_id, epoch = classic.group_id, classic.generation_id
     names = [name for member in members for name in member.topic_names]
     written: list[ConsumerRecord] = [member.metadata_record(group_id) for member in members]
@@ -93,11 +96,6 @@ def _stays(classic: ClassicGroup, reason: str) -> KafkaError:
         ErrorCode.GROUP_ID_NOT_FOUND,
         f"Cannot upgrade classic group {classic.group_id} to consumer group because {reason}",
     )
-
-
-def _converted(classic: ClassicGroup, topics: Topics) -> list[ConsumerMember]:
-    taken: set[tuple[TopicId, int]] = set()
-    return [_member(classic, member, topics, taken) for member in classic.members.values()]
 
 
 def _member(
@@ -151,14 +149,9 @@ def _once(partitions: Partitions, taken: set[tuple[TopicId, int]]) -> Partitions
 
     DIVERGENCE(server-errors): Kafka fails on it.
     """
-    mine = [
-        (topic_id, number)
-        for topic_id, numbers in partitions.items()
-        for number in numbers
-        if (topic_id, number) not in taken
-    ]
+    mine = [each for each in pairs_of(partitions) if each not in taken]
     taken.update(mine)
-    return partitions_of((topic_id, (number,)) for topic_id, number in mine)
+    return from_pairs(mine)
 
 
 # --- to a classic group ------------------------------------------------------------------
