@@ -25,7 +25,7 @@ from minikafka.broker.purgatory import Alarm, Condition, Delayed, Purgatory, Wat
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.decisions import Decision, Moment
-from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.deferred import Deferred, mapped
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset, ProducerId
 from minikafka.core.log.producer_state import AppendOrigin
@@ -154,13 +154,13 @@ class CoordinatorRunner(Watcher, Generic[C]):
         "_codec",
         "_commit_timeout_ms",
         "_load_end",
-        "_partition",
         "_purgatory",
         "_replicas",
         "_waiting",
         "closed",
         "coordinator",
         "loading",
+        "partition",
         "tenure",
     )
 
@@ -177,7 +177,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self.tenure = partition.leader.tenure
         self.loading = True
         self.closed = False
-        self._partition = partition
+        self.partition = partition
         self.coordinator = coordinator
         self._codec = codec
         self._replicas = replicas
@@ -215,28 +215,10 @@ class CoordinatorRunner(Watcher, Generic[C]):
     def read_stable(self, look: Callable[[C], T]) -> Deferred[T]:
         """Wait until everything written so far is committed, then read the state."""
         self._check_active()
-        answer: Deferred[T] = Deferred()
         reached: Deferred[None] = Deferred()
-
-        def answer_with(done: Deferred[None]) -> None:
-            try:
-                done.result()
-            except KafkaError as error:
-                answer.fail(error)
-                return
-            try:
-                answer.set(look(self.coordinator))
-            except KafkaError as error:
-                answer.fail(error)
-
-        reached.on_done(answer_with)
+        answer = mapped(reached, lambda _: look(self.coordinator))
         self._carry_out(Decision((), None), reached)
         return answer
-
-    @property
-    def partition(self) -> Partition:
-        """The partition that holds the machine's records."""
-        return self._partition
 
     @property
     def waiting_count(self) -> int:
@@ -252,7 +234,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
     def close(self) -> None:
         """Stop work, and answer every waiting request with NOT_COORDINATOR."""
         self.closed = True
-        self._partition.high_watermark_moved.watchers.pop(self, None)
+        self.partition.high_watermark_moved.watchers.pop(self, None)
         if self._alarm is not None:
             self._alarm.finish()
         waiting, self._waiting = self._waiting, deque()
@@ -264,7 +246,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
 
     def on_wake(self, condition: Condition) -> None:
         """Continue after the high watermark has moved or the role has changed."""
-        high_watermark = self._partition.log.high_watermark
+        high_watermark = self.partition.log.high_watermark
         if self.closed:
             return
         if self.loading:
@@ -274,7 +256,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
                 self._load()
             except KafkaError as error:
                 # Clients look for a coordinator, as with Apache Kafka, until the log is repaired.
-                logger.warning("cannot load %s: %s", self._partition.topic_partition, error)
+                logger.warning("cannot load %s: %s", self.partition.topic_partition, error)
                 self.close()
                 return
         waiting = self._waiting
@@ -298,7 +280,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
 
     def _load(self) -> None:
         """Replay the log. All of it is committed, and no record was added since the start."""
-        for batch in self._partition.log.batches():
+        for batch in self.partition.log.batches():
             records = self._read(batch)
             self.coordinator.replay(records)
             self.coordinator.commit(records)
@@ -347,7 +329,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
             self.coordinator.replay(decision.records)
         self._wait(decision, end_offset, answer)
         # If the leader is the only in-sync replica, this commits the records and calls `on_wake`.
-        self._replicas.appended(self._partition, -1)
+        self._replicas.appended(self.partition, -1)
 
     def _wait(self, decision: Decision[T], end_offset: Offset, answer: Deferred[T]) -> None:
         write = _Write(decision, end_offset, answer, self._now, self._heard_from_log)
@@ -359,7 +341,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self, records: Sequence[Any], producer: tuple[ProducerId, int] | None = None
     ) -> Offset:
         """Append records as one batch with acks=all; return the batch's end offset."""
-        leader = self._partition.leader
+        leader = self.partition.leader
         if leader is None:
             raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
         timestamp_ms = self._clock.wall_ms()
@@ -371,7 +353,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
             producer_epoch=epoch,
             transactional=producer is not None,
         )
-        if batch.size > self._partition.log.config.max_message_bytes:
+        if batch.size > self.partition.log.config.max_message_bytes:
             raise KafkaError(ErrorCode.MESSAGE_TOO_LARGE)
         info = leader.append(batch, -1, timestamp_ms, AppendOrigin.COORDINATOR)
         return info.last_offset + 1
