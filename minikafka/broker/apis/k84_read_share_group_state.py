@@ -19,6 +19,7 @@ from typing import Any
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.share_state_requests import answer_each, refusing
 from minikafka.broker.context import RequestContext
+from minikafka.broker.shares.persister import batch_shapes
 from minikafka.core.shares.share_state_records import StoredShare
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -42,13 +43,5 @@ def _shape(found: StoredShare) -> Shape:
     return {
         "state_epoch": found.state_epoch,
         "start_offset": found.start_offset,
-        "state_batches": [
-            {
-                "first_offset": first,
-                "last_offset": last,
-                "delivery_state": state,
-                "delivery_count": count,
-            }
-            for first, last, state, count in found.batches
-        ],
+        "state_batches": batch_shapes(found.batches),
     }

@@ -19,9 +19,9 @@ from typing import Any
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.share_state_requests import answer_each, refusing
 from minikafka.broker.context import RequestContext
+from minikafka.broker.shares.persister import batches_in
 from minikafka.core.shares.share_coordinator import WriteShare
 from minikafka.core.shares.share_state_records import ShareKey
-from minikafka.core.shares.state_batches import StateBatch
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
@@ -37,17 +37,11 @@ async def write_share_group_state(request: Any, context: RequestContext) -> Shap
 
 
 def _command(key: ShareKey, asked: Any) -> WriteShare:
-    batches = tuple(
-        StateBatch(
-            each.first_offset, each.last_offset, each.delivery_state, each.delivery_count
-        )
-        for each in asked.state_batches
-    )
     return WriteShare(
         key,
         asked.state_epoch,
         asked.leader_epoch,
         asked.start_offset,
-        batches,
+        batches_in(asked),
         optional(asked, "delivery_complete_count", -1),
     )

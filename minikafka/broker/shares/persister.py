@@ -8,7 +8,8 @@ DIVERGENCE(share-unknown-partition): an unknown partition is an error at once.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from minikafka.broker.coordinators.share_registry import ShareCoordinatorRegistry
@@ -19,7 +20,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
 from minikafka.core.shares.share_state_records import ShareKey, StoredShare
 from minikafka.core.shares.state_batches import StateBatch
-from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
 _ATTEMPTS = 5
@@ -28,6 +29,8 @@ _BACKOFF_MS, _BACKOFF_MAX_MS = 1_000, 30_000
 _TOPIC_WAIT_MS = 5_000
 _SHARE_KEY_TYPE = 2
 _FIND_VERSION = 6
+_BATCH_FIELDS = ("first_offset", "last_offset", "delivery_state", "delivery_count")
+_BATCH_VALUES = attrgetter(*_BATCH_FIELDS)
 _AGAIN = (
     ErrorCode.NOT_COORDINATOR,
     ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -41,6 +44,16 @@ class ShareSummary(NamedTuple):
     start_offset: Offset
     leader_epoch: LeaderEpoch
     complete_count: int
+
+
+def batches_in(partition: Any) -> tuple[StateBatch, ...]:
+    """Return the state batches in a partition of a request or response."""
+    return tuple(StateBatch(*_BATCH_VALUES(each)) for each in partition.state_batches)
+
+
+def batch_shapes(batches: Iterable[StateBatch]) -> list[Shape]:
+    """Return state batches for a request or response."""
+    return [dict(zip(_BATCH_FIELDS, each, strict=True)) for each in batches]
 
 
 class Persister:
@@ -68,12 +81,7 @@ class Persister:
         """Return the state of a share-partition; this fences leaders with an older epoch."""
         fields = {"leader_epoch": leader_epoch}
         found = await self._ask(ApiKey.READ_SHARE_GROUP_STATE, key, fields)
-        batches = tuple(
-            StateBatch(
-                each.first_offset, each.last_offset, each.delivery_state, each.delivery_count
-            )
-            for each in found.state_batches
-        )
+        batches = batches_in(found)
         return StoredShare(
             0, found.state_epoch, leader_epoch, found.start_offset, -1, -1, batches
         )
@@ -100,22 +108,13 @@ class Persister:
             "leader_epoch": leader_epoch,
             "start_offset": start_offset,
             "delivery_complete_count": complete_count,
-            "state_batches": [
-                {
-                    "first_offset": first,
-                    "last_offset": last,
-                    "delivery_state": state,
-                    "delivery_count": count,
-                }
-                for first, last, state, count in batches
-            ],
+            "state_batches": batch_shapes(batches),
         }
         await self._ask(ApiKey.WRITE_SHARE_GROUP_STATE, key, fields, is_wanted)
 
     async def summary(self, key: ShareKey) -> ShareSummary:
         """Return the progress of a share-partition, without a check of the leader epoch."""
-        fields: Mapping[str, Any] = {}
-        found = await self._ask(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, key, fields)
+        found = await self._ask(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, key, {})
         return ShareSummary(
             found.start_offset, found.leader_epoch, found.delivery_complete_count
         )
@@ -136,8 +135,7 @@ class Persister:
             "group_id": key.group_id,
             "topics": [{"topic_id": key.topic_id, "partitions": [partition]}],
         }
-        version = api_key.max
-        request = build_request(api_key, version, shape)
+        request = build_request(api_key, api_key.max, shape)
         refusal = KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
         for attempt in range(_ATTEMPTS):
             if attempt:
@@ -147,7 +145,7 @@ class Persister:
                 if not is_wanted():
                     break
             try:
-                return await self._ask_once(api_key, version, key, request)
+                return await self._ask_once(api_key, key, request)
             except ChannelClosed as error:
                 refusal = KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, str(error))
             except KafkaError as error:
@@ -156,9 +154,7 @@ class Persister:
                 refusal = error
         raise refusal
 
-    async def _ask_once(
-        self, api_key: ApiKey, version: int, key: ShareKey, request: object
-    ) -> Any:
+    async def _ask_once(self, api_key: ApiKey, key: ShareKey, request: object) -> Any:
         services = self._services
         if self._coordinators.topic not in services.metadata.image.topics:
             await self._make_topic(key)
@@ -170,7 +166,7 @@ class Persister:
         coordinator_id = self._coordinators.coordinator_of(str(key))
         if coordinator_id is None:
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-        answer = await self._send(coordinator_id, api_key, version, request)
+        answer = await self._send(coordinator_id, api_key, api_key.max, request)
         if not answer.results:
             raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
         found = answer.results[0].partitions[0]

@@ -121,18 +121,9 @@ class SharePartitionRegistry:
     def on_role(self, partition: Partition) -> None:
         """Drop the share-partitions of a partition whose leader epoch has changed."""
         leader = partition.leader
-        self._drop(
-            [
-                key
-                for key, live in self._live.items()
-                if live.partition is partition
-                and (leader is None or leader.leader_epoch != live.leader_epoch)
-            ]
-        )
-
-    def _drop(self, keys: Iterable[ShareKey]) -> None:
-        for key in keys:
-            self._live[key].drop()
+        for live in [each for each in self._live.values() if each.partition is partition]:
+            if leader is None or leader.leader_epoch != live.leader_epoch:
+                live.drop()
 
 
 _NOT_HERE = "This server does not host this topic-partition."

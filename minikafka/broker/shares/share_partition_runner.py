@@ -172,11 +172,8 @@ class SharePartitionRunner:
         if stored.start_offset >= 0:
             return stored.start_offset
         services, log = self._services, self.partition.log
-        reset = str(
-            share_group_config(services.metadata.image, self.key.group_id)[
-                "share.auto.offset.reset"
-            ]
-        )
+        config = share_group_config(services.metadata.image, self.key.group_id)
+        reset = str(config["share.auto.offset.reset"])
         if reset == "earliest":
             return log.log_start_offset
         ago_ms = duration_ms(reset)
