@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from types import MappingProxyType
+from typing import TypeAlias
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ProducerId
@@ -34,7 +35,9 @@ _INVALID = ErrorCode.INVALID_TXN_STATE
 _BUSY = ErrorCode.CONCURRENT_TRANSACTIONS
 
 # By state and whether the request commits: the next state, or the error code of the response.
-_V1: Mapping[tuple[TransactionState, bool], TransactionState | ErrorCode] = MappingProxyType(
+_Table: TypeAlias = Mapping[tuple[TransactionState, bool], TransactionState | ErrorCode]
+
+_V1: _Table = MappingProxyType(
     {
         (_S.EMPTY, True): _INVALID,
         (_S.EMPTY, False): _INVALID,
@@ -47,25 +50,21 @@ _V1: Mapping[tuple[TransactionState, bool], TransactionState | ErrorCode] = Mapp
     }
 )
 # The same for version 2, if the request has the current epoch.
-_V2_CURRENT: Mapping[tuple[TransactionState, bool], TransactionState | ErrorCode] = (
-    MappingProxyType(
-        {
-            **_V1,
-            # A producer may abort if it is uncertain whether the transaction has begun.
-            (_S.EMPTY, False): _S.PREPARE_ABORT,
-            (_S.COMPLETE_COMMIT, True): _INVALID,
-            (_S.COMPLETE_COMMIT, False): _S.PREPARE_ABORT,
-            (_S.COMPLETE_ABORT, True): _INVALID,
-            (_S.COMPLETE_ABORT, False): _S.PREPARE_ABORT,
-        }
-    )
+_V2_CURRENT: _Table = MappingProxyType(
+    {
+        **_V1,
+        # A producer may abort if it is uncertain whether the transaction has begun.
+        (_S.EMPTY, False): _S.PREPARE_ABORT,
+        (_S.COMPLETE_COMMIT, True): _INVALID,
+        (_S.COMPLETE_COMMIT, False): _S.PREPARE_ABORT,
+        (_S.COMPLETE_ABORT, True): _INVALID,
+        (_S.COMPLETE_ABORT, False): _S.PREPARE_ABORT,
+    }
 )
 # The same for version 2, if the request has the previous epoch, which is valid only in these
 # states.
-_V2_RETRY: Mapping[tuple[TransactionState, bool], TransactionState | ErrorCode] = (
-    MappingProxyType(
-        {key: answer for key, answer in _V1.items() if key[0] >= _S.COMPLETE_COMMIT}
-    )
+_V2_RETRY: _Table = MappingProxyType(
+    {key: answer for key, answer in _V1.items() if key[0] >= _S.COMPLETE_COMMIT}
 )
 
 

@@ -59,15 +59,6 @@ class MarkerOutcome(Enum):
 _OUTCOMES: Mapping[ErrorCode, MarkerOutcome] = MappingProxyType(
     {
         ErrorCode.NONE: MarkerOutcome.WRITTEN,
-        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION: MarkerOutcome.AGAIN,
-        ErrorCode.NOT_LEADER_OR_FOLLOWER: MarkerOutcome.AGAIN,
-        ErrorCode.NOT_ENOUGH_REPLICAS: MarkerOutcome.AGAIN,
-        ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND: MarkerOutcome.AGAIN,
-        ErrorCode.REQUEST_TIMED_OUT: MarkerOutcome.AGAIN,
-        ErrorCode.KAFKA_STORAGE_ERROR: MarkerOutcome.AGAIN,
-        ErrorCode.COORDINATOR_LOAD_IN_PROGRESS: MarkerOutcome.AGAIN,
-        ErrorCode.COORDINATOR_NOT_AVAILABLE: MarkerOutcome.AGAIN,
-        ErrorCode.NOT_COORDINATOR: MarkerOutcome.AGAIN,
         ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT: MarkerOutcome.NEEDLESS,
         ErrorCode.INVALID_PRODUCER_EPOCH: MarkerOutcome.FENCED,
         ErrorCode.TRANSACTION_COORDINATOR_FENCED: MarkerOutcome.FENCED,
@@ -76,7 +67,7 @@ _OUTCOMES: Mapping[ErrorCode, MarkerOutcome] = MappingProxyType(
 
 
 def outcome_of(error: ErrorCode) -> MarkerOutcome:
-    """Return the next action after an error code; unknown errors are retried."""
+    """Return the next action after an error code; all errors outside the table are retried."""
     return _OUTCOMES.get(error, MarkerOutcome.AGAIN)
 
 

@@ -45,31 +45,25 @@ class TransactionState(IntEnum):
 
 
 _S = TransactionState
-PREVIOUS: Mapping[TransactionState, tuple[TransactionState, ...]] = MappingProxyType(
-    {
-        _S.EMPTY: (_S.EMPTY, _S.COMPLETE_COMMIT, _S.COMPLETE_ABORT),
-        _S.ONGOING: (_S.ONGOING, _S.EMPTY, _S.COMPLETE_COMMIT, _S.COMPLETE_ABORT),
-        _S.PREPARE_COMMIT: (_S.ONGOING,),
-        # KIP-890: a producer may abort an empty transaction, to get a new epoch.
-        _S.PREPARE_ABORT: (
-            _S.ONGOING,
-            _S.PREPARE_EPOCH_FENCE,
-            _S.EMPTY,
-            _S.COMPLETE_COMMIT,
-            _S.COMPLETE_ABORT,
-        ),
-        _S.COMPLETE_COMMIT: (_S.PREPARE_COMMIT,),
-        _S.COMPLETE_ABORT: (_S.PREPARE_ABORT,),
-        _S.DEAD: (_S.EMPTY, _S.COMPLETE_ABORT, _S.COMPLETE_COMMIT),
-        _S.PREPARE_EPOCH_FENCE: (_S.ONGOING,),
-    }
-)
-"""The valid previous states of each state."""
-
 PREPARED = (_S.PREPARE_COMMIT, _S.PREPARE_ABORT)
 """Decided, but not all markers are written."""
 ENDED = (_S.EMPTY, _S.COMPLETE_COMMIT, _S.COMPLETE_ABORT)
 """No transaction is ongoing: a new one may begin, and the id may expire."""
+
+PREVIOUS: Mapping[TransactionState, tuple[TransactionState, ...]] = MappingProxyType(
+    {
+        _S.EMPTY: ENDED,
+        _S.ONGOING: (_S.ONGOING, *ENDED),
+        _S.PREPARE_COMMIT: (_S.ONGOING,),
+        # KIP-890: a producer may abort an empty transaction, to get a new epoch.
+        _S.PREPARE_ABORT: (_S.ONGOING, _S.PREPARE_EPOCH_FENCE, *ENDED),
+        _S.COMPLETE_COMMIT: (_S.PREPARE_COMMIT,),
+        _S.COMPLETE_ABORT: (_S.PREPARE_ABORT,),
+        _S.DEAD: ENDED,
+        _S.PREPARE_EPOCH_FENCE: (_S.ONGOING,),
+    }
+)
+"""The valid previous states of each state."""
 
 
 def check_transition(former: TransactionState, state: TransactionState) -> None:
@@ -160,17 +154,14 @@ class TransactionMetadata(Struct, frozen=True):
         self, producer_id: ProducerId, epoch: int, last: int, timeout_ms: int, timestamp_ms: int
     ) -> TransactionMetadata:
         return self._transit(
-            replace(
-                self,
-                producer_id=producer_id,
-                producer_epoch=epoch,
-                last_producer_epoch=last,
-                timeout_ms=timeout_ms,
-                state=TransactionState.EMPTY,
-                topic_partitions=(),
-                start_timestamp_ms=NO_TIMESTAMP,
-                last_update_timestamp_ms=timestamp_ms,
-            )
+            timestamp_ms,
+            producer_id=producer_id,
+            producer_epoch=epoch,
+            last_producer_epoch=last,
+            timeout_ms=timeout_ms,
+            state=TransactionState.EMPTY,
+            topic_partitions=(),
+            start_timestamp_ms=NO_TIMESTAMP,
         )
 
     def added(
@@ -179,14 +170,11 @@ class TransactionMetadata(Struct, frozen=True):
         """Return the state with more partitions; the first partitions begin the transaction."""
         begins = self.state in ENDED
         return self._transit(
-            replace(
-                self,
-                state=TransactionState.ONGOING,
-                topic_partitions=tuple(sorted({*self.topic_partitions, *partitions})),
-                start_timestamp_ms=timestamp_ms if begins else self.start_timestamp_ms,
-                last_update_timestamp_ms=timestamp_ms,
-                client_transaction_version=version,
-            )
+            timestamp_ms,
+            state=TransactionState.ONGOING,
+            topic_partitions=tuple(sorted({*self.topic_partitions, *partitions})),
+            start_timestamp_ms=timestamp_ms if begins else self.start_timestamp_ms,
+            client_transaction_version=version,
         )
 
     def prepared(
@@ -207,16 +195,13 @@ class TransactionMetadata(Struct, frozen=True):
             epoch, last = min(epoch + 1, EPOCH_MAX), epoch
         never_began = self.state in ENDED
         return self._transit(
-            replace(
-                self,
-                state=state,
-                producer_epoch=epoch,
-                last_producer_epoch=last,
-                next_producer_id=next_producer_id,
-                start_timestamp_ms=timestamp_ms if never_began else self.start_timestamp_ms,
-                last_update_timestamp_ms=timestamp_ms,
-                client_transaction_version=version,
-            )
+            timestamp_ms,
+            state=state,
+            producer_epoch=epoch,
+            last_producer_epoch=last,
+            next_producer_id=next_producer_id,
+            start_timestamp_ms=timestamp_ms if never_began else self.start_timestamp_ms,
+            client_transaction_version=version,
         )
 
     def fenced(self, version: int, timestamp_ms: int) -> TransactionMetadata:
@@ -238,15 +223,12 @@ class TransactionMetadata(Struct, frozen=True):
         )
         producer_id, epoch = self.told
         return self._transit(
-            replace(
-                self,
-                state=state,
-                producer_id=producer_id,
-                producer_epoch=epoch,
-                next_producer_id=NO_PRODUCER_ID,
-                topic_partitions=(),
-                last_update_timestamp_ms=timestamp_ms,
-            )
+            timestamp_ms,
+            state=state,
+            producer_id=producer_id,
+            producer_epoch=epoch,
+            next_producer_id=NO_PRODUCER_ID,
+            topic_partitions=(),
         )
 
     @property
@@ -256,6 +238,9 @@ class TransactionMetadata(Struct, frozen=True):
             return self.next_producer_id, 0
         return self.producer_id, self.producer_epoch
 
-    def _transit(self, after: TransactionMetadata) -> TransactionMetadata:
-        check_transition(self.state, after.state)
+    def _transit(
+        self, timestamp_ms: int, state: TransactionState, **changes: object
+    ) -> TransactionMetadata:
+        check_transition(self.state, state)
+        after = replace(self, state=state, last_update_timestamp_ms=timestamp_ms, **changes)
         return replace(after, previous_producer_id=self.producer_id)

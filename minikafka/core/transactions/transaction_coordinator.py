@@ -331,10 +331,7 @@ class TransactionCoordinator:
     @property
     def is_ending(self) -> bool:
         """True while markers of a decided transaction are being written."""
-        return any(
-            known.state in (TransactionState.PREPARE_COMMIT, TransactionState.PREPARE_ABORT)
-            for known in self._known.values()
-        )
+        return any(known.state in PREPARED for known in self._known.values())
 
     def _is_timed_out(self, transactional_id: str, now: Moment) -> bool:
         known = self._known.get(transactional_id)

@@ -62,10 +62,10 @@ def _expires_producers_in_transactions(
 
 
 @wrapping(TransactionMetadata, "_transit")
-def _counts_only_the_first_use(real: Any, self: Any, after: Any) -> Any:
-    if after.state is not TransactionState.EMPTY:
-        after = replace(after, last_update_timestamp_ms=self.last_update_timestamp_ms)
-    return real(self, after)
+def _counts_only_the_first_use(real: Any, self: Any, timestamp_ms: int, **changes: Any) -> Any:
+    if changes["state"] is not TransactionState.EMPTY:
+        timestamp_ms = self.last_update_timestamp_ms
+    return real(self, timestamp_ms, **changes)
 
 
 @wrapping(compaction, "compacted_batch")
