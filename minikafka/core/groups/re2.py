@@ -128,14 +128,13 @@ def mask_of(low: int, high: int | None = None) -> int:
     return ((1 << (last + 1)) - (1 << low)) if low <= last else 0
 
 
-def _of(text: str) -> int:
+def _of(text: Iterable[str]) -> int:
     return sum(1 << ord(char) for char in dict.fromkeys(text))
 
 
 def folded(mask: int) -> int:
     """Return the bits, and those of the same letters in the other case."""
-    upper, lower = mask_of(65, 90), mask_of(97, 122)
-    return mask | (mask & upper) << 32 | (mask & lower) >> 32
+    return mask | (mask & _UPPER) << 32 | (mask & _LOWER) >> 32
 
 
 _DIGIT, _UPPER, _LOWER = mask_of(48, 57), mask_of(65, 90), mask_of(97, 122)
@@ -161,37 +160,10 @@ POSIX: Mapping[str, int] = MappingProxyType(
         "xdigit": _DIGIT | mask_of(65, 70) | mask_of(97, 102),
     }
 )
-_CATEGORIES = [
-    "Cc",
-    "Cf",
-    "Co",
-    "Cs",
-    "Ll",
-    "Lm",
-    "Lo",
-    "Lt",
-    "Lu",
-    "Mc",
-    "Me",
-    "Mn",
-    "Nd",
-    "Nl",
-    "No",
-    "Pc",
-    "Pd",
-    "Pe",
-    "Pf",
-    "Pi",
-    "Po",
-    "Ps",
-    "Sc",
-    "Sk",
-    "Sm",
-    "So",
-    "Zl",
-    "Zp",
-    "Zs",
-]
+# Unicode's general categories: the second letters for each first letter.
+_CATEGORIES: Mapping[str, str] = MappingProxyType(
+    {"C": "cfos", "L": "lmotu", "M": "cen", "N": "dlo", "P": "cdefios", "S": "ckmo", "Z": "lps"}
+)
 # The Unicode scripts that an expression can name; only the first two contain ASCII characters.
 _SCRIPTS = [
     "Latin",
@@ -217,21 +189,14 @@ def unicode_class(name: str) -> int | None:
     """Return the bits of a general category or a script, or None if its name is unknown."""
     if name == "Any":
         return ALL
-    if name in _CATEGORIES or name in {each[0] for each in _CATEGORIES}:
-        return _sum(code for code in range(_SIZE) if _category(code).startswith(name))
+    if name[:1] in _CATEGORIES and name[1:] in ("", *_CATEGORIES[name[0]]):
+        found = (chr(code) for code in range(_SIZE))
+        return _of(char for char in found if unicodedata.category(char).startswith(name))
     if name not in _SCRIPTS:
         return None
     if name == "Latin":
         return _ALPHA
     return ALL & ~_ALPHA if name == "Common" else 0
-
-
-def _category(code: int) -> str:
-    return unicodedata.category(chr(code))
-
-
-def _sum(codes: Iterable[int]) -> int:
-    return sum(1 << code for code in codes)
 
 
 INVALID_ESCAPE = "invalid escape sequence"
@@ -533,7 +498,7 @@ class _Parser(CharacterReader):
             literal = self._until(r"\E")
             if literal is None:
                 literal, self._at = self._text[self._at :], len(self._text)
-            sequence += [self._build.char(self._literal(char)) for char in literal]
+            sequence += [self._char(mask_of(ord(char))) for char in literal]
             if not literal:
                 return
         else:
@@ -554,9 +519,7 @@ class _Parser(CharacterReader):
         low, high = bounds
         self._skip("?")
         sequence[-1] = self._build.repeat(sequence[-1], low, high)
-        before = self._at
-        if self._bounds() is not None:
-            self._at = before
+        if self._is_counts():
             raise RegexError(INVALID_NESTING)
 
     def _bounds(self) -> tuple[int, int | None] | None:
@@ -610,7 +573,7 @@ class _Parser(CharacterReader):
             return self._build.check(_at_begin if self._flags.one_line else _at_line_begin)
         if char == "$":
             return self._build.check(_at_end if self._flags.one_line else _at_line_end)
-        return self._escaped() if char == "\\" else self._build.char(self._literal(char))
+        return self._escaped() if char == "\\" else self._char(mask_of(ord(char)))
 
     def _is_counts(self) -> bool:
         begin = self._at
@@ -618,9 +581,8 @@ class _Parser(CharacterReader):
         self._at = begin
         return found is not None
 
-    def _literal(self, char: str) -> int:
-        mask = mask_of(ord(char))
-        return folded(mask) if self._flags.fold else mask
+    def _char(self, mask: int) -> Part:
+        return self._build.char(folded(mask) if self._flags.fold else mask)
 
     def _group(self) -> Part | None:
         flags = self._flags
@@ -673,10 +635,7 @@ class _Parser(CharacterReader):
             self._at += 1
             return self._build.check(checks[char])
         found = self._escaped_class()
-        if found is not None:
-            return self._build.char(folded(found) if self._flags.fold else found)
-        mask = mask_of(self._escaped_code())
-        return self._build.char(folded(mask) if self._flags.fold else mask)
+        return self._char(mask_of(self._escaped_code()) if found is None else found)
 
 
 def _with_flag(flags: _Flags, char: str, value: bool) -> _Flags:
