@@ -69,9 +69,7 @@ from minikafka.core.groups.records.group_records import (
 from minikafka.core.groups.records.share_group_records import ShareGroupRecord
 from minikafka.core.groups.records.streams_group_records import StreamsRecord
 from minikafka.core.groups.share.share_heartbeat import share_heartbeat
-from minikafka.core.groups.share.share_state import (
-    share_topics_removed,
-)
+from minikafka.core.groups.share.share_state import share_topics_removed
 from minikafka.core.groups.state.classic_group import (
     CONSUMER_PROTOCOL_TYPE,
     ClassicGroup,
@@ -98,41 +96,6 @@ _CLEANUP = ("cleanup",)
 # The first parts of the names of timers.
 _REBALANCES = ("join", "sync", "revocation")
 _SESSIONS = ("heartbeat", "session")  # of classic members, and of all others
-
-
-def delete_groups(
-    table: GroupTable, written: OffsetTable, group_ids: Sequence[str]
-) -> Decision[tuple[tuple[str, ErrorCode], ...]]:
-    """Delete groups without members, and their offsets (KIP-229)."""
-    results: list[tuple[str, ErrorCode]] = []
-    records: list[GroupRecord] = []
-    for group_id in dict.fromkeys(group_ids):
-        if not table.is_known(group_id):
-            error = ErrorCode.GROUP_ID_NOT_FOUND
-        elif not _is_empty(table, group_id):
-            error = ErrorCode.NON_EMPTY_GROUP
-        else:
-            error = ErrorCode.NONE
-            records += committed_offsets.tombstones(written, group_id)
-            records += _tombstones(table, group_id)
-        results.append((group_id, error))
-    return Decision(tuple(records), tuple(results))
-
-
-def delete_expired(table: GroupTable, written: OffsetTable, now: Moment) -> Decision[None]:
-    """Delete expired offsets, and groups that have neither members nor offsets."""
-    records: list[GroupRecord] = []
-    groups: tuple[ClassicGroup | ConsumerGroup | StreamsGroup, ...] = (
-        *table.groups.values(),
-        *table.consumers.values(),
-        *table.streams.values(),
-    )
-    for group in groups:
-        gone, empty = committed_offsets.expired_offsets(table, written, group, now)
-        records += gone
-        if empty and _is_empty(table, group.group_id):
-            records += _tombstones(table, group.group_id)
-    return Decision(tuple(records), None)
 
 
 def _is_empty(table: GroupTable, group_id: str) -> bool:
@@ -458,8 +421,20 @@ class GroupCoordinator:
     def delete_groups(
         self, group_ids: Sequence[str]
     ) -> Decision[tuple[tuple[str, ErrorCode], ...]]:
-        """Delete groups without members, and their offsets; see `delete_groups`."""
-        return delete_groups(self._table, self._written, group_ids)
+        """Delete groups without members, and their offsets (KIP-229)."""
+        results: list[tuple[str, ErrorCode]] = []
+        records: list[GroupRecord] = []
+        for group_id in dict.fromkeys(group_ids):
+            if not self._table.is_known(group_id):
+                error = ErrorCode.GROUP_ID_NOT_FOUND
+            elif not _is_empty(self._table, group_id):
+                error = ErrorCode.NON_EMPTY_GROUP
+            else:
+                error = ErrorCode.NONE
+                records += committed_offsets.tombstones(self._written, group_id)
+                records += _tombstones(self._table, group_id)
+            results.append((group_id, error))
+        return Decision(tuple(records), tuple(results))
 
     def list_groups(self) -> tuple[ListedGroup, ...]:
         """Return every group."""
@@ -547,7 +522,19 @@ class GroupCoordinator:
     def _cleanup(self, now: Moment) -> Decision[None]:
         """Delete expired offsets, and groups that have neither members nor offsets."""
         self._schedule_cleanup(now)
-        return delete_expired(self._table, self._written, now)
+        table = self._table
+        records: list[GroupRecord] = []
+        groups: tuple[ClassicGroup | ConsumerGroup | StreamsGroup, ...] = (
+            *table.groups.values(),
+            *table.consumers.values(),
+            *table.streams.values(),
+        )
+        for group in groups:
+            gone, empty = committed_offsets.expired_offsets(table, self._written, group, now)
+            records += gone
+            if empty and _is_empty(table, group.group_id):
+                records += _tombstones(table, group.group_id)
+        return Decision(tuple(records), None)
 
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two commands."""
