@@ -39,13 +39,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED
 from minikafka.broker.partition import Partition
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import (
-    NO_LEADER_EPOCH,
-    NO_OFFSET,
-    NO_TIMESTAMP,
-    LeaderEpoch,
-    Offset,
-)
+from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, NO_TIMESTAMP, Offset
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.timestamps import TimestampOffset, max_timestamp, offset_for_timestamp
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -143,7 +137,8 @@ def _look_up(topic: str, asked: Any, request: Any, context: RequestContext) -> T
         epoch = context.broker.replicas.leader_epoch(partition)
         return TimestampOffset(NO_TIMESTAMP, end_offset, epoch)
     if asked.timestamp in (_EARLIEST, _EARLIEST_LOCAL):
-        return TimestampOffset(NO_TIMESTAMP, log.log_start_offset, _earliest_epoch(log))
+        start = log.log_start_offset
+        return TimestampOffset(NO_TIMESTAMP, start, log.epochs.epoch_of(start))
     found = _by_timestamp(log, asked.timestamp)
     if found is not None and found.offset < end_offset:
         return found
@@ -171,10 +166,6 @@ def _watermark_lags(partition: Partition) -> bool:
     leader = partition.leader
     start: Offset = NO_OFFSET if leader is None else leader.leader_epoch_start_offset
     return start > partition.log.high_watermark
-
-
-def _earliest_epoch(log: PartitionLog) -> LeaderEpoch:
-    return log.epochs.epoch_of(log.log_start_offset)
 
 
 def _by_timestamp(log: PartitionLog, timestamp: int) -> TimestampOffset | None:

@@ -27,7 +27,7 @@ from types import MappingProxyType
 from typing import Any
 
 from minikafka.broker.apis.auto_topics import create_missing
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
@@ -60,15 +60,10 @@ _TOPIC_WAIT_MS = 1_000
 
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    text = error.message
+    refused = {**error_fields(error), **_NO_NODE}
     if version < 4:
-        return {"error_code": error.code, "error_message": text, **_NO_NODE}
-    return {
-        "coordinators": [
-            {"key": key, "error_code": error.code, "error_message": text, **_NO_NODE}
-            for key in request.coordinator_keys
-        ]
-    }
+        return refused
+    return {"coordinators": [{"key": key, **refused} for key in request.coordinator_keys]}
 
 
 @api(ApiKey.FIND_COORDINATOR, on_error=_error_shape)
@@ -76,7 +71,7 @@ async def find_coordinator(request: Any, context: RequestContext) -> Shape:
     """Return the coordinator of each key."""
     version = context.api_version
     key_type = optional(request, "key_type", _GROUP)
-    if key_type not in (_GROUP, _TRANSACTION, _SHARE):
+    if key_type not in _TOPICS:
         raise described(ErrorCode.INVALID_REQUEST)
     keys: Sequence[str] = request.coordinator_keys if version >= 4 else (request.key,)
     refusals = {key: _refusal(key, key_type, context) for key in keys}

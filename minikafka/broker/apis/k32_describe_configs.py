@@ -80,10 +80,8 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 @api(ApiKey.DESCRIBE_CONFIGS, on_error=_error_shape)
 def describe_configs(request: Any, context: RequestContext) -> Shape:
     """Return the configs of each resource."""
-    for resource in request.resources:
-        kind = resource.resource_type
-        if kind not in _KINDS:
-            raise described(ErrorCode.INVALID_REQUEST)
+    if any(each.resource_type not in _KINDS for each in request.resources):
+        raise described(ErrorCode.INVALID_REQUEST)
     image = context.broker.image
     synonyms = optional(request, "include_synonyms", False)
     results, refused = [], []

@@ -19,6 +19,7 @@ from typing import Any
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, by_topic
 from minikafka.core.wire.versions import ApiKey
@@ -59,11 +60,9 @@ def _code(context: RequestContext, place: tuple[str, int], path: str) -> ErrorCo
         return ErrorCode.LOG_DIR_NOT_FOUND
     partition = context.broker.replicas.partition(place)
     if partition is None or partition.internal:
-        known = context.broker.image.topics.get(topic)
-        exists = known is not None and 0 <= index < len(known.partitions)
-        return (
-            ErrorCode.REPLICA_NOT_AVAILABLE if exists else ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-        )
+        if context.broker.image.partition(TopicPartition(topic, index)) is None:
+            return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        return ErrorCode.REPLICA_NOT_AVAILABLE
     return ErrorCode.NONE
 
 

@@ -18,14 +18,12 @@ from typing import Any
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
-from minikafka.core.base.ids import ProducerId
+from minikafka.core.base.ids import NO_OFFSET, ProducerId
 from minikafka.core.log.producer_state import ProducerEntry
 from minikafka.core.metadata.names import topic_name_problem
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, partition_results
 from minikafka.core.wire.versions import ApiKey
-
-_NO_OFFSET = -1
 
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
@@ -85,5 +83,5 @@ def _producer(producer_id: ProducerId, entry: ProducerEntry) -> Shape:
         "last_sequence": entry.last_sequence,
         "last_timestamp": entry.last_timestamp_ms,
         "coordinator_epoch": entry.coordinator_epoch,
-        "current_txn_start_offset": _NO_OFFSET if opened is None else opened,
+        "current_txn_start_offset": NO_OFFSET if opened is None else opened,
     }

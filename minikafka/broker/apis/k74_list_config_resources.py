@@ -31,22 +31,12 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
-_KINDS = (
-    GROUP_RESOURCE,
-    CLIENT_METRICS_RESOURCE,
-    BROKER_LOGGER_RESOURCE,
-    BROKER_RESOURCE,
-    TOPIC_RESOURCE,
-)
-
 
 @api(ApiKey.LIST_CONFIG_RESOURCES, on_error=error_only)
 def list_config_resources(request: Any, context: RequestContext) -> Shape:
     """Return the type and the name of each resource."""
     context.require(Operation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
     wanted = request.resource_types if context.api_version else (CLIENT_METRICS_RESOURCE,)
-    if any(kind not in _KINDS for kind in wanted):
-        raise KafkaError(ErrorCode.UNSUPPORTED_VERSION)
     image = context.broker.image
     brokers = [str(each.broker_id) for each in image.brokers.values() if not each.fenced]
     found = {
@@ -58,12 +48,14 @@ def list_config_resources(request: Any, context: RequestContext) -> Shape:
         BROKER_RESOURCE: brokers,
         TOPIC_RESOURCE: list(image.topics),
     }
+    if any(kind not in found for kind in wanted):
+        raise KafkaError(ErrorCode.UNSUPPORTED_VERSION)
     return {
         "error_code": ErrorCode.NONE,
         "config_resources": [
             {"resource_name": name, "resource_type": kind}
-            for kind in _KINDS
+            for kind, names in found.items()
             if not wanted or kind in wanted
-            for name in found[kind]
+            for name in names
         ],
     }

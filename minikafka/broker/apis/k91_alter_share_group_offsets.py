@@ -20,8 +20,9 @@ from minikafka.broker.apis.permissions import refused_topics
 from minikafka.broker.apis.registry import api, error_and_message, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
+from minikafka.broker.shares.share_sessions import Place
 from minikafka.core.base.errors import ErrorCode, KafkaError, described
-from minikafka.core.base.ids import ZERO_ID, Offset, TopicId, TopicPartition
+from minikafka.core.base.ids import ZERO_ID, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -41,18 +42,14 @@ async def alter_share_group_offsets(request: Any, context: RequestContext) -> Sh
     refused = refused_topics(
         context, Operation.READ, [each.topic_name for each in request.topics]
     )
-    offsets: dict[tuple[TopicId, int], Offset] = {}
-    for topic in request.topics:
-        known = image.topics.get(topic.topic_name)
-        for each in topic.partitions:
-            place = TopicPartition(topic.topic_name, each.partition_index)
-            if (
-                known is not None
-                and topic.topic_name not in refused
-                and image.partition(place) is not None
-            ):
-                offsets[known.topic_id, each.partition_index] = each.start_offset
-    found: dict[tuple[TopicId, int], KafkaError | None] = {}
+    offsets = {
+        (image.topics[topic.topic_name].topic_id, each.partition_index): each.start_offset
+        for topic in request.topics
+        if topic.topic_name not in refused
+        for each in topic.partitions
+        if image.partition(TopicPartition(topic.topic_name, each.partition_index)) is not None
+    }
+    found: dict[Place, KafkaError | None] = {}
     if request.topics:
         found = await context.broker.share_groups.reset_offsets(request.group_id, offsets)
     responses: list[Shape] = []
@@ -61,16 +58,10 @@ async def alter_share_group_offsets(request: Any, context: RequestContext) -> Sh
         topic_id = ZERO_ID if known is None else known.topic_id
         missing = _REFUSED if topic.topic_name in refused else _UNKNOWN
         partitions = [
-            _partition(
-                each.partition_index, found.get((topic_id, each.partition_index), missing)
-            )
-            for each in topic.partitions
+            {"partition_index": index, **error_fields(found.get((topic_id, index), missing))}
+            for index in (each.partition_index for each in topic.partitions)
         ]
         responses.append(
             {"topic_name": topic.topic_name, "topic_id": topic_id, "partitions": partitions}
         )
     return {"error_code": ErrorCode.NONE, "error_message": None, "responses": responses}
-
-
-def _partition(index: int, error: KafkaError | None) -> Shape:
-    return {"partition_index": index, **error_fields(error)}
