@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator
+from itertools import takewhile
+from operator import attrgetter
 
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import Offset
@@ -124,8 +126,7 @@ class RecordRange:
         return StateBatch(self.first, self.last, int(self.state), self.delivery_count)
 
 
-def _first(each: RecordRange) -> Offset:
-    return each.first
+_first = attrgetter("first")
 
 
 class InFlight:
@@ -165,12 +166,7 @@ class InFlight:
 
     def within(self, first: Offset, last: Offset) -> list[RecordRange]:
         """Return the slices that overlap this range; both ends are inclusive."""
-        found = []
-        for each in self.ending_from(first):
-            if each.first > last:
-                break
-            found.append(each)
-        return found
+        return list(takewhile(lambda each: each.first <= last, self.ending_from(first)))
 
     def insert(self, new: RecordRange) -> None:
         """Insert a slice that overlaps no other."""
