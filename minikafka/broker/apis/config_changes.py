@@ -7,7 +7,6 @@ which accepts or rejects each resource as a whole. Counterpart: kafka.server.Con
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Any
 
 from minikafka.broker.apis.permissions import config_refusal
@@ -21,7 +20,6 @@ from minikafka.core.metadata.controller_commands import (
     ConfigOp,
     ConfigResource,
     OpType,
-    ResourceResult,
 )
 from minikafka.core.metadata.image_parts import BROKER_LOGGER_RESOURCE
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
@@ -42,7 +40,6 @@ async def change_configs(request: Any, context: RequestContext, api_key: ApiKey)
     broker = context.broker
     # A forwarding broker has already checked that the request names that broker.
     receiver = None if context.from_broker else broker.node_id
-    refusals: list[ConfigRefusal | None] = []
     checks = preprocess(
         broker.image,
         command.resources,
@@ -52,25 +49,13 @@ async def change_configs(request: Any, context: RequestContext, api_key: ApiKey)
             Operation.ALTER_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME
         ),
     )
-    for resource, refusal in zip(command.resources, checks, strict=True):
-        if refusal is None:
-            error = config_refusal(
-                context, Operation.ALTER_CONFIGS, resource.resource_type, resource.name
-            )
-            refusal = None if error is None else ConfigRefusal(error.code, error.message)
-        if refusal is None and resource.resource_type == BROKER_LOGGER_RESOURCE:
-            refusal = _loggers_changed(resource, context, command.validate_only)
-        refusals.append(refusal)
-    checked = list(zip(command.resources, refusals, strict=True))
+    checked = [
+        (resource, refusal or _own_outcome(resource, context, command.validate_only))
+        for resource, refusal in zip(command.resources, checks, strict=True)
+    ]
     left = tuple(resource for resource, refusal in checked if refusal is None)
-    decided: Sequence[ResourceResult] = ()
-    if left:
-        remaining = AlterConfigs(left, command.validate_only, command.replaces)
-        decided = await _decided(remaining, context, api_key)
-    outcomes = {
-        (each.resource_type, each.name): ConfigRefusal(each.error, each.message)
-        for each in decided
-    }
+    remaining = AlterConfigs(left, command.validate_only, command.replaces)
+    outcomes = await _decided(remaining, context, api_key) if left else {}
     return {
         "responses": [
             _result(each, refusal or outcomes[each.resource_type, each.name])
@@ -89,10 +74,17 @@ def _result(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
     }
 
 
-def _loggers_changed(
+def _own_outcome(
     resource: ConfigResource, context: RequestContext, validate_only: bool
-) -> ConfigRefusal:
-    """Change levels of loggers; the controller is not involved."""
+) -> ConfigRefusal | None:
+    """Check the permission, and change levels of loggers; None leaves it to the controller."""
+    refused = config_refusal(
+        context, Operation.ALTER_CONFIGS, resource.resource_type, resource.name
+    )
+    if refused is not None:
+        return ConfigRefusal(refused.code, refused.message)
+    if resource.resource_type != BROKER_LOGGER_RESOURCE:
+        return None
     node_id = context.broker.node_id
     try:
         change_levels(node_id, resource.name, resource.ops, validate_only=validate_only)
@@ -103,24 +95,26 @@ def _loggers_changed(
 
 async def _decided(
     command: AlterConfigs, context: RequestContext, api_key: ApiKey
-) -> Sequence[ResourceResult]:
+) -> dict[tuple[int, str], ConfigRefusal]:
+    """Return the controller's outcome by the type and the name of each resource."""
     broker = context.broker
     if broker.is_controller:
-        return await broker.quorum.decide(
+        results = await broker.quorum.decide(
             lambda controller, _: controller.alter_configs(command)
         )
+        return {
+            (each.resource_type, each.name): ConfigRefusal(each.error, each.message)
+            for each in results
+        }
     version = context.api_version
     request = build_request(api_key, version, _request(command))
     answer = await forward(broker.services, api_key, version, request, context.forwarded_client)
-    return [
-        ResourceResult(
-            each.resource_type,
-            each.resource_name,
-            ErrorCode(each.error_code),
-            each.error_message,
+    return {
+        (each.resource_type, each.resource_name): ConfigRefusal(
+            ErrorCode(each.error_code), each.error_message
         )
         for each in answer.responses
-    ]
+    }
 
 
 def _resources(request: Any) -> tuple[ConfigResource, ...]:
