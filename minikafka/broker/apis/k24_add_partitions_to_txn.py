@@ -122,32 +122,17 @@ async def _change_or_check(
     if refused:
         codes = dict.fromkeys(command.partitions, ErrorCode.OPERATION_NOT_ATTEMPTED)
         return {**codes, **refused}
-    return await (_verify if verify_only else _add)(command, context)
-
-
-async def _add(
-    command: AddPartitions, context: RequestContext
-) -> Mapping[TopicPartition, ErrorCode]:
-    code = ErrorCode.NONE
+    transactions, key = context.broker.transactions, command.transactional_id
     try:
-        await settled(
-            context.broker.transactions.write(
-                command.transactional_id,
-                lambda machine, now: machine.add_partitions(command, now),
+        if verify_only:
+            verified = transactions.of(key).read_stable(
+                lambda each: each.verify_partitions(command)
             )
+            return await settled(verified)
+        await settled(
+            transactions.write(key, lambda each, now: each.add_partitions(command, now))
         )
     except KafkaError as error:
         code = shown_error(error.code, context.api_version >= 2)
-    return dict.fromkeys(command.partitions, code)
-
-
-async def _verify(
-    command: AddPartitions, context: RequestContext
-) -> Mapping[TopicPartition, ErrorCode]:
-    try:
-        coordinator = context.broker.transactions.of(command.transactional_id)
-        return await settled(
-            coordinator.read_stable(lambda machine: machine.verify_partitions(command))
-        )
-    except KafkaError as error:
-        return dict.fromkeys(command.partitions, error.code)
+        return dict.fromkeys(command.partitions, code)
+    return dict.fromkeys(command.partitions, ErrorCode.NONE)

@@ -25,7 +25,7 @@ from minikafka.broker.apis.transaction_requests import shown_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.transactions.metadata import NO_PRODUCER_EPOCH, NO_PRODUCER_ID, V2
+from minikafka.core.transactions.metadata import V2
 from minikafka.core.transactions.transaction_commands import EndTransaction, ProducerIdentity
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -34,15 +34,7 @@ _V2_FROM = 5
 
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    return _shape(shown_error(error.code, version >= 2))
-
-
-def _shape(
-    code: ErrorCode,
-    producer_id: int = NO_PRODUCER_ID,
-    epoch: int = NO_PRODUCER_EPOCH,
-) -> Shape:
-    return {"error_code": code, "producer_id": producer_id, "producer_epoch": epoch}
+    return {"error_code": shown_error(error.code, version >= 2)}
 
 
 @api(ApiKey.END_TXN, on_error=_error_shape)
@@ -59,4 +51,5 @@ async def end_txn(request: Any, context: RequestContext) -> Shape:
         command.transactional_id,
         lambda machine, new_id, now: machine.end_transaction(command, new_id, now),
     )
-    return _shape(ErrorCode.NONE, *identity)
+    producer_id, epoch = identity
+    return {"error_code": ErrorCode.NONE, "producer_id": producer_id, "producer_epoch": epoch}

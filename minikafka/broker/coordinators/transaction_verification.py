@@ -11,7 +11,6 @@ Produce 12 on, part 2 adds the partition to the transaction.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from types import MappingProxyType
 from typing import NamedTuple
 
 from minikafka.broker.coordinators.transaction_registry import TransactionCoordinatorRegistry
@@ -37,9 +36,6 @@ _AGAIN = (
     ErrorCode.NETWORK_EXCEPTION,
 )
 _NOT_ADDED = "Partition was not added to the transaction"
-_SHOWN: Mapping[ErrorCode, ErrorCode] = MappingProxyType(
-    {ErrorCode.PRODUCER_FENCED: ErrorCode.INVALID_PRODUCER_EPOCH}
-)
 
 
 class TransactionUnverified(KafkaError):
@@ -220,4 +216,5 @@ def _refusal(code: ErrorCode, api_version: int) -> KafkaError:
         )
     if code is ErrorCode.TRANSACTION_ABORTABLE and api_version < _ABORTABLE_FROM:
         return TransactionUnverified(ErrorCode.INVALID_TXN_STATE, _NOT_ADDED)
-    return KafkaError(_SHOWN.get(code, code))
+    fenced = code is ErrorCode.PRODUCER_FENCED
+    return KafkaError(ErrorCode.INVALID_PRODUCER_EPOCH if fenced else code)
