@@ -29,9 +29,7 @@ from typing import Any
 from minikafka.broker.apis.auto_topics import create_missing
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
-from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
-from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
+from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.core.base.errors import ErrorCode, KafkaError, described
 from minikafka.core.base.ids import NO_LEADER
 from minikafka.core.metadata.image import MetadataImage
@@ -45,9 +43,6 @@ from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
 _GROUP, _TRANSACTION, _SHARE = 0, 1, 2
-_TOPICS = MappingProxyType(
-    {_GROUP: OFFSETS_TOPIC, _TRANSACTION: TRANSACTIONS_TOPIC, _SHARE: SHARE_STATE_TOPIC}
-)
 _RESOURCE_TYPES = MappingProxyType(
     {_GROUP: ResourceType.GROUP, _TRANSACTION: ResourceType.TRANSACTIONAL_ID}
 )
@@ -71,14 +66,20 @@ async def find_coordinator(request: Any, context: RequestContext) -> Shape:
     """Return the coordinator of each key."""
     version = context.api_version
     key_type = optional(request, "key_type", _GROUP)
-    if key_type not in _TOPICS:
+    broker = context.broker
+    registries: dict[int, CoordinatorRegistry[Any]] = {
+        _GROUP: broker.groups,
+        _TRANSACTION: broker.transactions,
+        _SHARE: broker.share_state,
+    }
+    if key_type not in registries:
         raise described(ErrorCode.INVALID_REQUEST)
     keys: Sequence[str] = request.coordinator_keys if version >= 4 else (request.key,)
     refusals = {key: _refusal(key, key_type, context) for key in keys}
     if not all(refusals.values()):
-        await _topic(_TOPICS[key_type], context)
+        await _topic(registries[key_type].topic, context)
     found: dict[str, dict[str, Any]] = {
-        key: _coordinator(key, key_type, context)
+        key: _coordinator(key, registries[key_type], context)
         if code is ErrorCode.NONE
         else {"error_code": code, **_NO_NODE}
         for key, code in refusals.items()
@@ -104,14 +105,11 @@ def _refusal(key: str, key_type: int, context: RequestContext) -> ErrorCode:
     return ErrorCode.NONE if _SHARE_KEY.fullmatch(key) else ErrorCode.INVALID_REQUEST
 
 
-def _coordinator(key: str, key_type: int, context: RequestContext) -> dict[str, Any]:
-    coordinators = {
-        _GROUP: context.broker.groups.coordinator_of,
-        _TRANSACTION: context.broker.transactions.coordinator_of,
-        _SHARE: context.broker.share_state.coordinator_of,
-    }
+def _coordinator(
+    key: str, registry: CoordinatorRegistry[Any], context: RequestContext
+) -> dict[str, Any]:
     image = context.broker.metadata.shown
-    broker_id = coordinators[key_type](key, image)
+    broker_id = registry.coordinator_of(key, image)
     broker = None if broker_id is None else image.brokers.get(broker_id)
     address = None if broker is None or broker.fenced else broker.address(context.listener)
     if address is None:

@@ -42,9 +42,6 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
-_STRICT_FROM = 6
-"""The first version with errors for a quota (KIP-599)."""
-
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
     # A topic that is named twice has one result.
@@ -74,7 +71,7 @@ async def create_topics(request: Any, context: RequestContext) -> Shape:
         tuple(_topic(each) for each in request.topics if each.name not in refused),
         validate_only=optional(request, "validate_only", False),
     )
-    quota = PartitionQuota(context, strict_from=_STRICT_FROM)
+    quota = PartitionQuota(context, strict_from=6)
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.create_topics(command, quota.charge)
     )

@@ -29,9 +29,6 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
 
-_STRICT_FROM = 5
-"""The first version with errors for a quota (KIP-599)."""
-
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
     # Kafka sends no message if the whole request fails.
@@ -79,7 +76,7 @@ async def delete_topics(request: Any, context: RequestContext) -> Shape:
         found = ((each, _refusal(each, context)) for each in once)
         refused = {each: error for each, error in found if error is not None}
     command = DeleteTopics(tuple(each for each in topics if each not in refused))
-    quota = PartitionQuota(context, strict_from=_STRICT_FROM)
+    quota = PartitionQuota(context, strict_from=5)
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.delete_topics(command, quota.charge)
     )

@@ -31,9 +31,6 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
 
-_STRICT_FROM = 3
-"""The first version with errors for a quota (KIP-599)."""
-
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
     names = dict.fromkeys(topic.name for topic in request.topics)
@@ -54,7 +51,7 @@ async def create_partitions(request: Any, context: RequestContext) -> Shape:
         tuple(_topic(each) for each in request.topics if each.name not in refused),
         validate_only=request.validate_only,
     )
-    quota = PartitionQuota(context, strict_from=_STRICT_FROM)
+    quota = PartitionQuota(context, strict_from=3)
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.create_partitions(command, quota.charge)
     )
