@@ -7,7 +7,7 @@ KIP-447, KIP-496.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -30,6 +30,8 @@ from minikafka.core.groups.state.classic_group import (
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.groups.state.streams_group import StreamsGroup
+
+_Committing: TypeAlias = ClassicGroup | ConsumerGroup | StreamsGroup
 
 
 class _Pending(NamedTuple):
@@ -85,11 +87,6 @@ class PendingOffsets:
                 counting.append(offset)
         return counting
 
-    def all(self) -> Iterator[tuple[str, TopicPartition]]:
-        """Yield the groups and partitions for which an open transaction has an offset."""
-        for offsets in self._producers.values():
-            yield from offsets
-
     def values(self) -> Iterator[tuple[tuple[str, TopicPartition], CommittedOffset]]:
         """Yield the offsets by group and partition, except those that a later commit replaced."""
         for offsets in self._producers.values():
@@ -99,7 +96,8 @@ class PendingOffsets:
 
     def of_group(self, group_id: str) -> Collection[TopicPartition]:
         """Return the partitions for which an open transaction has an offset of the group."""
-        return {partition: None for name, partition in self.all() if name == group_id}.keys()
+        keys = (key for offsets in self._producers.values() for key in offsets)
+        return {partition: None for name, partition in keys if name == group_id}.keys()
 
 
 def _key(offset: OffsetCommitted) -> tuple[str, TopicPartition]:
@@ -355,10 +353,7 @@ def tombstones(offsets: OffsetTable, group_id: str) -> tuple[OffsetCommitted, ..
 
 
 def expired_offsets(
-    table: GroupTable,
-    offsets: OffsetTable,
-    group: ClassicGroup | ConsumerGroup | StreamsGroup,
-    now: Moment,
+    table: GroupTable, offsets: OffsetTable, group: _Committing, now: Moment
 ) -> tuple[tuple[OffsetCommitted, ...], bool]:
     """Return the records that delete the expired offsets, and whether no offset remains.
 
@@ -385,7 +380,7 @@ def expired_offsets(
     return gone, len(gone) == len(mine) and not unstable
 
 
-def _may_expire(group: ClassicGroup | ConsumerGroup | StreamsGroup) -> bool:
+def _may_expire(group: _Committing) -> bool:
     if not isinstance(group, ClassicGroup):
         return True
     if group.protocol_type is None or group.state is GroupState.EMPTY:
@@ -398,10 +393,7 @@ def _may_expire(group: ClassicGroup | ConsumerGroup | StreamsGroup) -> bool:
 
 
 def _is_expired(
-    group: ClassicGroup | ConsumerGroup | StreamsGroup,
-    value: CommittedOffset,
-    timestamp_ms: int,
-    retention_ms: int,
+    group: _Committing, value: CommittedOffset, timestamp_ms: int, retention_ms: int
 ) -> bool:
     if value.expire_timestamp_ms != NO_TIMESTAMP:
         return timestamp_ms >= value.expire_timestamp_ms
