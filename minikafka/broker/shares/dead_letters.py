@@ -14,6 +14,7 @@ from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices
+from minikafka.broker.shares.persister import back_off
 from minikafka.broker.shares.share_group_config import share_group_config
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
@@ -29,7 +30,6 @@ from minikafka.core.wire.shapes import build_request, new_topic_shape
 from minikafka.core.wire.versions import ApiKey
 
 _ATTEMPTS = 5
-_BACKOFF_MS, _BACKOFF_MAX_MS = 1_000, 30_000
 _PRODUCE_TIMEOUT_MS = 30_000
 _COPY_BYTES_MAX = 1 << 20
 _CHANNEL = "dead-letters"
@@ -43,10 +43,6 @@ class DeadLetters:
 
     def __init__(self, services: BrokerServices) -> None:
         self._services = services
-
-    def _topic_name(self, group_id: str) -> str:
-        config = share_group_config(self._services.metadata.image, group_id)
-        return str(config["errors.deadletterqueue.topic.name"])
 
     async def write(self, key: ShareKey, partition: Partition, dead: DeadRecords) -> bool:
         """Write records to the dead-letter topic; return False if that is impossible.
@@ -107,7 +103,7 @@ class DeadLetters:
             KafkaError: INVALID_CONFIG if the group may not write to the topic.
         """
         image = self._services.metadata.image
-        name = self._topic_name(group_id)
+        name = str(share_group_config(image, group_id)["errors.deadletterqueue.topic.name"])
         topic = image.topics.get(name)
         broker = image.broker_config()
         prefix = broker.text("errors.deadletterqueue.topic.name.prefix") or ""
@@ -149,7 +145,7 @@ class DeadLetters:
         error: Exception = KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
         for attempt in range(_ATTEMPTS):
             if attempt:
-                await self._pause(attempt)
+                await back_off(self._services, attempt)
             name, topic = self._check(key.group_id)
             if topic is None:
                 raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
@@ -173,10 +169,6 @@ class DeadLetters:
             if code is not ErrorCode.NOT_LEADER_OR_FOLLOWER:
                 break
         raise error
-
-    async def _pause(self, attempt: int) -> None:
-        backoff_ms = min(_BACKOFF_MS << (attempt - 1), _BACKOFF_MAX_MS)
-        await self._services.purgatory.pause(backoff_ms)
 
 
 def _read(partition: Partition, dead: DeadRecords) -> dict[int, DecodedRecord]:

@@ -46,6 +46,11 @@ class ShareSummary(NamedTuple):
     complete_count: int
 
 
+async def back_off(services: BrokerServices, attempt: int) -> None:
+    """Wait before a retry, twice as long for each further attempt."""
+    await services.purgatory.pause(min(_BACKOFF_MS << (attempt - 1), _BACKOFF_MAX_MS))
+
+
 def batches_in(partition: Any) -> tuple[StateBatch, ...]:
     """Return the state batches in a partition of a request or response."""
     return tuple(StateBatch(*_BATCH_VALUES(each)) for each in partition.state_batches)
@@ -139,9 +144,7 @@ class Persister:
         refusal = KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
         for attempt in range(_ATTEMPTS):
             if attempt:
-                await self._services.purgatory.pause(
-                    min(_BACKOFF_MS << (attempt - 1), _BACKOFF_MAX_MS)
-                )
+                await back_off(self._services, attempt)
                 if not is_wanted():
                     break
             try:
