@@ -45,7 +45,6 @@ class _Level(NamedTuple):
     """An array of a response whose structs have an error each."""
 
     array: str
-    struct: EntityClass
     ids: tuple[tuple[str, int], ...]
     code: str | None
     inner: tuple[_Level, ...]
@@ -74,12 +73,8 @@ def _levels(struct: EntityClass) -> tuple[_Level, ...]:
         inner = _levels(item.struct)
         if ids and (codes or inner):
             code = codes[0] if codes else None
-            found.append(_Level(item.name, item.struct, ids, code, inner, extra))
+            found.append(_Level(item.name, ids, code, inner, extra))
     return tuple(found)
-
-
-def _depth_fits(level: _Level, parts: Iterable[Part]) -> bool:
-    return any(part[index] is not None for part in parts for _, index in level.ids)
 
 
 def has_place_for(api_key: int, version: int, parts: Iterable[Part]) -> bool:
@@ -87,7 +82,9 @@ def has_place_for(api_key: int, version: int, parts: Iterable[Part]) -> bool:
     if api_key in _OWN:  # Produce names a transactional id, but has errors only for partitions
         return all(part.topic is not None or part.topic_id is not None for part in parts)
     levels = _levels(response_class(api_key, version))
-    return any(_depth_fits(level, parts) for level in levels)
+    return any(
+        part[at] is not None for level in levels for part in parts for _, at in level.ids
+    )
 
 
 def errors_for(api_key: int, version: int, parts: Sequence[Part], code: ErrorCode) -> Any:
