@@ -18,6 +18,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec.structs import asdict
+
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
@@ -39,9 +41,4 @@ async def broker_heartbeat(request: Any, context: RequestContext) -> Shape:
     result = await context.broker.quorum.decide(
         lambda controller, now_ms: controller.heartbeat(command, now_ms)
     )
-    return {
-        "error_code": ErrorCode.NONE,
-        "is_caught_up": result.is_caught_up,
-        "is_fenced": result.is_fenced,
-        "should_shut_down": result.should_shut_down,
-    }
+    return {"error_code": ErrorCode.NONE, **asdict(result)}

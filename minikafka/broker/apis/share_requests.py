@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from msgspec.structs import asdict
+
 from minikafka.broker.apis.leader_hints import current_leader, endpoints
 from minikafka.broker.apis.registry import error_fields
 from minikafka.broker.context import RequestContext
@@ -191,8 +193,5 @@ def share_response(
         **error_fields(None),
         "acquisition_lock_timeout": record_lock_duration_ms(image, group_id),
         "responses": by_topic(results, "topic_id"),
-        "node_endpoints": [
-            {"node_id": node.node_id, "host": node.host, "port": node.port, "rack": node.rack}
-            for node in nodes
-        ],
+        "node_endpoints": [asdict(node) for node in nodes],
     }

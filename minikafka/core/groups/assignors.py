@@ -16,11 +16,7 @@ from typing import TypeAlias
 from msgspec import Struct
 
 from minikafka.core.base.ids import TopicId, java_hash
-from minikafka.core.groups.assignable_topics import (
-    Partitions,
-    from_pairs,
-    pairs_of,
-)
+from minikafka.core.groups.assignable_topics import Partitions, from_pairs, pairs_of
 
 
 class MemberSpec(Struct, frozen=True):
