@@ -47,7 +47,7 @@ def _handlers_raise_errors_of_kafka(failed: Failed) -> str | None:
 @check("R11", "answered", ApiKey.PRODUCE)
 def _acknowledged_is_durable(answer: Answer) -> str | None:
     """An acknowledged batch is on the leader, and with acks=all on every in-sync replica."""
-    if answer.api_key != ApiKey.PRODUCE or answer.response is None:
+    if answer.response is None:
         return None
     for partition, base_offset, _ in acknowledged(answer):
         expected = answer.model.partition(partition.log)
@@ -108,7 +108,7 @@ def _fetched(answer: Answer) -> Iterator[tuple[PartitionModel, Partition, Batch]
 @check("R16", "answered", ApiKey.FETCH)
 def _consumers_read_what_is_committed(answer: Answer) -> str | None:
     """A consumer receives only batches that are in the log and below the high watermark."""
-    if answer.api_key != ApiKey.FETCH or answer.request.replica_id >= 0:
+    if answer.request.replica_id >= 0:
         return None
     for expected, partition, batch in _fetched(answer):
         if batch.next_offset > partition.log.high_watermark:
@@ -134,7 +134,7 @@ def _consumers_read_what_is_committed(answer: Answer) -> str | None:
 @check("R16", "answered", ApiKey.FETCH)
 def _consumers_are_sent_to_replicas_in_sync(answer: Answer) -> str | None:
     """A leader names only a member of the ISR as the preferred read replica (KAFKA-14372)."""
-    if answer.api_key != ApiKey.FETCH or answer.request.replica_id >= 0:
+    if answer.request.replica_id >= 0:
         return None
     for place, result in answer.results():
         if result.preferred_read_replica < 0:
@@ -162,7 +162,7 @@ def _may_be_truncated(expected: PartitionModel, entry: Entry) -> bool:
 @check("R19", "answered", ApiKey.FETCH)
 def _reads_are_repeatable(answer: Answer) -> str | None:
     """All consumers receive the same batch at an offset."""
-    if answer.api_key != ApiKey.FETCH or answer.request.replica_id >= 0:
+    if answer.request.replica_id >= 0:
         return None
     for expected, partition, batch in _fetched(answer):
         entry = _entry(expected, answer.broker.node_id, batch.base_offset)

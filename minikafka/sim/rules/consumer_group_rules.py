@@ -8,7 +8,7 @@ before the step. They apply to the latest coordinator only. docs/maintainers/inv
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any, NamedTuple
+from typing import Any
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
@@ -45,22 +45,16 @@ from minikafka.sim.rules.subjects import Problem
 _HEARTBEATS = (ConsumerHeartbeat, StreamsHeartbeat)
 
 
-class _Changed(NamedTuple):
-    """A group before and after a step of its coordinator."""
-
-    before: SeenConsumers
-    group: Group
-
-
 def _groups(event: Coordinated) -> tuple[Group, ...]:
     return modern_groups(event.groups.coordinator.table)
 
 
-def _changed(event: Coordinated) -> Iterator[_Changed]:
+def _changed(event: Coordinated) -> Iterator[tuple[SeenConsumers, Group]]:
+    """Yield each group before and after a step of its coordinator."""
     for group in _groups(event):
         before = event.offsets.consumers.seen.get(group.group_id)
         if before is not None:
-            yield _Changed(before, group)
+            yield before, group
 
 
 def _session_ms(event: Coordinated, group: Group) -> int:
@@ -103,26 +97,8 @@ def _coordinators_begin_with_the_true_group(event: Coordinated) -> str | None:
     """A new coordinator has loaded exactly the groups of the committed log."""
     if not event.first or not event.latest:
         return None
-    found = {
-        group.group_id: (
-            group.epoch,
-            {
-                member_id: (member.epoch, member.assigned, member.pending_revocation)
-                for member_id, member in group.members.items()
-            },
-        )
-        for group in _groups(event)
-    }
-    true = {
-        group_id: (
-            group.epoch,
-            {
-                member_id: (each.epoch, each.assigned, each.pending_revocation)
-                for member_id, each in group.members.items()
-            },
-        )
-        for group_id, group in event.offsets.consumers.truth.items()
-    }
+    found = {group.group_id: _state(group) for group in _groups(event)}
+    true = {name: _state(group) for name, group in event.offsets.consumers.truth.items()}
     if found == true:
         return None
     label = next(each for each in (*true, *found) if found.get(each) != true.get(each))
@@ -131,6 +107,15 @@ def _coordinators_begin_with_the_true_group(event: Coordinated) -> str | None:
         f"{found.get(label)}, but {true.get(label)} is committed",
         group=label,
     )
+
+
+def _state(group: Group | TrueGroup) -> tuple[int, dict[str, object]]:
+    """Return the epoch of a group, and the epoch and the assignment of each member."""
+    members: Mapping[str, Any] = group.members
+    return group.epoch, {
+        member_id: (each.epoch, each.assigned, each.pending_revocation)
+        for member_id, each in members.items()
+    }
 
 
 # --- commits -------------------------------------------------------------------------------
@@ -363,8 +348,6 @@ def _offsets_of_members_do_not_expire(event: Coordinated) -> str | None:
 @check("G10", "answered", ApiKey.CONSUMER_GROUP_HEARTBEAT, ApiKey.STREAMS_GROUP_HEARTBEAT)
 def _heartbeat_responses_are_committed(answer: Answer) -> str | None:
     """The epoch and the partitions or tasks in a heartbeat response are already committed."""
-    if answer.api_key not in (ApiKey.CONSUMER_GROUP_HEARTBEAT, ApiKey.STREAMS_GROUP_HEARTBEAT):
-        return None
     request, response = answer.request, answer.response
     if response.get("error_code", ErrorCode.NONE) != ErrorCode.NONE:
         return None
@@ -388,8 +371,6 @@ def _heartbeat_responses_are_committed(answer: Answer) -> str | None:
 @check("G10", "answered", ApiKey.STREAMS_GROUP_DESCRIBE)
 def _descriptions_show_what_is_committed(answer: Answer) -> str | None:
     """StreamsGroupDescribe returns only member epochs and tasks that were committed."""
-    if answer.api_key != ApiKey.STREAMS_GROUP_DESCRIBE:
-        return None
     for group in answer.response["groups"]:
         group_id = group["group_id"]
         true = None if group["error_code"] else _truth(answer, group_id)

@@ -18,7 +18,7 @@ from minikafka.sim.rules.invariants import Answer, check
 @check("C5", "answered", ApiKey.ALTER_PARTITION)
 def _accepted_isr_is_valid(answer: Answer) -> str | None:
     """An accepted AlterPartition is from the leader, in its epochs, and names live replicas."""
-    if answer.api_key != ApiKey.ALTER_PARTITION or answer.response["error_code"]:
+    if answer.response["error_code"]:
         return None
     asked = {
         (topic.topic_id, partition.partition_index): partition
@@ -93,7 +93,7 @@ def _members(wanted: Any) -> list[tuple[BrokerId, int]]:
 @check("C7", "answered", ApiKey.BROKER_REGISTRATION)
 def _unclean_registration_has_left_every_isr(answer: Answer) -> str | None:
     """A broker that reports no clean shutdown is in no ISR and no ELR once it is registered."""
-    if answer.api_key != ApiKey.BROKER_REGISTRATION or answer.response["error_code"]:
+    if answer.response["error_code"]:
         return None
     known = answer.history.registrations.get(answer.response["broker_epoch"])
     if known is None:
@@ -116,7 +116,7 @@ def _unclean_registration_has_left_every_isr(answer: Answer) -> str | None:
 @check("C10", "answered", ApiKey.ALLOCATE_PRODUCER_IDS)
 def _producer_ids_are_given_once(answer: Answer) -> str | None:
     """No two blocks of producer ids have an id in common (KIP-730)."""
-    if answer.api_key != ApiKey.ALLOCATE_PRODUCER_IDS or answer.response["error_code"]:
+    if answer.response["error_code"]:
         return None
     first, count = answer.response["producer_id_start"], answer.response["producer_id_len"]
     for other, length in answer.model.producer_blocks:

@@ -28,7 +28,7 @@ def _latest_offset_never_falls(answer: Answer) -> str | None:
     Later epochs do not count, because a deposed leader may still return its stale offset. A new
     leader returns no offset while its high watermark is below the start of its epoch (KIP-207).
     """
-    if answer.api_key != ApiKey.LIST_OFFSETS or answer.request.replica_id != CONSUMER:
+    if answer.request.replica_id != CONSUMER:
         return None
     for partition, offset in _latest_offsets(answer):
         leader = partition.leader
@@ -94,7 +94,7 @@ class Asked:
 @check("R16", "answered", ApiKey.FETCH)
 def _followers_read_what_continues_their_log(answer: Answer) -> str | None:
     """A follower receives records only in its leader epoch, and if its log has not diverged."""
-    if answer.api_key != ApiKey.FETCH or answer.request.replica_id < 0:
+    if answer.request.replica_id < 0:
         return None
     request = answer.request
     sessions = answer.model.asked
@@ -155,7 +155,7 @@ def _mismatch(
 @check("W3", "answered", ApiKey.PRODUCE, ApiKey.FETCH)
 def _only_the_named_leader_responds(answer: Answer) -> str | None:
     """A broker serves Produce and Fetch as leader only if its applied metadata names it."""
-    if answer.api_key not in (ApiKey.PRODUCE, ApiKey.FETCH) or answer.response is None:
+    if answer.response is None:
         return None
     broker = answer.broker
     if answer.model.applied_ms.get(broker.node_id) == broker.clock.monotonic_ms():

@@ -40,7 +40,7 @@ def _note_generation(answer: Answer) -> str | None:
 
 def _synced(answer: Answer) -> Responder | None:
     """Return the coordinator that sends an assignment; None for any other response."""
-    if answer.api_key != ApiKey.SYNC_GROUP or answer.response["error_code"] != ErrorCode.NONE:
+    if answer.response["error_code"] != ErrorCode.NONE:
         return None
     return responder_of(answer, answer.request.group_id)
 
@@ -103,7 +103,7 @@ def _leader_knows_all_members(answer: Answer) -> str | None:
     previous member id.
     """
     request, response = answer.request, answer.response
-    if answer.api_key != ApiKey.JOIN_GROUP or response["error_code"] != ErrorCode.NONE:
+    if response["error_code"] != ErrorCode.NONE:
         return None
     responder = responder_of(answer, request.group_id)
     if responder is None or optional(request, "group_instance_id", None) is not None:
@@ -214,8 +214,6 @@ def _answers_wait_for_the_log(event: Coordinated) -> str | None:
 @check("G4", "answered", ApiKey.OFFSET_COMMIT)
 def _acknowledged_offsets_are_committed(answer: Answer) -> str | None:
     """An offset that OffsetCommit acknowledges is in the committed log."""
-    if answer.api_key != ApiKey.OFFSET_COMMIT:
-        return None
     request = answer.request
     responder = responder_of(answer, request.group_id)
     if responder is None:
@@ -243,8 +241,6 @@ def _offsets_that_are_read_are_the_last_committed(answer: Answer) -> str | None:
 
     A deposed coordinator may still return an older committed offset.
     """
-    if answer.api_key != ApiKey.OFFSET_FETCH:
-        return None
     for group_id, topics in _read(answer):
         responder = responder_of(answer, group_id)
         if responder is None:

@@ -207,7 +207,7 @@ def _wrong_producers(
 @check("P5", "answered", ApiKey.PRODUCE)
 def _acknowledged_is_what_was_sent(answer: Answer) -> str | None:
     """The offset in a produce response holds the producer's batch, or the first copy of it."""
-    if answer.api_key != ApiKey.PRODUCE or answer.response is None:
+    if answer.response is None:
         return None
     for partition, base_offset, data in acknowledged(answer):
         if len(data) < HEADER_BYTES:
@@ -236,7 +236,7 @@ def _name(batch: Batch) -> tuple[int, int, int, int]:
 @check("P7", "answered", ApiKey.INIT_PRODUCER_ID)
 def _identities_are_given_once(answer: Answer) -> str | None:
     """No two producers get the same id and epoch, except after a permitted loss."""
-    if answer.api_key != ApiKey.INIT_PRODUCER_ID or answer.response["error_code"]:
+    if answer.response["error_code"]:
         return None
     if answer.request.transactional_id and answer.model.transactions.may_have_lost:
         return None

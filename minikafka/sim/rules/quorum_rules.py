@@ -96,8 +96,6 @@ def _held(replica: Replica, voter: Voter) -> Offset:
 @check("K7", "answered", ApiKey.VOTE)
 def _one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
     """A node votes once in an epoch, and stores the vote on its disk before it responds."""
-    if answer.api_key != ApiKey.VOTE:
-        return None
     granted = _granted(answer)
     machine = answer.broker.quorum.machine
     known = answer.model.quorum_epochs
@@ -319,8 +317,6 @@ def _epochs_outlast_processes(started: Started) -> str | None:
 @check("K9", "answered", ApiKey.VOTE)
 def _epochs_never_fall(answer: Answer) -> str | None:
     """A node's epoch never falls below an epoch that it has reported."""
-    if answer.api_key != ApiKey.VOTE:
-        return None
     machine = answer.broker.quorum.machine
     known = answer.model.quorum_epochs.get(machine.node_id, 0)
     if machine.epoch < known:
@@ -345,7 +341,7 @@ def _applied_is_committed(applied: Applied) -> str | None:
 
 def _granted(answer: Answer) -> Any:
     """Return the partition of a granted Vote request; None for any other request."""
-    if answer.api_key != ApiKey.VOTE or not answer.response.get("topics"):
+    if not answer.response.get("topics"):
         return None
     if not answer.response["topics"][0]["partitions"][0].get("vote_granted"):
         return None

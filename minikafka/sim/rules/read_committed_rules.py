@@ -71,8 +71,6 @@ def scanned(log: PartitionLog) -> ScannedTransactions:
 def _results(answer: Answer) -> Iterator[tuple[Partition, FetchPartitionResponse]]:
     """Yield each partition that has producers, with its part of a read_committed response."""
     request = answer.request
-    if answer.api_key != ApiKey.FETCH:
-        return
     if request.isolation_level != READ_COMMITTED or request.replica_id != CONSUMER:
         return
     for place, result in answer.results():

@@ -86,8 +86,6 @@ def _epochs_never_fall(step: Transacted) -> str | None:
 @check("T10", "answered", ApiKey.INIT_PRODUCER_ID)
 def _producers_begin_when_all_has_ended(answer: Answer) -> str | None:
     """InitProducerId returns only an epoch that is committed with no transaction open."""
-    if answer.api_key != ApiKey.INIT_PRODUCER_ID:
-        return None
     request, response, transactions = answer.request, answer.response, answer.model.transactions
     if response["error_code"] or not request.transactional_id or transactions.may_have_lost:
         return None

@@ -16,7 +16,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.consumer_group_model import modern_groups
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.rules.invariants import REGISTERED, Answer, Commanded, Coordinated
+from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer, Commanded, Coordinated
 from minikafka.sim.simulation import Simulation
 from tests.unit.core.groups.desk import Desk
 
@@ -118,5 +118,7 @@ class GroupCell:
             meant = rule.__module__.endswith(
                 ("rules.group_rules", "offset_rules", "consumer_group_rules")
             )
+            if rule in ABOUT and event.api_key not in ABOUT[rule]:
+                continue
             if meant and rule(event) is not None:
                 self.wrong.append(name)

@@ -14,7 +14,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.metadata_history import MetadataHistory
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules import controller_answer_rules
-from minikafka.sim.rules.invariants import REGISTERED, Answer
+from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer
 from tests.unit.sim.rules.test_controller_rules import ID, image, state
 
 
@@ -43,6 +43,7 @@ def wrong(
         each
         for each in REGISTERED["answered"]
         if each[1].__module__ == controller_answer_rules.__name__
+        and answer.api_key in ABOUT[each[1]]
     ]
     return [name for name, rule in rules if rule(answer) is not None]
 

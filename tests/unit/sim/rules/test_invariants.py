@@ -4,33 +4,18 @@ from __future__ import annotations
 
 from typing import Any
 
-import pytest
-
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim import simulation
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer, Check, Invariants
+from minikafka.sim.rules.invariants import ABOUT, Answer, Check, Invariants
 
 assert simulation.Simulation, "importing it registers the rules"
-NARROW = sorted(
-    ((name, rule) for name, rule in REGISTERED["answered"] if rule in ABOUT),
-    key=lambda pair: (pair[0], pair[1].__name__),
-)
 
 
 def answer(api_key: int) -> Answer:
     """Return an answer of which a check may look at nothing but its API."""
     nothing: Any = None
     return Answer(nothing, ClusterModel(), api_key, 0, nothing, nothing, from_broker=False)
-
-
-@pytest.mark.parametrize(
-    "rule", [rule for _, rule in NARROW], ids=[f"{n}-{r.__name__}" for n, r in NARROW]
-)
-def test_check_of_some_apis_has_nothing_to_say_of_others(rule: Check) -> None:
-    """It is not called for them, which must change no verdict."""
-    others = [key for key in ApiKey if key not in ABOUT[rule]]
-    assert [rule(answer(key)) for key in others] == [None] * len(others)
 
 
 def test_answers_are_looked_at_by_checks_of_their_api_and_of_all() -> None:

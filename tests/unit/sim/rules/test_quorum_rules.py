@@ -17,15 +17,16 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules import quorum_rules
-from minikafka.sim.rules.invariants import REGISTERED, Hook, Opened
+from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Hook, Opened
 from tests.support.builders import append, open_log, quorum_machine
 
 VOTERS = (1, 2, 3)
 
 
-def wrong(hook: Hook, event: object) -> list[str]:
+def wrong(hook: Hook, event: Any) -> list[str]:
     """Return the names of the rules of the quorum that an event breaks."""
     rules = [each for each in REGISTERED[hook] if each[1].__module__ == quorum_rules.__name__]
+    rules = [each for each in rules if each[1] not in ABOUT or event.api_key in ABOUT[each[1]]]
     return [name for name, rule in rules if rule(event) is not None]
 
 
