@@ -7,7 +7,7 @@ members got, and the state of each group after the coordinator's last step. The 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, TypeAlias
 
@@ -29,7 +29,6 @@ from minikafka.core.groups.records.group_records import (
 from minikafka.core.groups.records.streams_group_records import StreamsRecord
 from minikafka.core.groups.state.classic_group import ClassicGroup, GroupState
 from minikafka.core.groups.streams.streams_commands import MemberCommand, StreamsHeartbeat
-from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.sim.model.consumer_group_model import ConsumerGroupModel
@@ -39,32 +38,6 @@ if TYPE_CHECKING:
 
 Label: TypeAlias = tuple[str, TopicPartition]
 """A group and a partition that it reads."""
-
-
-class _PendingCommits:
-    """Offsets in open transactions, by producer id."""
-
-    def __init__(self) -> None:
-        self._open: dict[ProducerId, list[tuple[Label, Offset, CommittedOffset | None]]] = {}
-
-    def add(
-        self,
-        producer_id: ProducerId,
-        label: Label,
-        place: Offset,
-        value: CommittedOffset | None,
-    ) -> None:
-        """Store an offset until the marker of its transaction arrives."""
-        self._open.setdefault(producer_id, []).append((label, place, value))
-
-    def end(
-        self, batch: Batch, commit: Callable[[Label, Offset, CommittedOffset | None], None]
-    ) -> None:
-        """Commit the producer's offsets at a COMMIT marker; otherwise drop them."""
-        marker, found = decode_marker(batch), self._open.pop(batch.producer_id, [])
-        if marker is not None and marker.committed:
-            for each in found:
-                commit(*each)
 
 
 @dataclass
@@ -105,7 +78,6 @@ class SeenMember:
     instance_id: str | None
     session_ms: int
     heard_ms: int
-    is_new: bool
     joining: bool
     syncing: bool
     asked: int = -1
@@ -166,7 +138,8 @@ class OffsetsModel:
         self.consumers = ConsumerGroupModel()
         self.refused_ms = -(2**62)
         self._folded: Offset = 0
-        self._pending = _PendingCommits()
+        # The offsets in open transactions, which wait for their markers.
+        self._pending: dict[ProducerId, list[tuple[Label, Offset, CommittedOffset | None]]] = {}
         self._places: dict[Label, Offset] = {}
 
     def history(self, group_id: str) -> GroupHistory:
@@ -180,13 +153,16 @@ class OffsetsModel:
             batch = log.read(start, 1, end, at_least_one=True).batches[0]
             start = batch.next_offset
             if batch.is_control:
-                self._pending.end(batch, self._commit)
+                marker, ended = decode_marker(batch), self._pending.pop(batch.producer_id, [])
+                for each in ended if marker is not None and marker.committed else ():
+                    self._commit(*each)
             for record in () if batch.is_control else decode_records(batch):
                 found = decode_record(record.key, record.value)
                 if isinstance(found, OffsetCommitted):
                     label = (found.group_id, TopicPartition(found.topic, found.partition))
                     if batch.is_transactional:
-                        self._pending.add(batch.producer_id, label, record.offset, found.value)
+                        pending = self._pending.setdefault(batch.producer_id, [])
+                        pending.append((label, record.offset, found.value))
                     else:
                         self._commit(label, record.offset, found.value)
                 elif isinstance(found, ConsumerRecord | StreamsRecord):
@@ -309,7 +285,6 @@ class OffsetsModel:
                 member.group_instance_id,
                 member.session_timeout_ms,
                 heard_ms,
-                member.is_new,
                 joining,
                 syncing,
                 -1 if known is None else known.asked,

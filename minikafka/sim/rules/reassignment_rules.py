@@ -7,19 +7,15 @@ skips changes that a broker applies together.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import TypeAlias
 
 from minikafka.core.base.ids import BrokerId, TopicPartition
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.invariants import Applied, check
 
-
-class _Step(NamedTuple):
-    name: TopicPartition
-    old: PartitionImage
-    new: PartitionImage
-    expected: PartitionModel | None
+_Step: TypeAlias = tuple[TopicPartition, PartitionImage, PartitionImage, PartitionModel | None]
+"""The name of a partition, its old and its new state, and its model."""
 
 
 def _steps(applied: Applied) -> Iterator[_Step]:
@@ -33,7 +29,7 @@ def _steps(applied: Applied) -> Iterator[_Step]:
         if old is None or new is None or topic is None or known is None:
             continue
         if topic.topic_id == known.topic_id and new.partition_epoch == old.partition_epoch + 1:
-            yield _Step(name, old, new, model.find(topic.topic_id, name.partition))
+            yield name, old, new, model.find(topic.topic_id, name.partition)
 
 
 def _lacks(expected: PartitionModel | None, broker: BrokerId) -> bool:
@@ -48,8 +44,7 @@ def _lacks(expected: PartitionModel | None, broker: BrokerId) -> bool:
 @check("C9", "applied")
 def _moves_end_complete(applied: Applied) -> str | None:
     """A reassignment ends when all targets are in sync and one has every committed record."""
-    for step in _steps(applied):
-        name, old, new, expected = step
+    for name, old, new, expected in _steps(applied):
         gone = [each for each in old.replicas if each not in new.replicas]
         rest = tuple(each for each in old.replicas if each not in old.adding)
         if not gone or new.replicas == rest:
@@ -71,8 +66,7 @@ def _moves_end_complete(applied: Applied) -> str | None:
 @check("R9", "applied")
 def _members_hold_the_committed(applied: Applied) -> str | None:
     """A new member of the ISR has every committed record, unless its disk has lost it since."""
-    for step in _steps(applied):
-        name, old, new, expected = step
+    for name, old, new, expected in _steps(applied):
         for member in new.isr:
             if member not in old.isr and not new.recovering and _lacks(expected, member):
                 return (

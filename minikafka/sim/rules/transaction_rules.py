@@ -223,8 +223,7 @@ def _transactions_end_everywhere(step: Transacted) -> str | None:
 def _true_log(model: ClusterModel, place: TopicPartition) -> PartitionLog | None:
     """Return the current leader's log; None without a leader, or after a permitted loss."""
     state = None if model.image is None else model.image.partition(place)
-    broker = None if state is None else model.brokers.get(state.leader)
-    partition = None if broker is None else broker.replicas.partition(place)
+    partition = model.led(place)
     if state is None or partition is None or partition.leader is None:
         return None
     if partition.leader.leader_epoch != state.leader_epoch:
