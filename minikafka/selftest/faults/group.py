@@ -9,12 +9,13 @@ import asyncio
 import contextlib
 from collections.abc import Sequence
 from random import Random
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.faults.steps import partitions, restart_if_down, wait_at_most
 from minikafka.sim.chaos import crash_for_a_while, to_take_down
 
 if TYPE_CHECKING:
@@ -26,12 +27,14 @@ if TYPE_CHECKING:
 __all__ = [
     "GROUP_KINDS",
     "MEMBER_HOST",
+    "ask_coordinator",
     "coordinator_cut",
     "coordinator_kill",
     "coordinator_pause",
     "cut_until_deposed",
     "drawn_host",
     "drawn_leader",
+    "member_hosts",
     "member_kill",
     "member_pause",
     "mute_leader",
@@ -48,22 +51,24 @@ MEMBER_HOST = "member-"
 
 def drawn_host(simulation: Simulation, draws: Random, prefix: str) -> Host | None:
     """Return a random running host whose name has this prefix, or None."""
-    now_ns = simulation.loop.now_ns
-    hosts = [
-        host
-        for name, host in simulation.network.hosts.items()
-        if name.startswith(prefix) and host.up and host.incarnation.stalled_until_ns <= now_ns
-    ]
-    return hosts[draws.randrange(len(hosts))] if hosts else None
+    hosts = [host for host in _hosts(simulation, prefix) if not host.paused]
+    return draws.choice(hosts) if hosts else None
+
+
+def _hosts(simulation: Simulation, prefix: str) -> list[Host]:
+    hosts = simulation.network.hosts.values()
+    return [host for host in hosts if host.name.startswith(prefix) and host.up]
+
+
+def member_hosts(simulation: Simulation, group: str) -> list[Host]:
+    """Return the hosts on which the members of a group are running."""
+    return [host for host in _hosts(simulation, f"{MEMBER_HOST}{group}-") if host.program]
 
 
 def drawn_leader(simulation: Simulation, draws: Random, name: str) -> BrokerHost | None:
     """Return a random leader of a topic's partitions that may be stopped, or None."""
-    image = simulation.invariants.model.image
-    topic = None if image is None else image.topics.get(name)
-    if topic is None:
-        return None
-    return to_take_down(simulation, draws, [each.leader for each in topic.partitions])
+    leaders = [each.leader for each in partitions(simulation, name)]
+    return to_take_down(simulation, draws, leaders)
 
 
 async def member_kill(simulation: Simulation, draws: Random) -> None:
@@ -74,8 +79,7 @@ async def member_kill(simulation: Simulation, draws: Random) -> None:
     simulation.faults += 1
     host.crash()
     await asyncio.sleep(draws.uniform(0.2, 9))
-    if not host.up and host.program is not None:
-        host.restart()
+    restart_if_down(host)
 
 
 async def member_pause(simulation: Simulation, draws: Random) -> None:
@@ -102,29 +106,27 @@ async def coordinator_pause(simulation: Simulation, draws: Random) -> None:
 async def coordinator_cut(simulation: Simulation, draws: Random) -> None:
     """Cut a group coordinator off from the other brokers until it is deposed or time is up."""
     broker = drawn_leader(simulation, draws, OFFSETS_TOPIC)
-    if broker is None:
-        return
-    simulation.faults += 1
     await cut_until_deposed(simulation, draws, broker, OFFSETS_TOPIC)
 
 
 async def cut_until_deposed(
-    simulation: Simulation, draws: Random, broker: BrokerHost, topic: str
+    simulation: Simulation, draws: Random, broker: BrokerHost | None, topic: str
 ) -> None:
     """Isolate a broker from the others until it leads no partition of a topic or time is up."""
+    if broker is None:
+        return
+    simulation.faults += 1
     others = [other.host.name for other in simulation.brokers if other is not broker]
     simulation.network.partition(broker.host, others)
-    with contextlib.suppress(TimeoutError):
-        await simulation.until(
-            lambda: _is_deposed(simulation, broker, topic), draws.uniform(1, 12)
-        )
+    await wait_at_most(
+        simulation, draws.uniform(1, 12), lambda: _is_deposed(simulation, broker, topic)
+    )
     simulation.network.heal(broker.host, others)
 
 
-def _is_deposed(simulation: Simulation, broker: BrokerHost, name: str) -> bool:
-    image = simulation.invariants.model.image
-    topic = None if image is None else image.topics.get(name)
-    return topic is not None and all(each.leader != broker.id for each in topic.partitions)
+def _is_deposed(simulation: Simulation, broker: BrokerHost, topic: str) -> bool:
+    leaders = [each.leader for each in partitions(simulation, topic)]
+    return bool(leaders) and broker.id not in leaders
 
 
 async def mute_leader(simulation: Simulation, draws: Random) -> None:
@@ -132,26 +134,18 @@ async def mute_leader(simulation: Simulation, draws: Random) -> None:
 
     It joins while all other members are down, and stays until the coordinator removes it.
     """
-    hosts = [
-        host
-        for name, host in simulation.network.hosts.items()
-        if name.startswith(f"{MEMBER_HOST}g0-") and host.up and host.program is not None
-    ]
-    found = _group(simulation)
+    found, hosts = _group(simulation), member_hosts(simulation, "g0")
     if found is None or not hosts:
         return
     simulation.faults += 1
     protocols = [each for member in found.members.values() for each in member.protocols][:1]
     for host in hosts:
         host.crash()
-    with contextlib.suppress(TimeoutError):
-        await simulation.until(lambda: not _has_members(simulation), _EMPTY_WITHIN_S)
+    await wait_at_most(simulation, _EMPTY_WITHIN_S, lambda: _group(simulation) is None)
     mute = asyncio.get_running_loop().create_task(_lead_mutely(simulation, protocols))
     try:
         await asyncio.sleep(1.0)
-        for host in hosts:
-            if not host.up and host.program is not None:
-                host.restart()
+        restart_if_down(*hosts)
         await mute
     finally:
         mute.cancel()
@@ -165,10 +159,6 @@ def _group(simulation: Simulation) -> ClassicGroup | None:
             if group is not None and not groups.closed and group.members:
                 return group
     return None
-
-
-def _has_members(simulation: Simulation) -> bool:
-    return _group(simulation) is not None
 
 
 async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol]) -> None:
@@ -187,17 +177,7 @@ async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol
         else:
             key, version = ApiKey.HEARTBEAT, 3
             shape["generation_id"] = generation_id
-        try:
-            # After all brokers restart, they have no topic metadata until a controller exists.
-            leader = simulation.cluster.leader(OFFSETS_TOPIC, _partition_of(simulation))
-            if leader is None:
-                raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-            answer = await simulation.cluster.client().call(
-                leader, key, version, build_request(key, version, shape)
-            )
-        except KafkaError:
-            await asyncio.sleep(0.5)
-            continue
+        answer = await ask_coordinator(simulation, "g0", key, version, shape)
         code = ErrorCode(answer.error_code)
         if joining and code in (ErrorCode.NONE, ErrorCode.MEMBER_ID_REQUIRED):
             member_id, generation_id = answer.member_id, answer.generation_id
@@ -211,9 +191,20 @@ async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol
             await asyncio.sleep(1.0)
 
 
-def _partition_of(simulation: Simulation) -> int:
-    brokers = simulation.invariants.model.brokers
-    return next(iter(brokers.values())).groups.partition_for("g0")
+async def ask_coordinator(
+    simulation: Simulation, group: str, key: ApiKey, version: int, shape: Shape
+) -> Any:
+    """Send a request to the coordinator of a group until one responds."""
+    cluster, brokers = simulation.cluster, simulation.invariants.model.brokers
+    while True:
+        index = next(iter(brokers.values())).groups.partition_for(group)
+        # After all brokers restart, they have no topic metadata until a controller exists.
+        with contextlib.suppress(KafkaError):
+            leader = cluster.leader(OFFSETS_TOPIC, index)
+            if leader is not None:
+                request = build_request(key, version, shape)
+                return await cluster.client().call(leader, key, version, request)
+        await asyncio.sleep(0.5)
 
 
 GROUP_KINDS = (

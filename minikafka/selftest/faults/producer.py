@@ -6,12 +6,11 @@ aiokafka sends one batch per partition at a time, Kafka's Java client five.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine
 from dataclasses import dataclass
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from minikafka.cluster.client import Client, ProduceResult, ProducerIdResult
+from minikafka.cluster.client import Client, ProducerIdResult
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
@@ -107,17 +106,17 @@ class _Pipeline:
                 sent.offset = offset
 
     async def _send(self, sent: _Sent) -> int:
-        result: Coroutine[Any, Any, ProduceResult] = self._client.produce(
-            PIPELINED,
-            0,
-            sent.records,
-            producer_id=self._producer_id,
-            producer_epoch=sent.epoch,
-            base_sequence=sent.sequence,
-            timeout_ms=_TIMEOUT_MS,
-        )
         async with asyncio.timeout(_ANSWER_S):
-            return (await result).base_offset
+            result = await self._client.produce(
+                PIPELINED,
+                0,
+                sent.records,
+                producer_id=self._producer_id,
+                producer_epoch=sent.epoch,
+                base_sequence=sent.sequence,
+                timeout_ms=_TIMEOUT_MS,
+            )
+        return result.base_offset
 
 
 async def pipelined_producer(simulation: Simulation, draws: Random) -> None:

@@ -18,9 +18,9 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.faults.replication import controller_of, is_fenced, leads
+from minikafka.selftest.faults.steps import all_running, wait_at_most
 
 if TYPE_CHECKING:
-    from minikafka.core.metadata.image_parts import PartitionImage
     from minikafka.sim.rules.invariants import Answer
     from minikafka.sim.simulation import BrokerHost, Simulation
 
@@ -50,8 +50,7 @@ async def fenced_follower(simulation: Simulation, draws: Random) -> None:
     network, pair = simulation.network, (follower.host.name, controller.host.name)
     try:
         network.partition(*pair)
-        with contextlib.suppress(TimeoutError):
-            await simulation.until(lambda: is_fenced(simulation, follower), _WITHIN_S)
+        await wait_at_most(simulation, _WITHIN_S, lambda: is_fenced(simulation, follower))
         await asyncio.sleep(draws.uniform(1.0, 3.0))
     finally:
         simulation.alone.clear()
@@ -76,8 +75,7 @@ async def late_leader(simulation: Simulation, draws: Random) -> None:
     try:
         network.set_link(*pair, latency=(1.8, 2.0), oneway=True)
         network.partition(follower.host, [leader.host.name, controller.host.name])
-        with contextlib.suppress(TimeoutError):
-            await simulation.until(is_decided, _WITHIN_S)
+        await wait_at_most(simulation, _WITHIN_S, is_decided)
         network.heal(follower.host, leader.host.name)
         # Without a reset, the follower's fetch would wait for the next retransmission.
         network.reset(follower.host, leader.host.name)
@@ -169,11 +167,9 @@ async def late_answer(simulation: Simulation, draws: Random) -> None:
         slowest = draws.uniform(4.0, 6.0)
         network.set_link(*pair, latency=(slowest * 0.9, slowest), oneway=True)
         network.partition(leader.host, others)
-        with contextlib.suppress(TimeoutError):
-            await simulation.until(lambda: is_fenced(simulation, leader), _WITHIN_S)
+        await wait_at_most(simulation, _WITHIN_S, lambda: is_fenced(simulation, leader))
         network.heal(leader.host, others)
-        with contextlib.suppress(TimeoutError):
-            await simulation.until(lambda: leads(simulation, leader), _WITHIN_S)
+        await wait_at_most(simulation, _WITHIN_S, lambda: leads(simulation, leader))
         await asyncio.sleep(slowest / 2)
     finally:
         simulation.alone.clear()
@@ -183,7 +179,7 @@ async def late_answer(simulation: Simulation, draws: Random) -> None:
 
 async def unclean_topic(simulation: Simulation, draws: Random) -> None:
     """Create a topic that permits unclean elections, and make it lose committed records."""
-    if simulation.alone or not all(broker.running for broker in simulation.brokers):
+    if simulation.alone or not all_running(simulation):
         return
     simulation.alone["unclean_topic"] = None
     cluster, name = simulation.cluster, f"{UNCLEAN}-{simulation.faults}"
@@ -276,7 +272,7 @@ def _begin(simulation: Simulation, draws: Random, name: str) -> Aim | None:
     Return None if a broker is not running, another exclusive fault is active, or no target
     fits.
     """
-    if simulation.alone or not all(broker.running for broker in simulation.brokers):
+    if simulation.alone or not all_running(simulation):
         return None
     found = list(_aims(simulation))
     if not found:
@@ -293,14 +289,9 @@ def _aims(simulation: Simulation) -> Iterator[Aim]:
     for topic in image.topics.values():
         for index, partition in enumerate(topic.partitions):
             leader = hosts.get(partition.leader)
-            for replica in _followers(partition):
-                follower = hosts.get(replica)
-                if leader is not None and follower is not None:
+            for follower in map(hosts.get, partition.isr):
+                if leader is not None and follower is not None and follower is not leader:
                     yield TopicPartition(topic.name, index), leader, follower, controller
-
-
-def _followers(partition: PartitionImage) -> list[int]:
-    return [each for each in partition.isr if each != partition.leader]
 
 
 AIMED_KINDS = (

@@ -6,6 +6,7 @@ No profile draws them: this would change the runs of existing seeds.
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from random import Random
 from typing import TYPE_CHECKING
 
@@ -17,6 +18,7 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
+from minikafka.selftest.faults.steps import exclusive
 from minikafka.sim.clients.own_producer import OwnProducer
 
 if TYPE_CHECKING:
@@ -35,19 +37,14 @@ async def awkward_producer(simulation: Simulation, draws: Random) -> None:
     """End a transaction while one of its batches is in transit, or was refused as too large."""
     if simulation.alone:
         return
-    simulation.alone["awkward_producer"] = None
-    simulation.faults += 1
     image = simulation.invariants.model.image
-    try:
+    interference = suppress(KafkaError, ConnectionLost, TimeoutError)  # by another fault
+    with exclusive(simulation, "awkward_producer"), interference:
         if image is not None and _TOPIC not in image.topics:
             await simulation.cluster.create_topic(_TOPIC, partitions=2, config=_CONFIG)
         # Run the producer on a host that stays up. The task of a fault has no host.
         host = simulation.host(_TOPIC)
         await host.spawn(_write(simulation, draws, draws.choice((0, V2))), name=_TOPIC)
-    except (KafkaError, ConnectionLost, TimeoutError):
-        return  # another fault interferes
-    finally:
-        simulation.alone.clear()
 
 
 async def _write(simulation: Simulation, draws: Random, version: int) -> None:
@@ -122,13 +119,10 @@ async def offset_reader(simulation: Simulation, draws: Random) -> None:
         await asyncio.sleep(draws.uniform(0.0, 0.1))
         for broker, living in simulation.invariants.model.brokers.items():
             for groups in living.groups.all():
-                names = (
-                    [] if groups.closed else [g.group_id for g in groups.coordinator.groups()]
-                )
-                place = TopicPartition(
-                    OFFSETS_TOPIC, groups.partition.topic_partition.partition
-                )
-                if not names or simulation.cluster.leader(*place) != broker:
+                index = groups.partition.topic_partition.partition
+                known = () if groups.closed else groups.coordinator.groups()
+                names = [each.group_id for each in known]
+                if not names or simulation.cluster.leader(OFFSETS_TOPIC, index) != broker:
                     continue
                 asked = [{"group_id": name, "topics": None} for name in names]
                 shape = {"groups": asked, "require_stable": True}

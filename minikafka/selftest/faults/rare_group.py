@@ -6,17 +6,27 @@ No profile draws them: this would change the runs of existing seeds.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import uuid
 from random import Random
 from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import TopicPartition, short_id
-from minikafka.core.wire.shapes import build_request
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import short_id
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.faults.group import MEMBER_HOST, drawn_host
+from minikafka.selftest.faults.group import (
+    MEMBER_HOST,
+    ask_coordinator,
+    drawn_host,
+    member_hosts,
+)
+from minikafka.selftest.faults.steps import (
+    all_running,
+    exclusive,
+    partitions,
+    restart_if_down,
+    wait_at_most,
+)
 
 if TYPE_CHECKING:
     from minikafka.core.groups.state.consumer_group import ConsumerGroup
@@ -36,36 +46,23 @@ async def refused_removal(simulation: Simulation, draws: Random) -> None:
     follower, host = _follower(simulation), drawn_host(simulation, draws, MEMBER_HOST)
     if follower is None or host is None or simulation.alone:
         return
-    simulation.alone["refused_removal"] = None
-    simulation.faults += 1
-    follower.crash()
-    host.crash()
-    try:
-        await asyncio.sleep(draws.uniform(8, 12))
-    finally:
-        simulation.alone.clear()
-        if not follower.up:
-            follower.restart()
-        if not host.up and host.program is not None:
-            host.restart()
+    with exclusive(simulation, "refused_removal"):
+        follower.crash()
+        host.crash()
+        try:
+            await asyncio.sleep(draws.uniform(8, 12))
+        finally:
+            if not follower.up:
+                follower.restart()
+            restart_if_down(host)
 
 
 def _follower(simulation: Simulation) -> BrokerHost | None:
     """Return a broker that only follows in `__consumer_offsets`, if all brokers run."""
-    image = simulation.invariants.model.image
-    topic = None if image is None else image.topics.get(OFFSETS_TOPIC)
-    if topic is None or not all(broker.running for broker in simulation.brokers):
-        return None
-    leaders = [partition.leader for partition in topic.partitions]
-    replicas = [each for partition in topic.partitions for each in partition.replicas]
-    return next(
-        (
-            broker
-            for broker in simulation.brokers
-            if broker.id in replicas and broker.id not in leaders
-        ),
-        None,
-    )
+    states = partitions(simulation, OFFSETS_TOPIC) if all_running(simulation) else []
+    leaders = [state.leader for state in states]
+    ids = [each for state in states for each in state.replicas if each not in leaders]
+    return next((broker for broker in simulation.brokers if broker.id in ids), None)
 
 
 async def stubborn_member(simulation: Simulation, draws: Random) -> None:
@@ -76,29 +73,18 @@ async def stubborn_member(simulation: Simulation, draws: Random) -> None:
     group = _group(simulation)
     if group is None or simulation.alone:
         return
-    hosts = [
-        host
-        for name, host in simulation.network.hosts.items()
-        if name.startswith(f"{MEMBER_HOST}{group}-") and host.up and host.program is not None
-    ]
-    simulation.alone["stubborn_member"] = None
-    simulation.faults += 1
-    for host in hosts:
-        host.crash()
-    staying: asyncio.Task[None] | None = None
-    try:
-        with contextlib.suppress(TimeoutError):
-            await simulation.until(lambda: _group(simulation) is None, _EMPTY_WITHIN_S)
+    hosts = member_hosts(simulation, group)
+    with exclusive(simulation, "stubborn_member"):
+        for host in hosts:
+            host.crash()
+        await wait_at_most(simulation, _EMPTY_WITHIN_S, lambda: _group(simulation) is None)
         member_id = short_id(uuid.UUID(int=draws.getrandbits(128)))
         staying = asyncio.get_running_loop().create_task(_stay(simulation, group, member_id))
-        await asyncio.sleep(2.0)
-        for host in hosts:
-            if not host.up and host.program is not None:
-                host.restart()
-        await staying
-    finally:
-        simulation.alone.clear()
-        if staying is not None:
+        try:
+            await asyncio.sleep(2.0)
+            restart_if_down(*hosts)
+            await staying
+        finally:
             staying.cancel()
 
 
@@ -127,19 +113,9 @@ async def _stay(simulation: Simulation, group: str, member_id: str) -> None:
         "subscribed_topic_names": list(simulation.topics),
         "server_assignor": None,
     }
-    index = next(iter(simulation.invariants.model.brokers.values())).groups.partition_for(group)
     key, has_joined = ApiKey.CONSUMER_GROUP_HEARTBEAT, False
     while True:
-        coordinator = simulation.cluster.leader(*TopicPartition(OFFSETS_TOPIC, index))
-        try:
-            if coordinator is None:
-                raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-            answer = await simulation.cluster.client().call(
-                coordinator, key, 0, build_request(key, 0, shape)
-            )
-        except KafkaError:
-            await asyncio.sleep(0.5)
-            continue
+        answer = await ask_coordinator(simulation, group, key, 0, shape)
         if answer.error_code == ErrorCode.NONE:
             shape["member_epoch"] = answer.member_epoch
             shape["topic_partitions"] = None

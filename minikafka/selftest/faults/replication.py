@@ -7,12 +7,12 @@ the file of one replica.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.selftest.faults.disk import checked_position, is_topic_log
+from minikafka.selftest.faults.steps import all_running, partitions, wait_at_most
 from minikafka.sim.chaos import restart_after
 
 if TYPE_CHECKING:
@@ -43,12 +43,7 @@ _LEFT_WITHIN_S = 5.0
 
 def _a_leader(simulation: Simulation, draws: Random) -> BrokerHost | None:
     """Return a random partition leader other than the controller, which has to stay healthy."""
-    image = simulation.invariants.model.image
-    if image is None:
-        return None
-    leaders = [
-        partition.leader for topic in image.topics.values() for partition in topic.partitions
-    ]
+    leaders = [partition.leader for partition in partitions(simulation)]
     found = [
         broker
         for broker in simulation.brokers
@@ -74,8 +69,7 @@ async def _depose(simulation: Simulation, leader: BrokerHost) -> None:
     if controller is None:
         return
     simulation.network.partition(leader.host.name, controller.host.name)
-    with contextlib.suppress(TimeoutError):
-        await simulation.until(lambda: is_fenced(simulation, leader), _FENCED_WITHIN_S)
+    await wait_at_most(simulation, _FENCED_WITHIN_S, lambda: is_fenced(simulation, leader))
     simulation.network.heal(leader.host.name, controller.host.name)
 
 
@@ -135,7 +129,7 @@ async def _restart(simulation: Simulation, broker: BrokerHost) -> None:
 async def clean_restart(simulation: Simulation, draws: Random) -> None:
     """Shut a leader down cleanly, which moves its leaderships at once, and start it again."""
     leader = _a_leader(simulation, draws)
-    if leader is not None and all(broker.running for broker in simulation.brokers):
+    if leader is not None and all_running(simulation):
         simulation.faults += 1
         await _restart(simulation, leader)
 
@@ -155,8 +149,7 @@ async def late_follower(simulation: Simulation, draws: Random) -> None:
             await _restart(simulation, leader)
         else:
             await _depose(simulation, leader)
-        with contextlib.suppress(TimeoutError):
-            await simulation.until(lambda: leads(simulation, leader), _FENCED_WITHIN_S)
+        await wait_at_most(simulation, _FENCED_WITHIN_S, lambda: leads(simulation, leader))
         await asyncio.sleep(draws.uniform(1.0, 3.0))
     finally:
         simulation.alone.clear()
@@ -165,12 +158,7 @@ async def late_follower(simulation: Simulation, draws: Random) -> None:
 
 def leads(simulation: Simulation, broker: BrokerHost) -> bool:
     """Return True if a broker leads a partition in the newest metadata."""
-    image = simulation.invariants.model.image
-    return image is not None and any(
-        partition.leader == broker.id
-        for topic in image.topics.values()
-        for partition in topic.partitions
-    )
+    return any(partition.leader == broker.id for partition in partitions(simulation))
 
 
 async def late_controller(simulation: Simulation, draws: Random) -> None:
@@ -200,8 +188,9 @@ async def lost_wish(simulation: Simulation, draws: Random) -> None:
     pair = leader.host.name, controller.host.name
     try:
         network.partition(leader.host.name, other.host.name)
-        with contextlib.suppress(TimeoutError):
-            await simulation.until(lambda: _is_out(simulation, leader, other), _FENCED_WITHIN_S)
+        await wait_at_most(
+            simulation, _FENCED_WITHIN_S, lambda: _is_out(simulation, leader, other)
+        )
         network.set_link(*pair, latency=(0.6, 0.7))
         network.heal(leader.host.name, other.host.name)
         await asyncio.sleep(draws.uniform(0.3, 2.0))
@@ -214,14 +203,8 @@ async def lost_wish(simulation: Simulation, draws: Random) -> None:
 
 def _is_out(simulation: Simulation, leader: BrokerHost, other: BrokerHost) -> bool:
     """Return True if `other` has left the ISR of a partition that `leader` leads."""
-    image = simulation.invariants.model.image
-    return image is not None and any(
-        partition.leader == leader.id
-        and other.id in partition.replicas
-        and other.id not in partition.isr
-        for topic in image.topics.values()
-        for partition in topic.partitions
-    )
+    led = [each for each in partitions(simulation) if each.leader == leader.id]
+    return any(other.id in each.replicas and other.id not in each.isr for each in led)
 
 
 async def narrow_link(simulation: Simulation, draws: Random) -> None:
@@ -243,10 +226,9 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
 
     The batch's checksum covers the bit.
     """
-    up = [broker for broker in simulation.brokers if broker.running]
-    if len(up) < len(simulation.brokers):
+    if not all_running(simulation):
         return
-    broker = up[draws.randrange(len(up))]
+    broker = draws.choice(simulation.brokers)
     names = [name for name in broker.disk.list("") if is_topic_log(name)]
     if not names or _is_controller(simulation, broker):
         return
@@ -264,7 +246,7 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
 async def remade_topic(simulation: Simulation, draws: Random) -> None:
     """Delete a topic while one of its replicas is down, and create a topic of the same name."""
     broker = _a_leader(simulation, draws)
-    if broker is None or not all(other.running for other in simulation.brokers):
+    if broker is None or not all_running(simulation):
         return
     simulation.faults += 1
     cluster = simulation.cluster
@@ -281,8 +263,7 @@ async def remade_topic(simulation: Simulation, draws: Random) -> None:
         await asyncio.sleep(draws.uniform(5, 10))
         await cluster.delete_topic(REMADE)
     except (KafkaError, TimeoutError):
-        # Another fault interferes.
-        pass
+        pass  # another fault interferes
     finally:
         if not broker.up:
             broker.restart()

@@ -6,13 +6,13 @@ The prefix of a host's name shows whether it runs an application.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.core.transactions.metadata import PREPARED
 from minikafka.selftest.faults.group import cut_until_deposed, drawn_host, drawn_leader
+from minikafka.selftest.faults.steps import restart_if_down, wait_at_most
 from minikafka.sim.chaos import crash_for_a_while
 
 if TYPE_CHECKING:
@@ -42,8 +42,7 @@ async def application_kill(simulation: Simulation, draws: Random) -> None:
     simulation.faults += 1
     host.crash()
     await asyncio.sleep(draws.choice((0.2, draws.uniform(0.2, 9))))
-    if not host.up and host.program is not None:
-        host.restart()
+    restart_if_down(host)
 
 
 async def application_pause(simulation: Simulation, draws: Random) -> None:
@@ -61,8 +60,7 @@ async def _decider(simulation: Simulation, draws: Random) -> BrokerHost | None:
     in flight.
     """
     if draws.random() < 0.5:
-        with contextlib.suppress(TimeoutError):
-            await simulation.until(lambda: _deciding(simulation), _DECIDED_WITHIN_S)
+        await wait_at_most(simulation, _DECIDED_WITHIN_S, lambda: _deciding(simulation))
     return drawn_leader(simulation, draws, TRANSACTIONS_TOPIC)
 
 
@@ -87,9 +85,7 @@ async def decider_pause(simulation: Simulation, draws: Random) -> None:
 async def decider_cut(simulation: Simulation, draws: Random) -> None:
     """Cut a transaction coordinator off from its peers until it is deposed or time is up."""
     broker = await _decider(simulation, draws)
-    if broker is not None:
-        simulation.faults += 1
-        await cut_until_deposed(simulation, draws, broker, TRANSACTIONS_TOPIC)
+    await cut_until_deposed(simulation, draws, broker, TRANSACTIONS_TOPIC)
 
 
 TRANSACTION_KINDS = (
