@@ -11,13 +11,13 @@ copy exists, so a broker that overlooks one breaks L12.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from random import Random
 from typing import Any, NamedTuple
+from unittest.mock import patch
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.replicas import log_cleaner
@@ -67,7 +67,7 @@ SMALL_SEGMENTS = {"internal.segment.bytes": 2_000, "min.cleanable.dirty.ratio": 
 EXPIRES_S = 120.0
 """Virtual seconds within which all expirable data must be gone, with the profile `upkeep`."""
 SMALL_TURN_BYTES = 1
-"""Bytes that a compaction reads in one turn, with the profile `upkeep`."""
+"""Bytes that a compaction reads in one turn, with the profile `upkeep`: its logs are small."""
 IDLE_S = 2.0
 """Virtual seconds without client requests at the end of a trial."""
 
@@ -175,7 +175,7 @@ def run_trial(
         )
 
     turn_bytes = SMALL_TURN_BYTES if drawn.profile.upkeep else log_cleaner.TURN_BYTES
-    with _turns(turn_bytes):
+    with patch.object(log_cleaner, "TURN_BYTES", turn_bytes):
         return run_scenario(
             scenario,
             seed=seed,
@@ -189,16 +189,6 @@ def run_trial(
             mutate=mutate if planted else None,
             time_limit_s=seconds + 3 * CONVERGE_S if until_s is None else until_s,
         )
-
-
-@contextlib.contextmanager
-def _turns(turn_bytes: int) -> Iterator[None]:
-    """Make a compaction pause after this many bytes, because the logs of a trial are small."""
-    before, log_cleaner.TURN_BYTES = log_cleaner.TURN_BYTES, turn_bytes
-    try:
-        yield
-    finally:
-        log_cleaner.TURN_BYTES = before
 
 
 def silence_logs() -> None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterator
 from typing import Any
+from unittest.mock import patch
 
 from minikafka.broker.net.connection import Slot
 from minikafka.selftest.mutations import follower as follower_mutations
@@ -36,8 +37,6 @@ from minikafka.selftest.mutations.upkeep import UPKEEP_MUTATIONS
 from minikafka.selftest.mutations.voter import VOTER_MUTATIONS
 
 __all__ = ["MUTATIONS", "Mutation", "mutated", "planted_bug"]
-
-_INHERITED = object()
 
 
 @replacing(Slot, "answer")
@@ -97,19 +96,7 @@ def mutated(mutation_id: str | None) -> Iterator[None]:
     Raises:
         ValueError: there is no such planted bug.
     """
-    if mutation_id is None:
+    with contextlib.ExitStack() as planted:
+        for each in () if mutation_id is None else planted_bug(mutation_id).patches():
+            planted.enter_context(patch.object(*each))
         yield
-        return
-    undo = []
-    for owner, name, replacement in planted_bug(mutation_id).patches():
-        undo.append((owner, name, vars(owner).get(name, _INHERITED)))
-        setattr(owner, name, replacement)
-    try:
-        yield
-    finally:
-        for owner, name, original in reversed(undo):
-            if original is _INHERITED:
-                # A copy in the subclass would hide a bug planted later in the base class.
-                delattr(owner, name)
-            else:
-                setattr(owner, name, original)

@@ -11,7 +11,7 @@ from minikafka.core.groups.consumer import consumer_change, consumer_heartbeat
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_timers import Timers
 from minikafka.selftest.mutations.group import answers_before_committing
-from minikafka.selftest.mutations.mutation import Mutation, Patch, with_groups
+from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, with_groups
 
 
 def _grants_what_is_to_be_given_up() -> list[Patch]:
@@ -25,18 +25,6 @@ def _grants_what_is_to_be_given_up() -> list[Patch]:
                 del self.owners[place]
 
     return [(ConsumerGroup, "_claim", claim), (ConsumerGroup, "_release", release)]
-
-
-def _takes_away() -> list[Patch]:
-    return [(consumer_change._Step, "still_owns", lambda self, partitions: False)]
-
-
-def _lets_any_epoch_commit() -> list[Patch]:
-    return [(ConsumerGroup, "check_commit", lambda self, *given, **more: None)]
-
-
-def _waits_for_revocations_for_ever() -> list[Patch]:
-    return [(consumer_change, "expect_revocation", lambda table, group_id, member, now: None)]
 
 
 def _fences_once() -> list[Patch]:
@@ -74,19 +62,19 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "revocation-unawaited": _consumers(
         "partitions to give up count as given up at once",
         ("G5",),
-        _takes_away,
+        returning(consumer_change._Step, "still_owns", False),
         ("member_kill", "member_pause"),
     ),
     "revocation-unbounded": _consumers(
         "a member that does not give up its partitions keeps them for ever",
         ("L7",),
-        _waits_for_revocations_for_ever,
+        returning(consumer_change, "expect_revocation", None),
         ("stubborn_member", "member_pause"),
     ),
     "stale-epoch-commits": _consumers(
         "a member can commit in any epoch, and after its removal",
         ("G3",),
-        _lets_any_epoch_commit,
+        returning(ConsumerGroup, "check_commit", None),
         ("member_pause", "member_kill"),
     ),
     "member-told-early": _consumers(

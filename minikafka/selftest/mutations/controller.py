@@ -15,7 +15,7 @@ from minikafka.core.metadata import alter_partition, controller, image_builder, 
 from minikafka.core.metadata.controller import Controller
 from minikafka.core.metadata.controller_commands import BrokerRegistration
 from minikafka.core.metadata.metadata_records import PartitionChanged
-from minikafka.selftest.mutations.mutation import Mutation, Patch, wrapping
+from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, wrapping
 
 
 def _keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
@@ -51,18 +51,6 @@ def _elects_uncleanly_without_need(
             if replica not in isr and is_alive(replica):
                 return replica, True
     return leader, unclean
-
-
-def _takes_every_shutdown_for_clean() -> list[Patch]:
-    return [(controller, "is_clean_shutdown", lambda former, previous_broker_epoch: True)]
-
-
-def _lets_fenced_replicas_in() -> list[Patch]:
-    return [(alter_partition, "_all_eligible", lambda image, new_isr: True)]
-
-
-def _asks_fenced_replicas_in() -> list[Patch]:
-    return [(ReplicaManager, "_eligible", lambda self, broker_id, broker_epoch: True)]
 
 
 @wrapping(alter_partition, "_problem")
@@ -109,7 +97,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M24": Mutation(
         "the controller takes every shutdown for a clean one",
         ("R18", "C7", "R3"),
-        _takes_every_shutdown_for_clean,
+        returning(controller, "is_clean_shutdown", True),
         ("kill", "power_loss"),
         ancestor="KIP-966",
         tier=1,
@@ -117,7 +105,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M26": Mutation(
         "the controller accepts a fenced replica in the ISR",
         ("C5", "C3"),
-        _lets_fenced_replicas_in,
+        returning(alter_partition, "_all_eligible", True),
         ("late_leader",),
         ancestor="KAFKA-13916, KAFKA-14140",
         config={
@@ -130,7 +118,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "fenced-wish": Mutation(
         "a leader requests an ISR with a fenced replica",
         ("R9",),
-        _asks_fenced_replicas_in,
+        returning(ReplicaManager, "_eligible", True),
         ("fenced_follower",),
         ancestor="KAFKA-13916",
         config={"broker.session.timeout.ms": 3_000},

@@ -10,7 +10,7 @@ from minikafka.broker.replicas.replica_fetcher import Followed, ReplicaFetcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.replication.follower import PartitionFollower
-from minikafka.selftest.mutations.mutation import RESTLESS, Mutation, Patch, wrapping
+from minikafka.selftest.mutations.mutation import RESTLESS, Mutation, Patch, restless, wrapping
 
 
 @wrapping(ReplicaManager, "_follow")
@@ -74,14 +74,13 @@ def _reads_past_watermark(real: Any, *args: Any, from_replica: bool, **kw: Any) 
 
 
 MUTATIONS: dict[str, Mutation] = {
-    "M01": Mutation(
+    "M01": restless(
         "a new follower truncates its log to its own high watermark",
         ("R13", "R4", "lost-write"),
         _truncates_to_watermark,
         ("flap", "kill", "slow_link"),
         ancestor="KIP-101",
         tier=1,
-        config=RESTLESS,
     ),
     "M02": Mutation(
         "a leader returns the end offset of an epoch without the epoch that it belongs to",
@@ -100,14 +99,13 @@ MUTATIONS: dict[str, Mutation] = {
         },
         acks=1,
     ),
-    "M04": Mutation(
+    "M04": restless(
         "a leader serves fetches of any leader epoch",
         ("R16", "R6", "R13"),
         _serves_any_epoch,
         ("late_follower",),
         ancestor="KIP-320",
         tier=1,
-        config=RESTLESS,
     ),
     "M05": Mutation(
         "a leader checks the leader epoch only in the first request of a fetch session",

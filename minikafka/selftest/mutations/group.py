@@ -8,6 +8,7 @@ not track what members give up, so `late-member-stays` is its counterpart here.
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import patch
 
 from msgspec.structs import replace
 
@@ -26,6 +27,7 @@ from minikafka.selftest.mutations.mutation import (
     Mutation,
     Patch,
     replacing,
+    returning,
     with_groups,
     wrapping,
 )
@@ -58,12 +60,8 @@ def _lets_any_generation_commit(real: Any, table: Any, command: Any, now: Any) -
 @wrapping(GroupCoordinatorRunner, "_load")
 def _loads_backwards(real: Any, self: Any) -> None:
     forwards = PartitionLog.batches
-    backwards = lambda log: reversed(list(forwards(log)))  # noqa: E731 - a patch
-    PartitionLog.batches = backwards  # type: ignore[method-assign]
-    try:
+    with patch.object(PartitionLog, "batches", lambda log: reversed(list(forwards(log)))):
         real(self)
-    finally:
-        PartitionLog.batches = forwards  # type: ignore[method-assign]
 
 
 def _hands_out_former_assignments() -> list[Patch]:
@@ -94,10 +92,6 @@ def _hands_out_former_assignments() -> list[Patch]:
     ]
 
 
-def _waits_for_assignments_for_ever() -> list[Patch]:
-    return [(rebalance, "_schedule_sync", lambda table, group, now: None)]
-
-
 @wrapping(rebalance, "complete_join_phase", membership)
 def _keeps_who_is_late(real: Any, table: Any, group: Any, now: Any) -> Any:
     late = [each for each in group.members.values() if each.awaiting_join is None]
@@ -105,13 +99,6 @@ def _keeps_who_is_late(real: Any, table: Any, group: Any, now: Any) -> Any:
     for member in late:
         group.members.setdefault(member.member_id, member)
     return decision
-
-
-@replacing(syncing, "expect_heartbeat", committed_offsets)
-def _does_not_hear_heartbeats(
-    table: Any, group: Any, member: Any, now: Any, timeout_ms: int | None = None
-) -> None:
-    """Do not restart the member's session timeout."""
 
 
 @wrapping(ClassicGroup, "replace_static")
@@ -148,18 +135,15 @@ def _believes_before_writing(real: Any, self: Any, decision: Any, answer: Any) -
     real(self, decision, answer)
 
 
-def answers_before_committing() -> list[Patch]:
-    """Return patches that let a coordinator respond before its records are committed."""
-
-    real = GroupCoordinatorRunner._wait
-
-    def wait(self: Any, decision: Any, end_offset: int, answer: Any) -> None:
-        if decision.records:
-            answer.set(decision.result)
-            answer = Deferred()
-        real(self, decision, end_offset, answer)
-
-    return [(GroupCoordinatorRunner, "_wait", wait)]
+@wrapping(GroupCoordinatorRunner, "_wait")
+def answers_before_committing(
+    real: Any, self: Any, decision: Any, end_offset: int, answer: Any
+) -> None:
+    """Respond before the records of a decision are committed."""
+    if decision.records:
+        answer.set(decision.result)
+        answer = Deferred()
+    real(self, decision, end_offset, answer)
 
 
 @wrapping(GroupCoordinatorRunner, "_append_or_wait")
@@ -205,7 +189,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "M79": with_groups(
         "a member that never sends SyncGroup stays in the group",
         ("L7",),
-        _waits_for_assignments_for_ever,
+        returning(rebalance, "_schedule_sync", None),
         ("mute_leader",),
         ancestor="KAFKA-12890",
     ),
@@ -219,7 +203,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "heartbeat-unheard": with_groups(
         "heartbeats do not extend a session",
         ("G6",),
-        _does_not_hear_heartbeats,
+        returning(syncing, "expect_heartbeat", None, committed_offsets),
         ("member_pause",),
         ancestor="KIP-62",
     ),

@@ -22,6 +22,7 @@ from minikafka.selftest.mutations.mutation import (
     Mutation,
     Patch,
     replacing,
+    returning,
     transactional,
     with_groups,
     wrapping,
@@ -68,10 +69,6 @@ def _commits_aborted_offsets(real: Any, self: Any, record: Any) -> Any:
 def _overlooks_new_subscriptions(real: Any, join: Any, member: Any) -> Any:
     member.protocols = join.command.protocols
     return real(join, member)
-
-
-def _expires_waiting_members() -> list[Patch]:
-    return [(ClassicGroupMember, "has_satisfied_heartbeat", lambda self: False)]
 
 
 @wrapping(TransactionMetadata, "added")
@@ -149,7 +146,7 @@ HISTORY_MUTATIONS: dict[str, Mutation] = {
     "waiting-member-expires": with_groups(
         "the session of a member expires while it waits for the response to its JoinGroup",
         ("G6",),
-        _expires_waiting_members,
+        returning(ClassicGroupMember, "has_satisfied_heartbeat", False),
         ("mute_leader",),
         ancestor="KIP-62",
     ),

@@ -14,6 +14,7 @@ from minikafka.core.log.producer_state import ProducerStates
 from minikafka.selftest.mutations.mutation import (
     Mutation,
     replacing,
+    returning,
     transactional,
     with_groups,
     wrapping,
@@ -36,11 +37,6 @@ def _replaces_what_is_there_now(self: Any, sources: Any, batches: Any) -> bool:
     return True
 
 
-@replacing(Unverified, "check")
-def _does_not_look_again(self: Any) -> None:
-    """Accept the batch, even if its transaction has ended since the verification."""
-
-
 @wrapping(CoordinatorRunner, "read_stable")
 def _reads_before_it_waits(real: Any, self: Any, look: Any) -> Any:
     self._check_active()
@@ -55,11 +51,6 @@ async def _stores_the_next_id_late(real: Any, self: Any) -> Any:
     await asyncio.sleep(0)
     self._next = found + 1
     return found
-
-
-@replacing(k27_write_txn_markers, "_check_late")
-def _takes_late_markers(broker: Any, topic_partition: Any, producer: tuple[int, int]) -> None:
-    """Accept the marker, even if a later transaction is open."""
 
 
 @wrapping(ProducerStates, "_take_marker")
@@ -80,7 +71,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "verified-once": transactional(
         "a leader appends a verified batch although its transaction has ended meanwhile",
         ("T5", "T3", "L6"),
-        _does_not_look_again,
+        returning(Unverified, "check", None),
         ("awkward_producer", "application_pause"),
         ancestor="KIP-890",
     ),
@@ -101,7 +92,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "late-marker-ends-next": transactional(
         "a marker that arrives late ends the next transaction of its producer",
         ("T2", "T3", "T5", "read-committed", "atomicity"),
-        _takes_late_markers,
+        returning(k27_write_txn_markers, "_check_late", None),
         ("late_marker",),
         ancestor="KIP-890",
     ),

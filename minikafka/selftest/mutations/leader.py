@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 from minikafka.broker.apis import k00_produce, k02_list_offsets
@@ -11,7 +12,15 @@ from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.replication import leader
 from minikafka.core.replication.isr import FollowerProgress
 from minikafka.core.replication.leader import PartitionLeader
-from minikafka.selftest.mutations.mutation import RESTLESS, Mutation, Patch, replacing, wrapping
+from minikafka.selftest.mutations.mutation import (
+    RESTLESS,
+    Mutation,
+    Patch,
+    replacing,
+    restless,
+    returning,
+    wrapping,
+)
 
 
 @replacing(leader, "may_join")
@@ -55,11 +64,6 @@ def _moves_under_min_isr(self: Any, now_ms: int) -> bool:
     return moved
 
 
-@replacing(k00_produce._Awaited, "settled")
-def _acknowledges_before_isr(self: Any) -> bool:
-    return True
-
-
 @wrapping(PartitionLeader, "append")
 def _writes_under_min_isr(
     real: Any, self: Any, batch: Any, acks: int, now_timestamp_ms: int, *origin: Any
@@ -81,18 +85,11 @@ def _goes_on_leading(real: Any, self: Any, partition: Any, state: Any) -> None:
         real(self, partition, state)
 
 
-def _forgets_to_ask_again() -> list[Patch]:
-    def answered(self: Any, partition: Any, leader: Any, wish: Any, done: Any) -> None:
-        """Leave the ISR change in flight, regardless of the controller's response."""
+@replacing(IsrChanges, "_answered")
+def _forgets_to_ask_again(self: Any, partition: Any, leader: Any, wish: Any, done: Any) -> None:
+    """Leave the ISR change in flight, regardless of the controller's response."""
+    with suppress(Exception):
         done.result()
-
-    def quiet(self: Any, partition: Any, leader: Any, wish: Any, done: Any) -> None:
-        try:
-            answered(self, partition, leader, wish, done)
-        except Exception:  # noqa: BLE001 - the bug is to ignore the error
-            return
-
-    return [(IsrChanges, "_answered", quiet)]
 
 
 @replacing(leader, "is_caught_up")
@@ -109,20 +106,14 @@ def _keeps_the_slow(
     return moved
 
 
-@replacing(k02_list_offsets, "_watermark_lags")
-def _tells_a_lagging_watermark(partition: Any) -> bool:
-    return False
-
-
 MUTATIONS: dict[str, Mutation] = {
-    "M06": Mutation(
+    "M06": restless(
         "a follower joins the ISR at the high watermark, even below the start of the epoch",
         ("R9", "R4", "lost-write"),
         _ignores_epoch_start,
         ("flap", "late_fetch", "kill"),
         ancestor="KAFKA-7128",
         tier=1,
-        config=RESTLESS,
     ),
     "M07": Mutation(
         "a follower joins the ISR at the start of the epoch, even below the high watermark",
@@ -162,7 +153,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M16": Mutation(
         "the leader responds to acks=all when it has appended the batch",
         ("R11",),
-        _acknowledges_before_isr,
+        returning(k00_produce._Awaited, "settled", True),
         ancestor="definition of acks=all",
         tier=1,
     ),
@@ -184,13 +175,12 @@ MUTATIONS: dict[str, Mutation] = {
         tier=1,
         config={"min.insync.replicas": 1},
     ),
-    "M20": Mutation(
+    "M20": restless(
         "a deposed leader continues to lead",
         ("W3", "R8", "R1", "R2"),
         _goes_on_leading,
         ("pause", "flap"),
         ancestor="KIP-320",
-        config=RESTLESS,
         acks=1,
     ),
     "M33": Mutation(
@@ -218,13 +208,12 @@ MUTATIONS: dict[str, Mutation] = {
         ancestor="KIP-16",
         config={"replica.lag.time.max.ms": 2_000},
     ),
-    "M42": Mutation(
+    "M42": restless(
         "a new leader returns its high watermark as the latest offset before it has the true one",
         ("R8",),
-        _tells_a_lagging_watermark,
+        returning(k02_list_offsets, "_watermark_lags", False),
         ("flap", "kill", "slow_link"),
         ancestor="KIP-207",
-        config=RESTLESS,
     ),
 }
 """By id; the numbers are those of the project's list of planted bugs."""

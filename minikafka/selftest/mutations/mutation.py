@@ -85,6 +85,10 @@ class Mutation:
 with_groups = partial(Mutation, profile="groups", groups=True)
 """Returns a planted bug that only trials with consumer groups expose."""
 
+hasty = partial(Mutation, config=HASTY)
+"""Returns a planted bug that needs frequent elections of the quorum."""
+restless = partial(Mutation, config=RESTLESS)
+"""Returns a planted bug that needs frequent changes of leaders."""
 transactional = partial(Mutation, profile="transactions", transactions=True)
 """Returns a planted bug that only trials with transactions expose."""
 
@@ -96,6 +100,13 @@ def replacing(owner: Any, name: str, *importers: Any) -> _Planting:
         importers: modules that have imported the name, and get the replacement too.
     """
     return lambda function: lambda: [(each, name, function) for each in (owner, *importers)]
+
+
+def returning(
+    owner: Any, name: str, value: object, *importers: Any
+) -> Callable[[], list[Patch]]:
+    """Return the `patches` of a bug in which `owner.name` does nothing but return `value`."""
+    return replacing(owner, name, *importers)(lambda *arguments, **named: value)
 
 
 def wrapping(owner: Any, name: str, *importers: Any) -> _Planting:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import patch
 
 from msgspec.structs import replace
 
@@ -13,18 +14,15 @@ from minikafka.core.log.producer_state import ProducerEntry, ProducerStates
 from minikafka.core.metadata.controller import PRODUCER_ID_BLOCK_COUNT, Controller
 from minikafka.core.records.batch import Batch
 from minikafka.core.replication.leader import PartitionLeader
-from minikafka.selftest.mutations.mutation import RESTLESS, Mutation, Patch, replacing, wrapping
+from minikafka.selftest.mutations.mutation import Mutation, Patch, restless, returning, wrapping
 
 
 @wrapping(PartitionLog, "append_as_follower")
 def _known_by_the_leader_alone(
     real: Any, self: Any, batches: Any, committed_below: int = 0
 ) -> None:
-    known, self.producers = self.producers, ProducerStates()
-    try:
+    with patch.object(self, "producers", ProducerStates()):
         real(self, batches, committed_below)
-    finally:
-        self.producers = known
 
 
 @wrapping(PartitionLeader, "append")
@@ -46,9 +44,7 @@ def _knows_the_last_batch_alone() -> list[Patch]:
     return [(producer_state, "BATCHES_KEPT", 1)]
 
 
-@replacing(producer_state, "_check_sequence")
-def _takes_any_sequence(batch: Any, entry: Any) -> None:
-    """Accept any sequence number."""
+_takes_any_sequence = returning(producer_state, "_check_sequence", None)
 
 
 @wrapping(producer_state.ProducerStates, "validate")
@@ -60,17 +56,7 @@ def _takes_any_epoch(real: Any, self: Any, batch: Any, origin: Any) -> Any:
 
 
 def _writes_duplicates() -> list[Patch]:
-    def duplicate_of(self: Any, batch: Any) -> None:
-        """Treat every batch as new."""
-
-    return [(ProducerEntry, "duplicate_of", duplicate_of), *_takes_any_sequence()]
-
-
-@replacing(ProducerStates, "truncate")
-def _remembers_what_was_cut(
-    self: Any, end_offset: int, batches: Any, *more: Any, **named: Any
-) -> None:
-    """Keep the producer state of the truncated batches."""
+    return [*returning(ProducerEntry, "duplicate_of", None)(), *_takes_any_sequence()]
 
 
 def _gives_ids_again() -> list[Patch]:
@@ -98,14 +84,13 @@ def _follower_judges(real: Any, self: Any, batches: Any, committed_below: int = 
 
 
 PRODUCER_MUTATIONS: dict[str, Mutation] = {
-    "M43": Mutation(
+    "M43": restless(
         "followers do not update the producer state from the batches that they copy",
         ("P4", "P1", "P5"),
         _known_by_the_leader_alone,
         ("flap", "kill"),
         ancestor="KIP-98",
         tier=1,
-        config=RESTLESS,
         acks="all",
     ),
     "M45": Mutation(
@@ -166,7 +151,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "producers-outlive-truncation": Mutation(
         "the producer state keeps truncated batches",
         ("P4", "R11", "P5"),
-        _remembers_what_was_cut,
+        returning(ProducerStates, "truncate", None),
         ("isolate", "kill", "pipelined_producer"),
         ancestor="KIP-98",
     ),

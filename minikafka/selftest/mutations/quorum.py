@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Any
+from unittest.mock import patch
 
 from msgspec.structs import replace
 
@@ -18,12 +19,13 @@ from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.voters import Voter
 from minikafka.selftest.mutations.mutation import (
     ELECTING,
-    HASTY,
     Mutation,
     Patch,
     StandIn,
     UnflushedLog,
+    hasty,
     replacing,
+    returning,
     wrapping,
 )
 
@@ -42,10 +44,6 @@ def _votes_without_storing_it(real: Any, self: Any, state: Any) -> None:
         real(self, state)
 
 
-def _votes_for_logs_behind_its_own() -> list[Patch]:
-    return [(election, "is_up_to_date", lambda candidate, own: True)]
-
-
 @replacing(CommitTracker, "high_watermark")
 def _commits_records_of_older_epochs(self: Any, current: int) -> int:
     return max(current, majority_end_offset(self._durable_end_offsets, self.voters))
@@ -53,11 +51,8 @@ def _commits_records_of_older_epochs(self: Any, current: int) -> int:
 
 @wrapping(QuorumMachine, "on_fetch_response")
 def _fetches_on_before_it_is_durable(real: Any, self: Any, **fields: Any) -> Any:
-    log, self.log = self.log, UnflushedLog(self.log)
-    try:
+    with patch.object(self, "log", UnflushedLog(self.log)):
         return real(self, **fields)
-    finally:
-        self.log = log
 
 
 @wrapping(QuorumMachine, "_resign")
@@ -74,12 +69,9 @@ def _would_vote_against_a_heard_leader(real: Any, request: Any, **known: Any) ->
 
 @wrapping(AppliedMetadata, "apply_committed")
 def _applies_what_is_not_committed(real: Any, self: Any) -> None:
-    log = self._log
-    self._log = StandIn(log, high_watermark=log.log_end_offset)
-    try:
+    committed = StandIn(self._log, high_watermark=self._log.log_end_offset)
+    with patch.object(self, "_log", committed):
         real(self)
-    finally:
-        self._log = log
 
 
 @wrapping(QuorumMachine, "start")
@@ -137,32 +129,29 @@ def _deletes_the_snapshot_its_log_begins_with(
 
 
 QUORUM_MUTATIONS: dict[str, Mutation] = {
-    "M81": Mutation(
+    "M81": hasty(
         "a node sends its vote before it stores it",
         ("K7", "K1"),
         _votes_without_storing_it,
         ELECTING,
         ancestor="Raft, 5.2",
         tier=1,
-        config=HASTY,
     ),
-    "M82": Mutation(
+    "M82": hasty(
         "a node votes for a candidate whose log is behind",
         ("K8", "R3"),
-        _votes_for_logs_behind_its_own,
+        returning(election, "is_up_to_date", True),
         ELECTING,
         ancestor="Raft, 5.4.1",
         tier=1,
-        config=HASTY,
     ),
-    "M83": Mutation(
+    "M83": hasty(
         "a leader commits a record of an older epoch by counting replicas",
         ("K6", "R3"),
         _commits_records_of_older_epochs,
         ELECTING,
         ancestor="KAFKA-12619",
         tier=1,
-        config=HASTY,
     ),
     "M85": Mutation(
         "a voter fetches the next records before the last ones are durable",
@@ -179,13 +168,12 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
         ("isolate",),
         ancestor="KAFKA-15489",
     ),
-    "M90": Mutation(
+    "M90": hasty(
         "a follower with a live leader grants a pre-vote",
         ("K12",),
         _would_vote_against_a_heard_leader,
         ("isolate", "partition", "slow_link"),
         ancestor="KIP-996, KAFKA-17641",
-        config=HASTY,
     ),
     "M92": Mutation(
         "a broker applies metadata that is not committed",
@@ -194,39 +182,35 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
         ("isolate", "kill"),
         ancestor="KIP-500",
     ),
-    "restarted-leader": Mutation(
+    "restarted-leader": hasty(
         "a restarted leader continues to lead in the same epoch",
         ("K10", "R1"),
         _leads_on_after_a_restart,
         ("kill", "power_loss"),
         ancestor="KAFKA-10527",
-        config=HASTY,
     ),
-    "M86": Mutation(
+    "M86": hasty(
         "a follower truncates committed records for a leader that lacks them after a disk replacement",
         ("R13", "R3", "R2", "K7"),
         _truncates_what_is_committed,
         ("replaced_disk", "kill", "isolate"),
         ancestor="KAFKA-12460",
-        config=HASTY,
     ),
-    "M88": Mutation(
+    "M88": hasty(
         "a voter change starts before the last change, or any record of the epoch, is committed",
         ("K13",),
         _changes_voters_too_early,
         ("changed_voters", "isolate", "kill"),
         ancestor="KIP-853; Raft, single-server changes",
         tier=1,
-        config=HASTY,
         profile="swarm",
     ),
-    "M93": Mutation(
+    "M93": hasty(
         "a voter is identified by its id alone, whatever its disk",
         ("K7", "K6", "K1", "R3", "R2"),
         _knows_voters_by_id_only,
         ("replaced_disk", "kill", "isolate"),
         ancestor="KIP-853",
-        config=HASTY,
     ),
     "snapshot-offset": Mutation(
         "the name of a snapshot has an offset that is too high by one",

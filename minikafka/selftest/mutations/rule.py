@@ -7,6 +7,7 @@ bugs.
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import patch
 
 from msgspec.structs import replace
 
@@ -23,12 +24,14 @@ from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.state_store import ElectionState
 from minikafka.selftest.mutations.mutation import (
     ELECTING,
-    HASTY,
     RESTLESS,
     Mutation,
     Patch,
     UnflushedLog,
+    hasty,
     replacing,
+    restless,
+    returning,
     wrapping,
 )
 
@@ -77,11 +80,6 @@ def _keeps_the_elr(
     real: Any, partition: Any, isr: Any, min_isr: int, unclean_shutdown: Any = ()
 ) -> Any:
     return real(partition, isr, len(isr) + 1, unclean_shutdown)
-
-
-@replacing(EpochCache, "truncate_from_end")
-def _keeps_epochs_of_what_it_cuts(self: Any, end_offset: int) -> None:
-    """Keep the epochs of the truncated records."""
 
 
 @wrapping(EpochCache, "end_offset_for")
@@ -168,11 +166,8 @@ def _counts_what_its_leader_has_not_flushed() -> list[Patch]:
 
     def eager(real: Any) -> Any:
         def called(self: Any, *arguments: Any) -> Any:
-            log, self.log = self.log, _Eager(self.log)
-            try:
+            with patch.object(self, "log", _Eager(self.log)):
                 return real(self, *arguments)
-            finally:
-                self.log = log
 
         return called
 
@@ -195,13 +190,12 @@ RULE_MUTATIONS: dict[str, Mutation] = {
         ("isolate", "kill"),
         ancestor="KIP-497",
     ),
-    "leader-outside-isr": Mutation(
+    "leader-outside-isr": restless(
         "a new leader is not in its ISR",
         ("C2",),
         _leads_from_outside_its_isr,
         ("kill", "flap"),
         ancestor="KIP-966",
-        config=RESTLESS,
     ),
     "elr-in-isr": Mutation(
         "a member that stays in the ISR is in the ELR too",
@@ -219,13 +213,12 @@ RULE_MUTATIONS: dict[str, Mutation] = {
         ancestor="KIP-966",
         config={"min.insync.replicas": 2},
     ),
-    "epochs-outlive-truncation": Mutation(
+    "epochs-outlive-truncation": restless(
         "the epoch cache keeps the epochs of truncated records",
         ("R15",),
-        _keeps_epochs_of_what_it_cuts,
+        returning(EpochCache, "truncate_from_end", None),
         ("flap", "kill"),
         ancestor="KIP-101",
-        config=RESTLESS,
     ),
     "epoch-without-end": Mutation(
         "every epoch ends at the end of the log",
@@ -244,45 +237,40 @@ RULE_MUTATIONS: dict[str, Mutation] = {
         ancestor="KIP-497",
         config={"replica.lag.time.max.ms": 1_000, "broker.session.timeout.ms": 9_000},
     ),
-    "second-vote": Mutation(
+    "second-vote": hasty(
         "a node votes for several candidates in an epoch",
         ("K7", "K1"),
         _votes_twice,
         ELECTING,
         ancestor="Raft, 5.2",
-        config=HASTY,
     ),
-    "observers-count": Mutation(
+    "observers-count": hasty(
         "observers count towards a majority",
         ("K6",),
         _counts_observers,
         ELECTING,
         ancestor="KIP-595",
-        config=HASTY,
     ),
-    "epoch-not-stored": Mutation(
+    "epoch-not-stored": hasty(
         "a node acts in an epoch that it has not stored",
         ("K9", "K7"),
         _acts_in_an_epoch_without_storing_it,
         ("kill", "isolate"),
         ancestor="KIP-595",
-        config=HASTY,
     ),
-    "older-epoch": Mutation(
+    "older-epoch": hasty(
         "a node returns to the epoch of a former leader",
         ("K9", "K1"),
         _goes_back_to_an_older_epoch,
         ELECTING,
         ancestor="KIP-595",
-        config=HASTY,
     ),
-    "stored-pre-vote": Mutation(
+    "stored-pre-vote": hasty(
         "a node stores a pre-vote like a vote",
         ("K12", "K7", "K1"),
         _stores_pre_votes,
         ELECTING,
         ancestor="KIP-996",
-        config=HASTY,
     ),
     "leader-unflushed": Mutation(
         "the leader counts its records towards a majority before it has flushed them",
@@ -291,13 +279,12 @@ RULE_MUTATIONS: dict[str, Mutation] = {
         ("power_loss",),
         ancestor="KIP-595",
     ),
-    "committed-cut": Mutation(
+    "committed-cut": hasty(
         "a voter whose log diverges from the leader's drops its whole log",
         ("R13",),
         _cuts_what_is_committed,
         ELECTING,
         ancestor="KAFKA-12460",
-        config=HASTY,
     ),
 }
 """By id."""

@@ -16,7 +16,13 @@ from minikafka.core.base.decisions import Decision
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.shares.share_coordinator import ShareCoordinator
 from minikafka.core.shares.share_partition import RENEW, SharePartition
-from minikafka.selftest.mutations.mutation import Mutation, Patch, with_groups, wrapping
+from minikafka.selftest.mutations.mutation import (
+    Mutation,
+    Patch,
+    returning,
+    with_groups,
+    wrapping,
+)
 
 
 @wrapping(SharePartitionRunner, "_settle")
@@ -58,10 +64,6 @@ def _does_not_wait_for_what_is_on_its_way() -> list[Patch]:
     return [(SharePartitionRunner, "is_writing", False), (Persister, "write", write)]
 
 
-def _keeps_locks_of_who_has_gone() -> list[Patch]:
-    return [(SharePartitionRegistry, "_release", lambda self, session: None)]
-
-
 @wrapping(SharePartition, "__init__")
 def _forgets_counts(
     real: Any, self: Any, start_offset: int, batches: Any = (), limits: Any = None
@@ -78,10 +80,6 @@ def _ends_locks_early(real: Any, self: Any, now_ms: int) -> Any:
 def _ignores_renewals(real: Any, self: Any, each: Any, kind: int, *arguments: Any) -> None:
     if kind != RENEW:
         real(self, each, kind, *arguments)
-
-
-def _never_ends_locks() -> list[Patch]:
-    return [(SharePartitionRunner, "arm", lambda self: None)]
 
 
 @wrapping(SharePartition, "_leave")
@@ -120,7 +118,7 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-lock-kept": _shares(
         "records of a member that ends its session stay locked until the lock times out",
         ("G12",),
-        _keeps_locks_of_who_has_gone,
+        returning(SharePartitionRegistry, "_release", None),
     ),
     "share-lock-early": _shares(
         "a lock that times out releases the locks of the next two seconds too",
@@ -147,7 +145,7 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-lock-for-ever": _shares(
         "acquisition locks never time out",
         ("L10",),
-        _never_ends_locks,
+        returning(SharePartitionRunner, "arm", None),
         ("member_kill",),
     ),
 }

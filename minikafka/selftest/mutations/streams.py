@@ -8,15 +8,7 @@ from minikafka.core.groups.state.streams_group import StreamsGroup
 from minikafka.core.groups.streams import streams_heartbeat, task_reconciliation
 from minikafka.selftest.mutations.consumer_group import expect_first_session
 from minikafka.selftest.mutations.group import answers_before_committing
-from minikafka.selftest.mutations.mutation import Mutation, Patch, with_groups
-
-
-def _takes_tasks_away() -> list[Patch]:
-    return [(task_reconciliation._TaskStep, "still_owns", lambda self, tasks: False)]
-
-
-def _lets_any_epoch_commit() -> list[Patch]:
-    return [(StreamsGroup, "check_commit", lambda self, *given, **more: None)]
+from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, with_groups
 
 
 def _does_not_hear_heartbeats() -> list[Patch]:
@@ -30,13 +22,13 @@ STREAMS_MUTATIONS: dict[str, Mutation] = {
     "task-revocation-unawaited": _streams(
         "tasks to revoke count as revoked at once",
         ("G5",),
-        _takes_tasks_away,
+        returning(task_reconciliation._TaskStep, "still_owns", False),
         ("member_kill", "member_pause"),
     ),
     "streams-stale-epoch-commits": _streams(
         "a member of a streams group can commit in any epoch, and after its removal",
         ("G3",),
-        _lets_any_epoch_commit,
+        returning(StreamsGroup, "check_commit", None),
         ("member_pause", "member_kill"),
     ),
     "streams-unheard": _streams(

@@ -16,20 +16,10 @@ from minikafka.selftest.mutations.mutation import (
     RESTLESS,
     Mutation,
     Patch,
-    replacing,
+    returning,
     transactional,
     wrapping,
 )
-
-
-@replacing(produce_transactions, "unverified", k28_txn_offset_commit)
-def _does_not_ask(*asked: Any) -> None:
-    """Assume that the partition is in the transaction, without verification."""
-
-
-@replacing(producer_state, "_check_coordinator")
-def _takes_former_coordinators(batch: Any, entry: Any) -> None:
-    """Accept a marker with any coordinator epoch."""
 
 
 def _reads_open_transactions() -> list[Patch]:
@@ -57,11 +47,6 @@ def _shows_offsets_of_open_transactions(real: Any, self: Any, record: Any) -> An
     return real(self, record.offset if isinstance(record, PendingOffset) else record)
 
 
-@replacing(PendingOffsets, "supersede")
-def _lets_markers_order_offsets(self: Any, offset: Any) -> None:
-    """Keep the pending offsets, so that their marker overrides later commits."""
-
-
 @wrapping(committed_offsets, "_check_committer")
 def _takes_offsets_of_former_members(real: Any, table: Any, command: Any, now: Any) -> None:
     if command.producer is None:
@@ -72,7 +57,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M56": transactional(
         "a leader appends a batch that arrives after the end of its transaction",
         ("T5", "L6"),
-        _does_not_ask,
+        returning(produce_transactions, "unverified", None, k28_txn_offset_commit),
         ("application_pause", "kill"),
         ancestor="KAFKA-14402, KIP-890",
         tier=1,
@@ -104,7 +89,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M67": transactional(
         "a leader appends a marker of a former coordinator",
         ("T8", "T2"),
-        _takes_former_coordinators,
+        returning(producer_state, "_check_coordinator", None),
         ("decider_cut",),
         ancestor="KAFKA-9144",
     ),
@@ -119,7 +104,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M69": transactional(
         "offsets of transactions apply in the order of their markers",
         ("G4",),
-        _lets_markers_order_offsets,
+        returning(PendingOffsets, "supersede", None),
         ("coordinator_kill", "kill"),
         ancestor="KAFKA-5247, KAFKA-14505",
     ),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from msgspec.structs import replace
@@ -98,54 +99,49 @@ def _expires_producers_once() -> list[Patch]:
     return [(LogCleaner, "expire_producers", expire_producers)]
 
 
+_upkeep = partial(Mutation, profile="upkeep")
+
 UPKEEP_MUTATIONS: dict[str, Mutation] = {
-    "offsets-expire-early": Mutation(
+    "offsets-expire-early": _upkeep(
         "the offsets of an empty group expire from their commit on, not from its end on",
         ("G8",),
         _expires_offsets_since_their_commit,
         ancestor="KIP-211",
-        profile="upkeep",
     ),
-    "retention-by-first-record": Mutation(
+    "retention-by-first-record": _upkeep(
         "retention.ms counts from the first record of a segment",
         ("S5",),
         _measures_age_from_the_first_record,
         ancestor="KIP-32",
-        profile="upkeep",
     ),
-    "retention-one-more": Mutation(
+    "retention-one-more": _upkeep(
         "retention.bytes deletes one segment too many",
         ("S5",),
         _deletes_one_segment_more,
         ancestor="definition of retention.bytes",
-        profile="upkeep",
     ),
-    "producer-expires-in-transaction": Mutation(
+    "producer-expires-in-transaction": _upkeep(
         "the state of a producer expires although it has an open transaction",
         ("P8", "T6", "T7", "L6"),
         _expires_producers_in_transactions,
         ancestor="KAFKA-14402",
-        profile="upkeep",
     ),
-    "transactional-id-expires-in-use": Mutation(
+    "transactional-id-expires-in-use": _upkeep(
         "only InitProducerId counts as a use of a transactional id",
         ("T14",),
         _counts_only_the_first_use,
         ancestor="definition of transactional.id.expiration.ms",
-        profile="upkeep",
     ),
-    "tombstones-go-early": Mutation(
+    "tombstones-go-early": _upkeep(
         "compaction removes tombstones before delete.retention.ms is over",
         ("S4",),
         _drops_tombstones_at_once,
         ancestor="KAFKA-4545",
-        profile="upkeep",
     ),
-    "upkeep-once": Mutation(
+    "upkeep-once": _upkeep(
         "a broker looks for silent producers only once",
         ("L11",),
         _expires_producers_once,
-        profile="upkeep",
     ),
     "share-snapshot-partial": with_groups(
         "a snapshot of share state contains only the latest change",

@@ -6,6 +6,7 @@ Each breaks one rule that a module of `minikafka/core/quorum` states. KIP-630, K
 from __future__ import annotations
 
 from bisect import insort
+from functools import partial
 from typing import Any
 
 from minikafka.broker.apis import k81_remove_raft_voter
@@ -17,7 +18,7 @@ from minikafka.core.quorum.log_keeper import LogKeeper
 from minikafka.core.quorum.snapshots import SnapshotStore
 from minikafka.core.quorum.voter_changes import check_ready
 from minikafka.core.quorum.voters import VoterHistory
-from minikafka.selftest.mutations.mutation import HASTY, Mutation, Patch, replacing
+from minikafka.selftest.mutations.mutation import Mutation, Patch, hasty, replacing, returning
 from minikafka.selftest.mutations.quorum import SNAPSHOTS
 
 
@@ -74,31 +75,20 @@ def _goes_by_committed_voters() -> list[Patch]:
     ]
 
 
-@replacing(VoterHistory, "truncate")
-def _keeps_voters_that_are_cut_away(self: Any, end_offset: int) -> None:
-    """Keep the voter sets of the truncated records."""
-
-
-_CHANGING = ("changed_voters", "isolate", "kill")
+_changing = partial(hasty, kinds=("changed_voters", "isolate", "kill"), profile="swarm")
 
 VOTER_MUTATIONS: dict[str, Mutation] = {
-    "removed-leader": Mutation(
+    "removed-leader": _changing(
         "a leader that has removed its own vote continues to lead",
         ("K16",),
         _leads_on_without_a_vote,
-        _CHANGING,
         ancestor="KIP-853",
-        config=HASTY,
-        profile="swarm",
     ),
-    "voters-passed-over": Mutation(
+    "voters-passed-over": _changing(
         "a follower uses new voters only after its next start",
         ("K17", "K13"),
         _passes_over_voters_that_it_takes_over,
-        _CHANGING,
         ancestor="KIP-853",
-        config=HASTY,
-        profile="swarm",
     ),
     "snapshot-unflushed": Mutation(
         "a snapshot gets its final name before it is durable",
@@ -108,32 +98,23 @@ VOTER_MUTATIONS: dict[str, Mutation] = {
         ancestor="KIP-630",
         config=SNAPSHOTS,
     ),
-    "two-votes": Mutation(
+    "two-votes": _changing(
         "two voters change at the same time",
         ("K13",),
         _changes_two_votes_at_once,
-        _CHANGING,
         ancestor="Ongaro's thesis, 4.1",
-        config=HASTY,
-        profile="swarm",
     ),
-    "committed-voters": Mutation(
+    "committed-voters": _changing(
         "new voters count only when they are committed",
         ("K17", "K6", "R13"),
         _goes_by_committed_voters,
-        _CHANGING,
         ancestor="KIP-853",
-        config=HASTY,
-        profile="swarm",
     ),
-    "voters-outlive-truncation": Mutation(
+    "voters-outlive-truncation": _changing(
         "voters still count after the truncation of their record",
         ("K17",),
-        _keeps_voters_that_are_cut_away,
-        _CHANGING,
+        returning(VoterHistory, "truncate", None),
         ancestor="KIP-853",
-        config=HASTY,
-        profile="swarm",
     ),
 }
 """Planted bugs of this kind, by id."""
