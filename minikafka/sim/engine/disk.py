@@ -91,7 +91,7 @@ class SimDisk:
         self.capacity_bytes: int | None = None
         self.forgets_fsync = False
         self.losses = 0
-        self.on_loss: Callable[[], None] = _nothing
+        self.on_loss: Callable[[], None] = lambda: None
         self._host = host
         self._store = store
         self._random = random
@@ -254,7 +254,3 @@ class SimDisk:
         code = self._failures.pop(operation, None)
         if code is not None:
             raise OSError(code, os.strerror(code))
-
-
-def _nothing() -> None:
-    """Do nothing. This is the default of `on_loss`."""

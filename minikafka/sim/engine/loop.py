@@ -18,11 +18,11 @@ import math
 import socket
 import ssl as ssl_module
 import threading
-from asyncio import AbstractEventLoop, base_events, sslproto
+from asyncio import base_events, sslproto
 from collections.abc import Callable, Coroutine, Generator
 from functools import partial
 from heapq import heapify, heappop, heappush
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn
 
 from minikafka.sim.engine.chance import Draws
 from minikafka.sim.engine.futures import SimFuture, SimTask
@@ -31,188 +31,6 @@ from minikafka.sim.engine.servers import SimServer
 from minikafka.sim.engine.sim_errors import Deadlock, Livelock, SimError, TimeLimit, Unsupported
 from minikafka.sim.engine.sim_network import SimNetwork
 from minikafka.sim.engine.trace import Trace
-
-
-class NoSystem:
-    """The part of the loop with asyncio's methods for threads and signals."""
-
-    if TYPE_CHECKING:
-        call_soon: Callable[..., Any]
-        create_future: Callable[[], Any]
-
-        @property
-        def here(self) -> Any:
-            """The running process."""
-
-    def _process_events(self, event_list: object) -> None: ...
-
-    def _write_to_self(self) -> None: ...
-
-    def run_in_executor(self, executor: Any, func: Callable[..., Any], *args: Any) -> Any:
-        """Run `func` in a callback: there are no threads."""
-        future = self.create_future()
-
-        def run() -> None:
-            if not future.cancelled():
-                try:
-                    future.set_result(func(*args))
-                except Exception as error:  # noqa: BLE001 - raised in the awaiting task
-                    future.set_exception(error)
-
-        self.call_soon(run)
-        return future
-
-    async def shutdown_default_executor(self, timeout: float | None = None) -> None:
-        """Return at once: there is no executor."""
-
-    def add_signal_handler(self, sig: int, callback: Callable[..., Any], *args: Any) -> None:
-        """Call `callback(*args)` if the running process gets the signal; see `Host.signal`."""
-        self.here.signal_handlers[sig] = contextvars.copy_context(), callback, args
-
-    def remove_signal_handler(self, sig: int) -> bool:
-        """Remove the handler; return False if there was none."""
-        return self.here.signal_handlers.pop(sig, None) is not None
-
-
-class Connecting(AbstractEventLoop):
-    """The part of the loop with asyncio's methods that take an address."""
-
-    network: SimNetwork
-
-    @property
-    def here(self) -> Incarnation:
-        """The incarnation whose callback is running."""
-        raise NotImplementedError
-
-    async def getaddrinfo(self, host: Any, port: Any, **_: Any) -> Any:
-        """Resolve the simulated name or address of a host.
-
-        Raises:
-            socket.gaierror: there is no such host.
-        """
-        return self.network.getaddrinfo(host, port)
-
-    async def getnameinfo(self, sockaddr: Any, flags: int = 0) -> tuple[str, str]:
-        """Return the simulated name of an address, and its port."""
-        return self.network.name_of(sockaddr[0]), str(sockaddr[1])
-
-    async def sock_connect(self, sock: socket.socket, address: Any) -> None:
-        """Store a socket's target for a later `create_connection(sock=...)` of aiohttp."""
-        self.network.noted[sock] = address
-
-    async def create_connection(  # type: ignore[override]  # matches asyncio's overloads
-        self,
-        protocol_factory: Callable[[], Any],
-        host: str | None = None,
-        port: int | None = None,
-        *,
-        ssl: Any = None,
-        sock: socket.socket | None = None,
-        server_hostname: str | None = None,
-        ssl_handshake_timeout: float | None = None,
-        ssl_shutdown_timeout: float | None = None,
-        **_: Any,
-    ) -> Any:
-        """Connect from the running host.
-
-        Raises:
-            OSError: refused, timed out or no route, as from a kernel.
-        """
-        if sock is not None:
-            address = self.network.noted.pop(sock)
-            sock.close()
-            ip, number = address[:2]
-        else:
-            ip, number = self.network.getaddrinfo(host, port)[0][4]
-        transport = await self.network.connect(ip, number)
-        protocol = protocol_factory()
-        waiter = self.create_future()
-        if not ssl:
-            transport.open(protocol, waiter)
-            try:
-                await waiter
-            except BaseException:
-                transport.close()
-                raise
-            return transport, protocol
-        context = ssl_module.create_default_context() if isinstance(ssl, bool) else ssl
-        name = host or "" if server_hostname is None else server_hostname
-        tls = sslproto.SSLProtocol(
-            self,
-            protocol,
-            context,
-            waiter,
-            server_side=False,
-            server_hostname=name,
-            ssl_handshake_timeout=ssl_handshake_timeout,
-            ssl_shutdown_timeout=ssl_shutdown_timeout,
-        )
-        transport.open(tls, None)
-        try:
-            await waiter
-        except BaseException:
-            transport.close()
-            raise
-        return tls._app_transport, protocol  # type: ignore[attr-defined]
-
-    async def create_server(  # type: ignore[override]  # matches asyncio's overloads
-        self,
-        protocol_factory: Callable[[], Any],
-        host: Any = None,
-        port: int | None = None,
-        *,
-        sock: socket.socket | None = None,
-        ssl: Any = None,
-        ssl_handshake_timeout: float | None = None,
-        ssl_shutdown_timeout: float | None = None,
-        start_serving: bool = True,
-        **_: Any,
-    ) -> SimServer:
-        """Listen on the running host; `host` is ignored. Port 0 or None takes a free port.
-
-        Raises:
-            OSError: EADDRINUSE.
-        """
-        if sock is not None:
-            raise Unsupported("create_server(sock=...)")
-        factory = protocol_factory
-        if ssl:
-
-            def factory() -> Any:
-                return sslproto.SSLProtocol(
-                    self,
-                    protocol_factory(),
-                    ssl,
-                    None,
-                    server_side=True,
-                    ssl_handshake_timeout=ssl_handshake_timeout,
-                    ssl_shutdown_timeout=ssl_shutdown_timeout,
-                )
-
-        server = SimServer(self, self.here, port or 0, factory, contextvars.copy_context())
-        server.bind()
-        if start_serving:
-            await server.start_serving()
-        return server
-
-    def remove_reader(self, fd: Any) -> bool:
-        """Return False: there was no reader."""
-        return False
-
-    def remove_writer(self, fd: Any) -> bool:
-        """Return False: there was no writer."""
-        return False
-
-    def _unsupported(self, *_: Any, **__: Any) -> NoReturn:
-        raise Unsupported("not simulated: file descriptors, signals, datagrams, processes")
-
-    add_reader = add_writer = _unsupported
-    sock_recv = sock_recv_into = sock_sendall = sock_accept = sock_sendto = _unsupported
-    sock_recvfrom = sock_recvfrom_into = sock_sendfile = sendfile = _unsupported
-    create_datagram_endpoint = create_unix_connection = create_unix_server = _unsupported
-    connect_accepted_socket = connect_read_pipe = connect_write_pipe = _unsupported
-    subprocess_exec = subprocess_shell = _unsupported
-
 
 EPOCH_NS = 1_735_689_600 * NS
 """Virtual wall clock at the start of a run: 2025-01-01T00:00:00Z."""
@@ -232,7 +50,7 @@ of their process frees their garbage.
 DRIVER = "driver"
 
 
-class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
+class SimLoop(base_events.BaseEventLoop):
     """The event loop of one run.
 
     Args:
@@ -287,7 +105,7 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         # True after a stall, failure or stop: `_run_once` must check its conditions again.
         self._disturbed = False
         self._clock_resolution = 1e-9
-        self.network = SimNetwork(self)
+        self.network: SimNetwork = SimNetwork(self)
         self.current = self.driver = self.network.host(DRIVER).incarnation
         self.set_exception_handler(type(self)._note_unhandled)
         # Futures are the most frequently created objects. These built-in callables avoid a
@@ -582,6 +400,162 @@ class SimLoop(Connecting, NoSystem, base_events.BaseEventLoop):
         self._timers.clear()
         self._runnable.clear()
         super().close()
+
+    # --- threads and signals ----------------------------------------------------------------
+
+    def _process_events(self, event_list: object) -> None: ...
+
+    def _write_to_self(self) -> None: ...
+
+    def run_in_executor(self, executor: Any, func: Callable[..., Any], *args: Any) -> Any:
+        """Run `func` in a callback: there are no threads."""
+        future = self.create_future()
+
+        def run() -> None:
+            if not future.cancelled():
+                try:
+                    future.set_result(func(*args))
+                except Exception as error:  # noqa: BLE001 - raised in the awaiting task
+                    future.set_exception(error)
+
+        self.call_soon(run)
+        return future
+
+    async def shutdown_default_executor(self, timeout: float | None = None) -> None:
+        """Return at once: there is no executor."""
+
+    def add_signal_handler(self, sig: int, callback: Callable[..., Any], *args: Any) -> None:
+        """Call `callback(*args)` if the running process gets the signal; see `Host.signal`."""
+        self.here.signal_handlers[sig] = contextvars.copy_context(), callback, args
+
+    def remove_signal_handler(self, sig: int) -> bool:
+        """Remove the handler; return False if there was none."""
+        return self.here.signal_handlers.pop(sig, None) is not None
+
+    # --- methods that take an address -------------------------------------------------------
+
+    async def getaddrinfo(self, host: Any, port: Any, **_: Any) -> Any:
+        """Resolve the simulated name or address of a host.
+
+        Raises:
+            socket.gaierror: there is no such host.
+        """
+        return self.network.getaddrinfo(host, port)
+
+    async def getnameinfo(self, sockaddr: Any, flags: int = 0) -> tuple[str, str]:
+        """Return the simulated name of an address, and its port."""
+        return self.network.name_of(sockaddr[0]), str(sockaddr[1])
+
+    async def sock_connect(self, sock: socket.socket, address: Any) -> None:
+        """Store a socket's target for a later `create_connection(sock=...)` of aiohttp."""
+        self.network.noted[sock] = address
+
+    async def create_connection(  # type: ignore[override]  # matches asyncio's overloads
+        self,
+        protocol_factory: Callable[[], Any],
+        host: str | None = None,
+        port: int | None = None,
+        *,
+        ssl: Any = None,
+        sock: socket.socket | None = None,
+        server_hostname: str | None = None,
+        ssl_handshake_timeout: float | None = None,
+        ssl_shutdown_timeout: float | None = None,
+        **_: Any,
+    ) -> Any:
+        """Connect from the running host.
+
+        Raises:
+            OSError: refused, timed out or no route, as from a kernel.
+        """
+        if sock is not None:
+            address = self.network.noted.pop(sock)
+            sock.close()
+            ip, number = address[:2]
+        else:
+            ip, number = self.network.getaddrinfo(host, port)[0][4]
+        transport = await self.network.connect(ip, number)
+        protocol = protocol_factory()
+        waiter = self.create_future()
+        tls: Any = None
+        if ssl:
+            tls = sslproto.SSLProtocol(
+                self,
+                protocol,
+                ssl_module.create_default_context() if isinstance(ssl, bool) else ssl,
+                waiter,
+                server_side=False,
+                server_hostname=host or "" if server_hostname is None else server_hostname,
+                ssl_handshake_timeout=ssl_handshake_timeout,
+                ssl_shutdown_timeout=ssl_shutdown_timeout,
+            )
+            transport.open(tls, None)
+        else:
+            transport.open(protocol, waiter)
+        try:
+            await waiter
+        except BaseException:
+            transport.close()
+            raise
+        return (tls._app_transport if ssl else transport), protocol
+
+    async def create_server(  # type: ignore[override]  # matches asyncio's overloads
+        self,
+        protocol_factory: Callable[[], Any],
+        host: Any = None,
+        port: int | None = None,
+        *,
+        sock: socket.socket | None = None,
+        ssl: Any = None,
+        ssl_handshake_timeout: float | None = None,
+        ssl_shutdown_timeout: float | None = None,
+        start_serving: bool = True,
+        **_: Any,
+    ) -> SimServer:
+        """Listen on the running host; `host` is ignored. Port 0 or None takes a free port.
+
+        Raises:
+            OSError: EADDRINUSE.
+        """
+        if sock is not None:
+            raise Unsupported("create_server(sock=...)")
+        factory = protocol_factory
+        if ssl:
+
+            def factory() -> Any:
+                return sslproto.SSLProtocol(
+                    self,
+                    protocol_factory(),
+                    ssl,
+                    None,
+                    server_side=True,
+                    ssl_handshake_timeout=ssl_handshake_timeout,
+                    ssl_shutdown_timeout=ssl_shutdown_timeout,
+                )
+
+        server = SimServer(self, self.here, port or 0, factory, contextvars.copy_context())
+        server.bind()
+        if start_serving:
+            await server.start_serving()
+        return server
+
+    def remove_reader(self, fd: Any) -> bool:
+        """Return False: there was no reader."""
+        return False
+
+    def remove_writer(self, fd: Any) -> bool:
+        """Return False: there was no writer."""
+        return False
+
+    def _unsupported(self, *_: Any, **__: Any) -> NoReturn:
+        raise Unsupported("not simulated: file descriptors, signals, datagrams, processes")
+
+    add_reader = add_writer = _unsupported
+    sock_recv = sock_recv_into = sock_sendall = sock_accept = sock_sendto = _unsupported
+    sock_recvfrom = sock_recvfrom_into = sock_sendfile = sendfile = _unsupported
+    create_datagram_endpoint = create_unix_connection = create_unix_server = _unsupported
+    connect_accepted_socket = connect_read_pipe = connect_write_pipe = _unsupported
+    subprocess_exec = subprocess_shell = _unsupported
 
 
 def _dropped(handle: SimHandle) -> bool:

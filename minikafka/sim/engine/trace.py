@@ -7,6 +7,7 @@ time. So two runs with equal hashes had the same events.
 from __future__ import annotations
 
 import hashlib
+from itertools import zip_longest
 from struct import Struct
 from typing import NamedTuple
 
@@ -74,9 +75,7 @@ def first_difference(
     one: list[TraceEvent], other: list[TraceEvent]
 ) -> tuple[int, TraceEvent | None, TraceEvent | None] | None:
     """Return the index and both events of the first difference; None for equal traces."""
-    for index in range(max(len(one), len(other))):
-        left = one[index] if index < len(one) else None
-        right = other[index] if index < len(other) else None
+    for index, (left, right) in enumerate(zip_longest(one, other)):
         if left != right:
             return index, left, right
     return None
