@@ -297,7 +297,7 @@ def error_codes(entity: Any) -> Iterator[ErrorCode]:
 
 def batch_of_keys(errand: Errand, keys: Sequence[bytes], value: bytes, **more: Any) -> Batch:
     """Return a batch of records that are a millisecond apart; `more` is for `build_batch`."""
-    now_ms = errand.simulation.loop.wall_ns() // 1_000_000
+    now_ms = errand.simulation.loop.wall_ms()
     records = [DecodedRecord(at, now_ms + at, key, value) for at, key in enumerate(keys)]
     return build_batch(records, **more)
 

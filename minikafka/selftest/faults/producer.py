@@ -80,7 +80,7 @@ class _Pipeline:
 
     def _made(self) -> _Sent:
         count = self._draws.randint(1, 3)
-        now_timestamp_ms = self._loop.wall_ns() // 1_000_000
+        now_timestamp_ms = self._loop.wall_ms()
         values = [b"%d-%d" % (self._producer_id, self._next + at) for at in range(count)]
         records = tuple(
             Record(PIPELINED, 0, -1, now_timestamp_ms, None, value) for value in values

@@ -54,7 +54,7 @@ async def _write(simulation: Simulation, draws: Random, version: int) -> None:
         [_TOPIC],
         draws,
         version,
-        now_ms=lambda: simulation.loop.wall_ns() // 1_000_000,
+        simulation.loop.wall_ms,
     )
     first, second = TopicPartition(_TOPIC, 0), TopicPartition(_TOPIC, 1)
     try:

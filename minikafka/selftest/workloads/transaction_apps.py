@@ -246,13 +246,9 @@ class OwnWriter(_Application):
     async def _live_once(self, draws: Random) -> None:
         simulation = self._work.simulation
         topics = [place.topic for place in self._work.outputs]
+        version = draws.choice((0, V2, V2))
         producer = OwnProducer(
-            simulation.bootstrap,
-            self.name,
-            topics,
-            draws,
-            draws.choice((0, V2, V2)),
-            now_ms=lambda: simulation.loop.wall_ns() // 1_000_000,
+            simulation.bootstrap, self.name, topics, draws, version, simulation.loop.wall_ms
         )
         try:
             await producer.begin(draws.choice((3_000, 6_000, 12_000)))

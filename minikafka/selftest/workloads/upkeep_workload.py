@@ -125,12 +125,7 @@ class UpkeepWorkload:
         """Write transactions that stay open for some seconds."""
         simulation, draws = self._simulation, self._draws
         producer = OwnProducer(
-            simulation.bootstrap,
-            name,
-            [LONG],
-            draws,
-            V2,
-            now_ms=lambda: simulation.loop.wall_ns() // 1_000_000,
+            simulation.bootstrap, name, [LONG], draws, V2, simulation.loop.wall_ms
         )
         try:
             await producer.begin(60_000)

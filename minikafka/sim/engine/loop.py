@@ -132,6 +132,10 @@ class SimLoop(base_events.BaseEventLoop):
         """Return nanoseconds since 1970 on the wall clock of the running host."""
         return EPOCH_NS + self.now_ns + self.lag_ns + self.here.host.skew_ns
 
+    def wall_ms(self) -> int:
+        """Return `wall_ns` in whole milliseconds, for the timestamp of a record."""
+        return self.wall_ns() // 1_000_000
+
     def spend(self, ns: int) -> None:
         """Let the running callback last `ns`, during which its host runs nothing else.
 
