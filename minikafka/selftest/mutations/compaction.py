@@ -16,6 +16,21 @@ def _takes_the_newest(record: Any, newest: Any, expired: bool) -> bool:
     return not dropped
 
 
+def replace_unchecked(self: Any, sources: Any, batches: Any) -> bool:
+    """Replace the segments at the position of the sources, even if they have changed."""
+    segments = self._segments
+    first = segments.index_of(sources[0].base_offset)
+    count = min(len(sources), len(segments.items) - 1 - first)
+    if count <= 0:
+        return False
+    gaps_below = max(self.gaps_below, segments.items[first + count].base_offset)
+    segments.allow_gaps(gaps_below, self.epochs)
+    segments.replace(first, count, batches)
+    if self._observer is not None:
+        self._observer.compacted(self, sources, batches)
+    return True
+
+
 def _compacts_beyond_the_watermark() -> list[Patch]:
     real_backlog = compaction.backlog
 
@@ -31,12 +46,7 @@ def _compacts_beyond_the_watermark() -> list[Patch]:
         count = len(sources)
         if items[first : first + count] != list(sources) or first + count == len(items):
             return False
-        gaps_below = max(self.gaps_below, items[first + count].base_offset)
-        self._segments.allow_gaps(gaps_below, self.epochs)
-        self._segments.replace(first, count, batches)
-        if self._observer is not None:
-            self._observer.compacted(self, sources, batches)
-        return True
+        return replace_unchecked(self, sources, batches)
 
     return [(compaction, "backlog", backlog), (PartitionLog, "replace", replace)]
 

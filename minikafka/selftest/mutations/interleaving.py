@@ -11,6 +11,7 @@ from minikafka.broker.coordinators.transaction_registry import ProducerIds
 from minikafka.broker.coordinators.transaction_verification import Unverified
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import ProducerStates
+from minikafka.selftest.mutations.compaction import replace_unchecked
 from minikafka.selftest.mutations.mutation import (
     Mutation,
     replacing,
@@ -19,22 +20,6 @@ from minikafka.selftest.mutations.mutation import (
     with_groups,
     wrapping,
 )
-
-
-@replacing(PartitionLog, "replace")
-def _replaces_what_is_there_now(self: Any, sources: Any, batches: Any) -> bool:
-    """Replace the segments at the position of the sources, even if they have changed."""
-    segments = self._segments
-    first = segments.index_of(sources[0].base_offset)
-    count = min(len(sources), len(segments.items) - 1 - first)
-    if count <= 0:
-        return False
-    gaps_below = max(self.gaps_below, segments.items[first + count].base_offset)
-    segments.allow_gaps(gaps_below, self.epochs)
-    segments.replace(first, count, batches)
-    if self._observer is not None:
-        self._observer.compacted(self, sources, batches)
-    return True
 
 
 @wrapping(CoordinatorRunner, "read_stable")
@@ -63,7 +48,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "compaction-replaces-blindly": Mutation(
         "a compaction replaces segments that were truncated or deleted since it began",
         ("S4", "R2", "R14", "R15", "R21", "P4"),
-        _replaces_what_is_there_now,
+        replacing(PartitionLog, "replace")(replace_unchecked),
         ("busy_broker",),
         ancestor="KAFKA-6264",
         profile="upkeep",
