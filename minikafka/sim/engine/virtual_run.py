@@ -37,25 +37,19 @@ def plug_process(loop: SimLoop, patches: Patches) -> None:
     def start(self: threading.Thread) -> None:
         patches.refuse(f"thread {self.name!r} started")
 
-    def start_new_thread(*_: Any, **__: Any) -> None:
-        patches.refuse("a thread started")
-
     def connect(self: socket.socket, address: Any) -> None:
         patches.refuse(f"a real socket connected to {address!r}")
 
-    def listen(self: socket.socket, *_: Any) -> None:
-        patches.refuse("a real socket listened")
-
-    def spawn(self: Any, *_: Any, **__: Any) -> None:
-        patches.refuse("a process started")
+    def refusing(what: str) -> Callable[..., None]:
+        return lambda *_, **__: patches.refuse(what)
 
     patches.set(threading.Thread, "start", start)
-    patches.set(_thread, "start_new_thread", start_new_thread)
+    patches.set(_thread, "start_new_thread", refusing("a thread started"))
     for name in ("connect", "connect_ex", "sendto", "sendmsg"):
         patches.set(socket.socket, name, connect)
-    patches.set(socket.socket, "listen", listen)
-    patches.set(subprocess.Popen, "__init__", spawn)
-    patches.set(os, "fork", lambda: patches.refuse("os.fork()"))
+    patches.set(socket.socket, "listen", refusing("a real socket listened"))
+    patches.set(subprocess.Popen, "__init__", refusing("a process started"))
+    patches.set(os, "fork", refusing("os.fork()"))
     patches.everywhere(
         {
             os.getpid: lambda: 1000,
