@@ -46,8 +46,7 @@ from minikafka.selftest.profiles import (
 from minikafka.selftest.workloads.client_workload import ClientWorkload
 from minikafka.selftest.workloads.group_workload import GroupWorkload
 from minikafka.selftest.workloads.transaction_workload import TransactionWorkload
-from minikafka.selftest.workloads.upkeep_watch import overdue, watch_upkeep
-from minikafka.selftest.workloads.upkeep_workload import UpkeepWorkload
+from minikafka.selftest.workloads.upkeep_workload import UpkeepWorkload, overdue, watch_upkeep
 from minikafka.sim.checks import no_acked_lost, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
 from minikafka.sim.model.log_chains import Chain, Entry

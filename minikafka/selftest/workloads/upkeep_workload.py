@@ -1,7 +1,8 @@
 """Clients of a trial whose data expires, to test retention, compaction and expiry.
 
 They write to topics of their own with short retention times, leave a group, keep a transaction
-open for long, and delete records while a topic is compacted.
+open for long, and delete records while a topic is compacted. `watch_upkeep` and `overdue` check
+what the brokers remove and keep.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from collections.abc import Awaitable, Callable
 from random import Random
 from typing import TYPE_CHECKING, Any
 
+from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import KafkaError
@@ -19,8 +21,11 @@ from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.own_producer import OwnProducer
+from minikafka.sim.model.log_chains import LogView
+from minikafka.sim.rules.invariants import Upkept
 
 if TYPE_CHECKING:
+    from minikafka.broker.broker import Broker
     from minikafka.sim.simulation import Simulation
 
 AGED, SIZED, STATES, LONG = "aged", "sized", "states", "long"
@@ -45,6 +50,8 @@ _ALL = 0.2
 """The probability that a DeleteRecords request deletes all records."""
 _HOST = "upkeep"
 _AGAIN_S = 1.0
+LOOK_S = 0.5
+"""Virtual seconds between two checks of the logs."""
 
 
 class UpkeepWorkload:
@@ -165,3 +172,62 @@ class UpkeepWorkload:
                 await consumer._client.close()
         except (ClientError, OSError, KeyError) as error:
             self._simulation.note(f"{_GROUP} ends: {error!r}")
+
+
+async def watch_upkeep(simulation: Simulation) -> None:
+    """Check rules S5 and P8 every `LOOK_S` seconds. Cancellation: ends the checks."""
+    seen: dict[tuple[int, str], tuple[int, LogView]] = {}
+    while True:
+        now: dict[tuple[int, str], tuple[int, LogView]] = {}
+        for broker, living in simulation.invariants.model.brokers.items():
+            if not simulation.broker(broker).running:
+                continue
+            for partition in living.replicas:
+                leader, log = partition.leader, partition.log
+                if leader is None:
+                    continue  # followers copy their leader, and may also truncate
+                key = broker, log.name
+                epoch, before = seen.get(key, (-1, None))
+                if before is not None and before.log is log and epoch == leader.leader_epoch:
+                    simulation.invariants.run("upkept", _event(living, before))
+                now[key] = leader.leader_epoch, LogView.of(log)
+        seen = now
+        await simulation.sleep(LOOK_S)
+
+
+def _event(living: Broker, before: LogView) -> Upkept:
+    expiration_ms = living.image.broker_config().producer_id_expiration_ms
+    return Upkept(living.node_id, before, living.clock.wall_ms(), expiration_ms)
+
+
+def overdue(simulation: Simulation) -> str | None:
+    """Describe data that brokers should have removed by now (L11), or return None.
+
+    The result is valid only if all clients have been idle for long enough.
+    """
+    model = simulation.invariants.model
+    for broker, living in model.brokers.items():
+        now_ms = living.clock.wall_ms()
+        for partition in living.replicas:
+            log = partition.log
+            if log.producers.entries:
+                return f"broker {broker} still has {log.producers} of {log.partition}"
+            limit_ms = log.config.retention_ms
+            old = [
+                each
+                for each in log.segments[:-1]
+                if log.config.deleted and 0 <= limit_ms < now_ms - each.max_timestamp_ms
+            ]
+            if old:
+                return (
+                    f"broker {broker} still has {len(old)} expired segments of {log.partition}"
+                )
+            is_led = partition.leader is not None
+            if is_led and partition.topic_partition.topic == OFFSETS_TOPIC:
+                index = partition.topic_partition.partition
+                offsets = living.groups.at(index).coordinator.offsets()
+                if offsets:
+                    return f"the offsets of empty groups have not expired: {list(offsets)}"
+    if model.transactions.known and not model.transactions.may_have_lost:
+        return f"transactional ids have not expired: {list(model.transactions.known)}"
+    return None
