@@ -63,10 +63,12 @@ def _expires_producers_in_transactions(
 
 
 @wrapping(TransactionMetadata, "_transit")
-def _counts_only_the_first_use(real: Any, self: Any, timestamp_ms: int, **changes: Any) -> Any:
-    if changes["state"] is not TransactionState.EMPTY:
+def _counts_only_the_first_use(
+    real: Any, self: Any, timestamp_ms: int, state: Any, **changes: Any
+) -> Any:
+    if state is not TransactionState.EMPTY:
         timestamp_ms = self.last_update_timestamp_ms
-    return real(self, timestamp_ms, **changes)
+    return real(self, timestamp_ms, state, **changes)
 
 
 @wrapping(compaction, "compacted_batch")
