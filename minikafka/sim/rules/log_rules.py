@@ -206,7 +206,7 @@ def _truncation_spares_the_committed(replica: Replica) -> str | None:
 @check("R22", "answered", ApiKey.DELETE_RECORDS)
 def _note_deletion(answer: Answer) -> None:
     """Store the confirmed low watermark for the in-sync replicas that it waited for."""
-    for topic in answer.response["topics"] if answer.api_key == ApiKey.DELETE_RECORDS else ():
+    for topic in answer.response["topics"]:
         for result in topic["partitions"]:
             led = answer.broker.replicas.partition((topic["name"], result["partition_index"]))
             if led is None or led.leader is None or result["error_code"]:

@@ -129,7 +129,7 @@ def _leader_knows_all_members(answer: Answer) -> str | None:
 def _subscriptions_belong_to_a_generation(answer: Answer) -> str | None:
     """A member with a changed subscription gets a new generation, whose leader receives it."""
     request, response = answer.request, answer.response
-    if answer.api_key != ApiKey.JOIN_GROUP or response["error_code"] != ErrorCode.NONE:
+    if response["error_code"] != ErrorCode.NONE:
         return None
     responder, generation = responder_of(answer, request.group_id), response["generation_id"]
     if responder is None or not response["leader"]:  # a group of the consumer protocol has none

@@ -34,6 +34,7 @@ SENTENCES: dict[str, str] = {
     "R19": "two consumers received different records at {record}",
     "R20": "a committed record of {partition} is on no disk",
     "R21": "the replicas of a partition differ after all faults have ended",
+    "R22": "{broker} serves records again whose deletion was confirmed",
     # Producers
     "P1": "{broker} stored a batch of an idempotent producer twice or out of order, at {record}",
     "P3": "{broker} stored {record} of a producer that has a newer epoch",
@@ -78,6 +79,8 @@ SENTENCES: dict[str, str] = {
     "S5": "retention removed {record} too early",
     "S6": "a damaged file has made the log of {broker} shorter",
     "S7": "{broker} has changed a file that it did not write",
+    "S8": "{broker} has destroyed records that it should have set aside",
+    "S9": "{broker} leads with an old backup",
     # Metadata quorum
     "K1": "the metadata quorum has two leaders in one epoch",
     "K6": f"{{broker}} commits metadata that no majority of the voters has on disk, {_RISK}",
@@ -106,6 +109,8 @@ SENTENCES: dict[str, str] = {
     "G12": "two members of {group} hold the same record",
     "G13": "{group} counts the deliveries of a record wrongly",
     "G14": "{group} confirmed an acknowledgement and forgot it",
+    "G15": "{group} has not counted a delivery",
+    "G16": "{group} has overlooked a changed subscription",
     # Determinism
     "D3": "a stopped broker left a task or an unhandled exception behind",
     # Liveness

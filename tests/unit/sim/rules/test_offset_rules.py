@@ -40,9 +40,10 @@ def synced(cell: GroupCell, member: str, told: bytes, generation: int = 1) -> No
 
 def joined(cell: GroupCell, member: str, leader: str, *members: str) -> None:
     """Tell a member of its generation; the leader of all members."""
-    listed = [{"member_id": each} for each in members]
+    listed = [{"member_id": each, "metadata": b""} for each in members]
     told = {"generation_id": 1, "member_id": member, "leader": leader, "members": listed}
-    cell.answered(ApiKey.JOIN_GROUP, {"member_id": member}, told)
+    request = {"member_id": member, "protocols": [SimpleNamespace(name="range", metadata=b"")]}
+    cell.answered(ApiKey.JOIN_GROUP, request, told | {"protocol_name": "range"})
 
 
 def fetched(cell: GroupCell, offset: int, metadata: str = "") -> None:

@@ -269,7 +269,7 @@ def test_answer_that_is_not_of_the_latest_request_is_not_judged(epoch: int | Non
     else:
         cell.sessions["a"].epoch = epoch
     cell.told("a", [(0, 0, 1)])
-    assert cell.wrong == (["G12"] if epoch == 2 else [])
+    assert cell.wrong == (["G12", "G15"] if epoch == 2 else [])
 
 
 def test_group_whose_members_do_not_tell_is_not_judged() -> None:
@@ -319,9 +319,9 @@ def test_acknowledgement_that_is_not_written_down_breaks_g14(kind: int) -> None:
     cell = ShareCell()
     cell.give("a", 0, 1)
     cell.say("a", 1, RELEASE, written=False)
-    assert cell.wrong == []
+    assert cell.wrong == ["G15"]
     cell.say("a", 0, kind, written=False)
-    assert cell.wrong == ["G14"]
+    assert cell.wrong == ["G15", "G14"]
 
 
 @pytest.mark.parametrize(
