@@ -174,6 +174,8 @@ class FaultChoice:
             return None
         if "relay" in _SINK_KINDS[plan] and self._uncontrolled():
             return self._uncontrolled()
+        if plan.name == "slow-result" and SQLITE in self._baseline.habits.stores:
+            return "the lock of SQLite cannot hold the write of one thread while others pass"
         if plan.step and not is_log:
             return "the check cannot see when the program writes one"
         return ""

@@ -79,6 +79,7 @@ def test_store_that_the_check_controls_gets_its_faults() -> None:
     assert names(relayed) >= STORE_FAULTS
     assert list(relayed.left_out) == ["a kill after a result"]
     assert names(choice(COMMAND, stores=[SQLITE])) & STORE_FAULTS == {"store-down"}
+    assert "one thread" in choice(COMMAND, stores=[SQLITE]).left_out["one slow result"]
 
 
 @pytest.mark.parametrize(
