@@ -218,11 +218,9 @@ class FileStorage:
             os.close(descriptor)
 
     def _fsync_entries(self, name: str) -> None:
-        """Make the names of a directory's files durable, and the directory itself."""
-        directory = self._path(name).parent
-        fsync_directory(directory)
-        if directory != self._root:
-            fsync_directory(directory.parent)
+        """Make the names of a directory's files durable, and those of the directories above."""
+        for directory in self._path(name).parents[: name.count("/") + 1]:
+            fsync_directory(directory)
         self._files[name].entry_durable = True
 
     def _left(self, directory: str) -> None:
