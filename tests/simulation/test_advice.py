@@ -7,7 +7,11 @@ from pathlib import Path
 import pytest
 
 import minikafka
+from minikafka.cluster.fetched_records import fetch_request
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log.damage.damage_scan import valid_batches
+from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.scenario import run
 from minikafka.system import delete_command
 
@@ -197,6 +201,9 @@ def test_old_backup_waits_for_the_other_replica_or_is_told_to_lead(caplog, waits
         last.restart()
         await s.sleep(15)
         assert caplog.messages[-1].endswith(delete_command(["t-0/missing-records"]))
+        request = fetch_request({TopicPartition("t", 0): len(VALUES) + 1}, 0)
+        response = await s.cluster.client().call(last.id, ApiKey.FETCH, 12, request)
+        assert response.topics[0].partitions[0].error_code == ErrorCode.NOT_LEADER_OR_FOLLOWER
         if not waits:
             await last.stop()
             last.disk.lose("t-0/missing-records")

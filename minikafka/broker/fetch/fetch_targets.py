@@ -169,6 +169,8 @@ def find_partition(
     )
     if target.topic_id is not None and target.topic_id != partition.topic_id:
         raise KafkaError(ErrorCode.INCONSISTENT_TOPIC_ID)
+    if partition.is_doubtful and not target.is_copy:  # a consumer would reset its offset
+        raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     leader = partition.leader
     if leader is None or target.is_copy:
         return partition
