@@ -8,6 +8,7 @@ from __future__ import annotations
 import logging
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.log.log_memory import BATCH_BYTES
 from minikafka.core.log.storage import MemoryStorage
 
 logger = logging.getLogger(__name__)
@@ -15,7 +16,7 @@ logger = logging.getLogger(__name__)
 _WARNING_PERCENT = 80
 _CURE = (
     "Delete topics, set log.retention.bytes and log.segment.bytes, raise log.memory.max.bytes, or "
-    "store the logs in files with minikafka broker --data"
+    "store the logs in files with --data"
 )
 
 
@@ -24,7 +25,7 @@ class MemoryLimit:
 
     Args:
         storage: has all logs of the broker.
-        max_bytes: of all records.
+        max_bytes: of all records, with the memory that each batch takes besides its bytes.
     """
 
     __slots__ = ("_max_bytes", "_node_id", "_noted_from", "_storage")
@@ -44,7 +45,7 @@ class MemoryLimit:
             KafkaError: POLICY_VIOLATION. Clients do not send the records again, and report the
                 message to the application.
         """
-        used = self._storage.size_bytes
+        used = self._storage.size_bytes + self._storage.piece_count * BATCH_BYTES
         if used < self._noted_from:
             return
         mib, limit_mib = used >> 20, self._max_bytes >> 20

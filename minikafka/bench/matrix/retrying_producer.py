@@ -207,7 +207,7 @@ class RetryingProducer:
             None,
             self._acks,
             int(REQUEST_TIMEOUT_S * 1000),
-            [ProduceTopic(self._topic, None, [ProducePartition(0, built.view)])],
+            [ProduceTopic(self._topic, None, [ProducePartition(0, memoryview(built.view))])],
         )
         link.send(ApiKey.PRODUCE, _VERSION, request)
         if not self._acks:

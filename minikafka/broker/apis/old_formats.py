@@ -25,7 +25,7 @@ def convert_produced(request: ProduceRequest) -> None:
             records = partition.records
             if records and len(records) > MAGIC_POSITION and records[MAGIC_POSITION] < MAGIC_V2:
                 try:
-                    partition.records = batch_of(records).view
+                    partition.records = memoryview(batch_of(records).view)
                 except KafkaError:
                     continue
 

@@ -153,7 +153,9 @@ class DeadLetters:
             state = self._services.metadata.image.partition(TopicPartition(name, index))
             if state is None or state.leader == NO_LEADER:
                 continue
-            part = ProduceTopic(name, topic.topic_id, [ProducePartition(index, batch.view)])
+            part = ProduceTopic(
+                name, topic.topic_id, [ProducePartition(index, memoryview(batch.view))]
+            )
             request = ProduceRequest(None, -1, _PRODUCE_TIMEOUT_MS, [part])
             channel = self._services.channels.to(state.leader, _CHANNEL)
             try:

@@ -44,7 +44,7 @@ async def write_aborted(
     shape = {f"v3_and_below_{name}": value for name, value in fields.items()}
     await _ask(cluster, coordinator, ApiKey.ADD_PARTITIONS_TO_TXN, shape)
     batch = build_batch([record], base_sequence=0, transactional=True, **identity)
-    part = ProduceTopic(topic, None, [ProducePartition(partition, batch.view)])
+    part = ProduceTopic(topic, None, [ProducePartition(partition, memoryview(batch.view))])
     request = ProduceRequest(NAME, -1, TIMEOUT_MS, [part])
     leader = cluster.leader(topic, partition)
     assert leader is not None, "no broker of the cluster fails"

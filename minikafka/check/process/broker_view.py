@@ -254,7 +254,7 @@ class BrokerView(RequestJournal):
         for topic in response.topics:
             name = recorder.topic_of(topic)
             for partition in topic.partitions:
-                views = [each.view for each in partition.batches]
+                views = [memoryview(each.view) for each in partition.batches]
                 place = name, partition.index
                 for batch in (each for view in views for each in split_batches(view)):
                     # The broker sends whole batches, and the client skips the earlier records.

@@ -97,7 +97,9 @@ class RemoteProducer:
 
     async def _send_batch(self, number: int, records: list[DecodedRecord]) -> None:
         await self._find_leaders()
-        part = ProducePartition(number, build_batch(records, codec=self._codec).view)
+        part = ProducePartition(
+            number, memoryview(build_batch(records, codec=self._codec).view)
+        )
         topic = ProduceTopic(self._topic, None, [part])
         request = ProduceRequest(None, self._acks, _TIMEOUT_MS, [topic])
         try:

@@ -227,7 +227,7 @@ class Client:
             ],
             **producer,
         )
-        part = ProducePartition(partition, batch.view)
+        part = ProducePartition(partition, memoryview(batch.view))
         request = ProduceRequest(None, acks, timeout_ms, [ProduceTopic(topic, None, [part])])
         leader = await self._leader(topic, partition)
         answer: ProduceResponse | None = await self.call(

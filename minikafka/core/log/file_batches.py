@@ -35,7 +35,9 @@ def framed_batches(
                     return
                 if size is None:
                     break
-                yield Batch(rest[:size])
+                batch = Batch(rest[:size])
+                batch.seal()
+                yield batch
                 found += size
                 rest = rest[size:]
         if not found:

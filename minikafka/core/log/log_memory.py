@@ -14,7 +14,7 @@ from typing import Protocol
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch import Batch
 
-BATCH_BYTES = 600
+BATCH_BYTES = 400
 """The memory that a batch takes in addition to its bytes."""
 
 

@@ -242,6 +242,7 @@ class PartitionLog(ReadableLog):
             segment = self._segment_for(batch)
         if leader_epoch != self.epochs.latest_epoch:
             self._begin_epoch(leader_epoch, base_offset)
+        batch.seal()
         self._storage_append(segment.name, batch.view)
         segment.append(batch)
         self.log_end_offset = batch.last_offset + 1
@@ -284,6 +285,7 @@ class PartitionLog(ReadableLog):
                 segment = self._segment_for(batch)
             if batch.leader_epoch != self.epochs.latest_epoch:
                 self._begin_epoch(batch.leader_epoch, max(base_offset, self.log_start_offset))
+            batch.seal()
             self._storage_append(segment.name, batch.view)
             segment.append(batch)
             self.log_end_offset = batch.last_offset + 1

@@ -7,6 +7,7 @@ org.apache.kafka.storage.internals.log.LogSegment.
 
 from __future__ import annotations
 
+from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from copy import copy
@@ -95,7 +96,7 @@ class Segment:
         self.base_offset = base_offset
         self.batches: list[Batch] = []
         self._base_offsets: list[Offset] = []
-        self._ends: list[int] = []
+        self._ends = array("q")
         self._max_timestamps: list[int] = []
         self._start = 0
         self._start_offset = base_offset
@@ -109,7 +110,7 @@ class Segment:
         other = copy(self)
         other.batches = self.batches.copy()
         other._base_offsets = self._base_offsets.copy()
-        other._ends = self._ends.copy()
+        other._ends = self._ends[:]
         other._max_timestamps = self._max_timestamps.copy()
         return other
 

@@ -8,6 +8,7 @@ org.apache.kafka.common.record.FileRecords.
 
 from __future__ import annotations
 
+from array import array
 from bisect import bisect_right
 from collections.abc import Callable
 from typing import Protocol, TypeAlias
@@ -70,15 +71,15 @@ class _File:
     __slots__ = ("durable_size", "pieces", "size", "starts")
 
     def __init__(self) -> None:
-        self.pieces: list[memoryview] = []
-        self.starts: list[int] = []
+        self.pieces: list[Buffer] = []
+        self.starts = array("q")
         self.size = 0
         self.durable_size = -1  # -1: a power loss would remove the file itself
 
     def copy(self) -> _File:
         """Return a file with the same content, which shares the appended buffers."""
         other = _File()
-        other.pieces, other.starts = self.pieces.copy(), self.starts.copy()
+        other.pieces, other.starts = self.pieces.copy(), self.starts[:]
         other.size, other.durable_size = self.size, self.durable_size
         return other
 
@@ -90,7 +91,7 @@ class _File:
         if count:
             kept = size - self.starts[-1]
             if kept:
-                self.pieces[-1] = self.pieces[-1][:kept]
+                self.pieces[-1] = memoryview(self.pieces[-1])[:kept]
             else:
                 del self.pieces[-1], self.starts[-1]
         self.size = size
@@ -102,15 +103,16 @@ class MemoryStorage:
 
     Attributes:
         size_bytes: of all files.
+        piece_count: the number of appended buffers in all files; each batch of a log is one.
     """
 
-    __slots__ = ("_directories", "_files", "size_bytes")
+    __slots__ = ("_directories", "_files", "piece_count", "size_bytes")
 
     def __init__(self) -> None:
         self._files: dict[str, _File] = {}
         # File names by directory: a broker with thousands of partitions lists one at a time.
         self._directories: dict[str, dict[str, None]] = {}
-        self.size_bytes = 0
+        self.size_bytes = self.piece_count = 0
 
     def copy_files(self, source: MemoryStorage) -> None:
         """Add all files of `source`. Later changes of one storage do not affect the other.
@@ -128,10 +130,11 @@ class MemoryStorage:
         position = file.size
         size = len(data)
         if size:
-            file.pieces.append(data if type(data) is memoryview else memoryview(data))
+            file.pieces.append(data)
             file.starts.append(position)
             file.size = position + size
             self.size_bytes += size
+            self.piece_count += 1
         return position
 
     def read(self, name: str, position: int, size: int) -> list[memoryview]:
@@ -145,7 +148,7 @@ class MemoryStorage:
             start = file.starts[index]
             if start >= end:
                 break
-            piece = file.pieces[index]
+            piece = memoryview(file.pieces[index])
             pieces.append(piece[max(0, position - start) : end - start])
         return pieces
 
@@ -171,8 +174,7 @@ class MemoryStorage:
         file = self._files.get(name)
         if file is None or not 0 <= size <= file.size:
             raise BrokerBug(f"cannot truncate {name} to {size} bytes: it has {self.size(name)}")
-        self.size_bytes -= file.size - size
-        file.cut(size)
+        self._cut(file, size)
 
     def rename(self, old: str, new: str) -> None:
         """Rename the file; see `Storage`."""
@@ -188,6 +190,7 @@ class MemoryStorage:
         file = self._files.pop(name, None)
         if file is not None:
             self.size_bytes -= file.size
+            self.piece_count -= len(file.pieces)
             directory = _directory(name)
             names = self._directories[directory]
             del names[name]
@@ -212,13 +215,19 @@ class MemoryStorage:
             if file.durable_size < 0 and not survives:
                 self.delete(name)
             else:
-                self.size_bytes -= file.size - survives
-                file.cut(survives)
+                self._cut(file, survives)
                 file.durable_size = survives
+
+    def _cut(self, file: _File, size: int) -> None:
+        self.size_bytes -= file.size - size
+        self.piece_count -= len(file.pieces)
+        file.cut(size)
+        self.piece_count += len(file.pieces)
 
     def _add(self, name: str, file: _File) -> _File:
         self._files[name] = file
         self.size_bytes += file.size
+        self.piece_count += len(file.pieces)
         self._directories.setdefault(_directory(name), {})[name] = None
         return file
 

@@ -393,6 +393,6 @@ class StoredSegment(Segment):
         return None if last is None else _header(last.view)
 
 
-def _header(view: memoryview) -> Batch:
+def _header(view: memoryview | bytes) -> Batch:
     """Return a batch without its records, which does not keep their memory."""
     return Batch(memoryview(bytes(view[:HEADER_BYTES])))

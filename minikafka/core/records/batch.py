@@ -32,6 +32,8 @@ PREFIX_BYTES = 12
 """The bytes that the batch length does not count: the base offset and the length itself."""
 ATTRIBUTES_POSITION = 21
 MAGIC_V2 = 2
+SMALL_BYTES_MAX = 4096
+"""Up to this size, a view and the request around it take a large part of a batch's memory."""
 
 CODEC_MASK = 0x07
 LOG_APPEND_TIME_BIT = 0x08
@@ -57,7 +59,7 @@ _pack_prefix = _PREFIX.pack_into
 _unpack_length = _LENGTH.unpack_from
 
 
-def _function() -> Callable[[memoryview], int]:
+def _function() -> Callable[[memoryview | bytes], int]:
     package = find_spec("crc32c")
     places = None if package is None else package.submodule_search_locations
     found = PathFinder.find_spec("crc32c._crc32c", places)
@@ -67,7 +69,7 @@ def _function() -> Callable[[memoryview], int]:
         return whole
     extension = module_from_spec(found)
     found.loader.exec_module(extension)
-    return cast("Callable[[memoryview], int]", extension.crc32c)
+    return cast("Callable[[memoryview | bytes], int]", extension.crc32c)
 
 
 crc32c = _function()
@@ -76,7 +78,7 @@ crc32c = _function()
 class Batch:
     """One record batch: its bytes, and the fields of its header.
 
-    The bytes are never copied: the storage, the other replicas in this process and the sockets
+    Only `seal` copies the bytes: the storage, the other replicas in this process and the sockets
     share them. They must not change after `stamp`.
 
     Args:
@@ -99,7 +101,7 @@ class Batch:
         "view",
     )
 
-    view: memoryview
+    view: memoryview | bytes
     base_offset: Offset
     last_offset: Offset  # inclusive
     leader_epoch: LeaderEpoch
@@ -133,6 +135,19 @@ class Batch:
         self.base_offset = base_offset
         self.last_offset = base_offset + last_offset_delta
         self.size = length + PREFIX_BYTES
+
+    def seal(self) -> None:
+        """Make a small batch that is final as cheap to keep as possible, with plain bytes."""
+        view = self.view
+        if self.size <= SMALL_BYTES_MAX and type(view) is memoryview:
+            whole = view.obj
+            is_whole = type(whole) is bytes and len(whole) == self.size
+            self.view = cast("bytes", whole) if is_whole else view.tobytes()
+            if self.last_offset == self.base_offset:
+                # One record: share the objects of equal numbers.
+                self.last_offset = self.base_offset
+                if self.base_timestamp_ms == self.max_timestamp_ms:
+                    self.base_timestamp_ms = self.max_timestamp_ms
 
     @property
     def next_offset(self) -> Offset:

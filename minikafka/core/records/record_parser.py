@@ -48,13 +48,13 @@ def decompressed_body(batch: Batch) -> memoryview:
         KafkaError: CORRUPT_MESSAGE; UNSUPPORTED_COMPRESSION_TYPE for an unknown codec.
     """
     if not batch.codec or batch.size == HEADER_BYTES:  # compaction may leave no records
-        return batch.view[HEADER_BYTES:]
+        return memoryview(batch.view)[HEADER_BYTES:]
     try:
         codec = Codec(batch.codec)
     except ValueError:
         message = f"unknown compression codec {batch.codec}"
         raise KafkaError(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, message) from None
-    return decompress(codec, batch.view[HEADER_BYTES:])
+    return decompress(codec, memoryview(batch.view)[HEADER_BYTES:])
 
 
 def largest_record_size(batch: Batch) -> int:

@@ -55,7 +55,7 @@ class HasView(Protocol):
     """An object with bytes to send: a stored record batch."""
 
     @property
-    def view(self) -> memoryview:
+    def view(self) -> memoryview | bytes:
         """The bytes to send."""
         ...
 

@@ -182,7 +182,7 @@ class OwnProducer:
             base_sequence=sent.sequence,
             transactional=True,
         )
-        part = ProducePartition(sent.place.partition, batch.view)
+        part = ProducePartition(sent.place.partition, memoryview(batch.view))
         request = ProduceRequest(
             self._name,
             -1,

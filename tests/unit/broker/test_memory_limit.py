@@ -8,6 +8,7 @@ import pytest
 
 from minikafka.broker.memory_limit import MemoryLimit
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.log.log_memory import BATCH_BYTES
 from minikafka.core.log.storage import MemoryStorage
 
 
@@ -44,3 +45,18 @@ def test_storage_counts_its_bytes() -> None:
     assert (storage.size_bytes, copy.size_bytes) == (4, 9)
     storage.delete("a/2")
     assert storage.size_bytes == 0
+
+
+def test_small_batches_count_with_what_they_cost() -> None:
+    """The objects of a batch take more memory than one short record."""
+    storage = MemoryStorage()
+    limit = MemoryLimit(1, storage, 1000 * (100 + BATCH_BYTES))
+    for _ in range(1000):
+        limit.check()
+        storage.append("t-0/0.log", bytes(100))
+    with pytest.raises(KafkaError):
+        limit.check()
+    storage.truncate("t-0/0.log", 150)
+    assert storage.piece_count == 2
+    storage.lose_unflushed()
+    assert storage.piece_count == 0

@@ -55,7 +55,7 @@ def test_appended_bytes_are_shared_not_copied() -> None:
     log = open_log(storage)
     batch = batch_of()
     log.append_as_leader(batch, 0, now_timestamp_ms=0)
-    assert storage.read("orders-0/00000000000000000000.log", 0, ALL)[0].obj is batch.view.obj
+    assert storage.read("orders-0/00000000000000000000.log", 0, ALL)[0].obj is batch.view
     assert log.read(0, ALL, 1, at_least_one=True).batches[0] is batch
 
 
