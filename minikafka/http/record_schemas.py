@@ -88,7 +88,7 @@ class RecordSchemas:
         def encode(state: RegistryState) -> bytes:
             stored = _version(state, choice.subject, choice.version)
             try:
-                return encoder_of(_whole(state, stored), choice.message)(text)
+                return encoder_of(_whole(state, stored), choice.message, is_bounded=True)(text)
             except NoJson as error:
                 raise bad_request(f"with a schema, the {part} must be JSON: {error}") from None
             except Misfit as error:

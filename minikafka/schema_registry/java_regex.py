@@ -43,6 +43,10 @@ _CHECKS: dict[str, Callable[[str, int], bool]] = {
 }
 
 
+class UnsupportedPattern(InvalidSchema):
+    """A valid pattern needs backtracking, or is too large."""
+
+
 class JavaPattern:
     """A valid pattern.
 
@@ -59,7 +63,7 @@ class JavaPattern:
         """Return whether a part of the text matches.
 
         Raises:
-            InvalidSchema: the pattern needs backtracking, or is too large.
+            UnsupportedPattern: the pattern cannot be searched in linear time.
         """
         if self._program is None:
             self._program = self._parser.compiled(self._part)
@@ -127,9 +131,8 @@ class _Parser:
                 raise RegexError(f"this registry does not match {self._unsupported}")
             program = self._build.program(part)
         except RegexError as error:
-            raise InvalidSchema(
-                f"the pattern {self._shown!r} cannot be compared with names of properties: "
-                f"{error}"
+            raise UnsupportedPattern(
+                f"the pattern {self._shown!r} cannot be compared with a text: {error}"
             ) from None
         spend(len(program))
         return program

@@ -13,12 +13,14 @@ from contextlib import suppress
 from datetime import date
 from decimal import Decimal
 from fractions import Fraction
+from functools import partial
 from struct import pack
 from typing import Any, TypeAlias
 
-from msgspec import UNSET
+import msgspec
 
 from minikafka.schema_registry.avro_types import AvroType
+from minikafka.schema_registry.json_validation import json_validator
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.schema_limits import counting_steps, spend
 from minikafka.schema_registry.whole_schema import WholeSchema, decimal_scale, library
@@ -44,11 +46,14 @@ def framed(number: int, data: bytes) -> bytes:
     return b"\0" + number.to_bytes(4, "big") + data
 
 
-def encoder_of(schema: WholeSchema, message: str | None = None) -> Encoder:
+def encoder_of(
+    schema: WholeSchema, message: str | None = None, *, is_bounded: bool = False
+) -> Encoder:
     """Return the encoder of a schema.
 
     Args:
         message: the name of a Protobuf message; the default is the first one of the file.
+        is_bounded: brokers run in this process; see `json_validator`.
 
     Raises:
         ValueError: the schema is invalid or has no such message, or a package is missing.
@@ -58,8 +63,10 @@ def encoder_of(schema: WholeSchema, message: str | None = None) -> Encoder:
     try:
         if schema.schema_type == "PROTOBUF":
             write = _protobuf_writer(schema, message)
+        elif schema.schema_type == "JSON":
+            write = partial(_json, json_validator(schema, is_bounded=is_bounded))
         else:
-            write = (_json_writer if schema.schema_type == "JSON" else _avro_writer)(schema)
+            write = _avro_writer(schema)
     except InvalidSchema as error:
         raise ValueError(f"schema {schema.id} is invalid: {error}") from None
     parse_float = Decimal if schema.schema_type == "AVRO" else float
@@ -71,7 +78,7 @@ def encoder_of(schema: WholeSchema, message: str | None = None) -> Encoder:
             raise NoJson(str(error)) from None
         try:
             with counting_steps():  # nested unions have exponentially many choices
-                return framed(schema.id, write(value))
+                return framed(schema.id, write(text if schema.schema_type == "JSON" else value))
         except InvalidSchema:
             raise Misfit("it is nested too deeply, or has too many values") from None
         except Exception as error:  # each library has errors of its own
@@ -140,7 +147,7 @@ def _avro_record(kind: AvroType, value: dict[str, Any], path: str) -> bytes:
             raise Misfit(f"{path} has no field {name}; its fields are: {', '.join(names)}")
     parts = []
     for field in kind.fields:
-        if (given := value.get(field.name, field.default)) is UNSET:
+        if (given := value.get(field.name, field.default)) is msgspec.UNSET:
             raise Misfit(f"{path}.{field.name} is missing, and has no default")
         parts.append(_avro(field.type, given, f"{path}.{field.name}"))
     return b"".join(parts)
@@ -257,19 +264,9 @@ def _messages(
             yield from _messages(each.nested_type, f"{outer}{each.name}.", (*path, index))
 
 
-def _json_writer(schema: WholeSchema) -> Callable[[Any], bytes]:
-    referencing, draft = library("referencing"), library("referencing.jsonschema").DRAFT7
-    # With a registry of its own, the validator downloads no reference.
-    registry = referencing.Registry().with_resources(
-        (name, referencing.Resource.from_contents(json.loads(text), draft))
-        for name, text in schema.references
-    )
-    root = json.loads(schema.text)
-    validator = library("jsonschema.validators").validator_for(root)(root, registry=registry)
-
-    def write(value: Any) -> bytes:
-        for error in validator.iter_errors(value):
-            raise Misfit(f"{error.json_path}: {error.message}")
-        return json.dumps(value, ensure_ascii=False, allow_nan=False).encode()
-
-    return write
+def _json(validator: Any, text: str | bytes) -> bytes:
+    """Return a valid text on one line. Its numbers keep their digits."""
+    for error in validator.iter_errors(json.loads(text)):
+        raise Misfit(f"{error.json_path}: {error.message}")
+    text = text if isinstance(text, str) else text.decode(json.detect_encoding(text))
+    return msgspec.json.format(text, indent=0).encode()

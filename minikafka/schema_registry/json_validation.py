@@ -1,0 +1,132 @@
+"""Validates values with the library jsonschema, in the dialect in which the registry reads schemas.
+
+The default draft is 7, patterns are Java's, and `multipleOf` is exact. Each keyword counts its
+steps, and patterns are searched without backtracking, so no value holds up the brokers.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Iterable, Iterator
+from fractions import Fraction
+from functools import cache
+from itertools import product
+from typing import Any
+
+from minikafka.schema_registry.java_regex import JavaPattern, UnsupportedPattern
+from minikafka.schema_registry.json_keywords import MODERN, draft_of
+from minikafka.schema_registry.schema_limits import spend
+from minikafka.schema_registry.whole_schema import WholeSchema, library
+
+_Keyword = Callable[[Any, Any, Any, Any], Iterable[Any] | None]
+"""Gets the validator, the keyword's value, the instance and the schema; returns the errors."""
+
+
+def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
+    """Return a validator of the library.
+
+    Args:
+        is_bounded: refuse the rare schemas for which only Python's patterns can validate a value.
+
+    Raises:
+        ValueError: the schema is refused, or the library is missing.
+    """
+    root = json.loads(schema.text)
+    draft = draft_of(root)
+    name = "202012" if draft == MODERN else str(draft)
+    name = "201909" if draft == MODERN and "2019" in root["$schema"] else name
+    seen: set[str] = set()
+
+    def without_draft(node: dict[str, Any]) -> dict[str, Any]:
+        # At a `$schema`, the library would change to a validator without the keywords below.
+        if isinstance(node.get("$schema"), str) and draft_of(node) == draft:
+            del node["$schema"]
+        seen.update(key for key in node if key != "$schema" or isinstance(node[key], str))
+        return node
+
+    referencing, drafts = library("referencing"), library("referencing.jsonschema")
+    found = [
+        (uri, json.loads(text, object_hook=without_draft)) for uri, text in schema.references
+    ]
+    root = json.loads(schema.text, object_hook=without_draft)
+    if is_bounded and (
+        "$schema" in seen or {"patternProperties", "unevaluatedProperties"} <= seen
+    ):
+        raise ValueError(
+            "its schema mixes drafts, or has patternProperties and unevaluatedProperties: "
+            "use minikafka produce --schema"
+        )
+    # With a registry of its own, the validator downloads no reference.
+    registry = referencing.Registry().with_resources(
+        (uri, referencing.Resource.from_contents(node, getattr(drafts, f"DRAFT{name}")))
+        for uri, node in found
+    )
+    validators = library("jsonschema.validators")
+    base = getattr(validators, f"Draft{name}Validator")
+    keywords = {
+        **base.VALIDATORS,
+        **_OwnKeywords(base.VALIDATORS, is_bounded=is_bounded).by_name,
+    }
+    counted = {keyword: _counted(each) for keyword, each in keywords.items()}
+    return validators.extend(base, counted)(root, registry=registry)
+
+
+def _counted(keyword: _Keyword) -> _Keyword:
+    def counted(validator: Any, wanted: Any, value: Any, schema: Any) -> Iterable[Any] | None:
+        spend(10)
+        return keyword(validator, wanted, value, schema)
+
+    return counted
+
+
+class _OwnKeywords:
+    """The keywords that replace the `usual` ones of the library; each is a `_Keyword`."""
+
+    def __init__(self, usual: dict[str, _Keyword], *, is_bounded: bool) -> None:
+        self._usual, self._is_bounded = usual, is_bounded
+        self._error, self._parsed = library("jsonschema").ValidationError, cache(JavaPattern)
+        self.by_name: dict[str, _Keyword] = {
+            "pattern": self._pattern,
+            "patternProperties": self._pattern_properties,
+            "additionalProperties": self._additional_properties,
+            "multipleOf": self._multiple_of,
+            "uniqueItems": self._unique_items,
+        }
+
+    def _is_found(self, pattern: str, text: str) -> bool:
+        try:
+            return self._parsed(pattern).is_found_in(text)
+        except UnsupportedPattern as problem:
+            if self._is_bounded:
+                raise ValueError(f"{problem}; use minikafka produce --schema") from None
+            return re.search(pattern, text) is not None
+
+    def _pattern(self, _: Any, wanted: str, value: Any, __: Any) -> Iterator[Any]:
+        if isinstance(value, str) and not self._is_found(wanted, value):
+            yield self._error(f"{value!r:.100} does not match {wanted!r}")
+
+    def _pattern_properties(self, validator: Any, wanted: Any, value: Any, _: Any) -> Any:
+        for name, pattern in product(value if isinstance(value, dict) else (), wanted):
+            if self._is_found(pattern, name):
+                yield from validator.descend(value[name], wanted[pattern], path=name)
+
+    def _additional_properties(
+        self, validator: Any, wanted: Any, value: Any, schema: Any
+    ) -> Any:
+        pairs = product(
+            value if isinstance(value, dict) else (), schema.get("patternProperties", ())
+        )
+        matched = (name for name, pattern in pairs if self._is_found(pattern, name))
+        known = {"properties": {*schema.get("properties", ()), *matched}}
+        return self._usual["additionalProperties"](validator, wanted, value, known)
+
+    def _multiple_of(self, _: Any, wanted: float, value: Any, __: Any) -> Iterator[Any]:
+        if type(value) in (int, float) and Fraction(repr(value)) % Fraction(repr(wanted)):
+            yield self._error(f"{value!r} is not a multiple of {wanted}")
+
+    def _unique_items(self, validator: Any, wanted: bool, value: Any, schema: Any) -> Any:
+        # The library compares each item with each other one, unless it can sort them.
+        if wanted and isinstance(value, list) and {*map(type, value)} not in ({str}, {int}):
+            spend(len(value) ** 2 // 2)
+        return self._usual["uniqueItems"](validator, wanted, value, schema)

@@ -1,0 +1,66 @@
+"""The writer reads a JSON schema as the registry does, and no value makes it work without end."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import pytest
+
+from minikafka.schema_registry.record_encoding import Misfit, encoder_of
+from minikafka.schema_registry.whole_schema import WholeSchema
+
+DRAFT_7 = "http://json-schema.org/draft-07/schema#"
+MODERN = "https://json-schema.org/draft/2020-12/schema"
+WORDS = "^([A-Za-z]+ ?)+$"
+NO_WORDS = json.dumps("International Business Machines Corporation Inc.")
+"""A search with backtracking takes days."""
+NAMES = {"patternProperties": {WORDS: {"type": "integer"}}, "additionalProperties": False}
+
+
+def written(schema: Any, text: str, *, is_bounded: bool = True) -> str:
+    """Return the text in the record."""
+    words = json.dumps({"$schema": DRAFT_7, "pattern": WORDS})
+    references = (("words.json", words),) if "$ref" in schema else ()
+    whole = WholeSchema(1, "JSON", json.dumps(schema), references)
+    return encoder_of(whole, is_bounded=is_bounded)(text)[5:].decode()
+
+
+@pytest.mark.parametrize(
+    ("schema", "fits", "misfits"),
+    [
+        ({"items": [{"type": "number"}, {"type": "string"}]}, '[1, "a"]', "[1, 2]"),
+        ({"$schema": MODERN, "prefixItems": [{"type": "number"}]}, "[1]", '["a"]'),
+        ({"$schema": "http://json-schema.org/schema#", "maximum": 1, "exclusiveMaximum": True}, "0", "1"),
+        ({"pattern": r"^\p{L}+$"}, '"Åsa"', '"A1"'),
+        ({"multipleOf": 0.01}, "19.90", "19.999"),
+        ({"type": "number"}, "12345678901234567.89", "NaN"),
+        ({"pattern": WORDS}, '"Ann Lee"', NO_WORDS),
+        ({"$ref": "words.json"}, '"Ann Lee"', NO_WORDS),
+        ({"$schema": DRAFT_7, "pattern": WORDS, "items": {"$ref": "#"}}, '["Ann"]', f"[{NO_WORDS}]"),
+        (NAMES, '{"Ann": 1}', f"{{{NO_WORDS}: 1}}"),
+        (NAMES, "{}", '{"Ann": "a"}'),
+        ({"uniqueItems": True}, "[{}, []]", json.dumps([{"n": n} for n in range(3000)])),
+    ],
+    ids=lambda each: str(each)[:30],
+)  # fmt: skip
+def test_dialect_is_that_of_the_registry(schema: Any, fits: str, misfits: str) -> None:
+    """A value that fits is written with its digits."""
+    assert written(schema, fits) == fits
+    with pytest.raises(Misfit):
+        written(schema, misfits)
+
+
+@pytest.mark.parametrize(
+    ("schema", "text"),
+    [
+        ({"pattern": r"(a)\1"}, '"aa"'),
+        ({"$schema": MODERN, "$ref": "words.json"}, '"a"'),
+        ({"$schema": MODERN, "patternProperties": {"a": True}, "unevaluatedProperties": False}, "{}"),
+    ],
+)  # fmt: skip
+def test_only_the_command_line_may_backtrack(schema: Any, text: str) -> None:
+    """Beside the brokers, such a schema is refused with the command that can write the value."""
+    assert written(schema, text, is_bounded=False) == text
+    with pytest.raises(ValueError, match="use minikafka produce --schema"):
+        written(schema, text)
