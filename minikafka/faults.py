@@ -16,6 +16,7 @@ from typing import Any, ClassVar, Literal, TypeAlias
 from msgspec import Struct, structs
 
 __all__ = [
+    "CLIENTS",
     "BrokerEvent",
     "BrokerFault",
     "Busy",
@@ -72,6 +73,8 @@ __all__ = [
 
 Endpoint: TypeAlias = int | str
 """A broker id, or a client: its `client.id`, and in a simulation the name of its host."""
+CLIENTS = "clients"
+"""The endpoint that stands for every client of a cluster on sockets, also for later ones."""
 
 CrashMode: TypeAlias = Literal["kill", "power"]
 """`kill`: the process ends, its kernel closes the connections, and written data stays. `power`:
@@ -119,7 +122,8 @@ class Fault(Struct, frozen=True):
     def arguments(cls) -> list[tuple[structs.FieldInfo, str]]:
         """Return the fields that routes and commands offer: those in `Args`, with their lines."""
         lines = (line.strip().partition(": ") for line in (cls.__doc__ or "").splitlines())
-        texts = {"broker": "id of the broker.", **{name: text for name, _, text in lines}}
+        common = {"broker": "id of the broker.", "timeout": "seconds to wait."}
+        texts = common | {name: text for name, _, text in lines}
         return [
             (field, _sentence(texts[field.name]))
             for field in structs.fields(cls)
@@ -398,7 +402,7 @@ class NetworkPartition(_Between, frozen=True):
         if self.oneway:
             return f"the link {self._ends(oneway=True)} was cut in that direction"
         few, many = sorted((self.a, self.b), key=len)
-        return f"{named(few)} {'were' if len(few) > 1 else 'was'} cut off from {named(many)}"
+        return f"{named(few)} {'were' if len(few) > 1 or CLIENTS in few else 'was'} cut off from {named(many)}"
 
 
 class SetLink(_Between, frozen=True):
@@ -440,7 +444,7 @@ class Disconnect(LinkFault, frozen=True):
     """End the open connections of a client; new ones work.
 
     Args:
-        client: the client's id.
+        client: the client's id, or "clients" for all.
         broker: id of a broker; the default is all brokers.
         how: "close" closes them cleanly, "reset" with an error; "silent" drops their data.
     """

@@ -30,8 +30,8 @@ class UnknownEndpoint(ValueError):
 class ClusterNetwork:
     """The links between brokers, and between brokers and clients.
 
-    An endpoint is a broker id or the `client.id` of a client that has sent a request. In a
-    simulation, the name of a client's host stands for the client.
+    An endpoint is a broker id or the `client.id` of a client that has sent a request. "clients" is
+    every client, also one that connects later. A simulation has the names of hosts instead.
     """
 
     def __init__(self, brokers: Brokers) -> None:

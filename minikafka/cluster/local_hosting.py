@@ -7,6 +7,7 @@ for simulated machines.
 from __future__ import annotations
 
 import uuid
+from collections import ChainMap
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import product
@@ -28,6 +29,7 @@ from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.saved_log import SavedLog, SavedStorage
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.faults import (
+    CLIENTS,
     Crash,
     CrashMode,
     Disconnect,
@@ -48,6 +50,7 @@ from minikafka.faults import (
 
 if TYPE_CHECKING:
     from minikafka.broker.net.balanced_port import BalancedPort
+    from minikafka.cluster.file_storage import FileStorage
 
 _ENDINGS = {"close": Connection.close, "reset": Connection.abort, "silent": Connection.silence}
 
@@ -75,7 +78,7 @@ class LocalHosting:
     def __init__(self, network: Network, clock: LoopClock, seeds: Seeds) -> None:
         self.network = network
         self.on_fault: list[Callable[[Fault], None]] = []
-        self.clients = network.links.clients
+        self.clients = ChainMap(network.links.clients, {CLIENTS: None})
         self._unpowered: dict[int, Node] = {}  # their peers still wait for them
         self.clock = clock
         self.time = network.time
@@ -204,7 +207,7 @@ class LocalHosting:
 
     def _disconnect(self, fault: Disconnect) -> None:
         for connection in self._connections(fault.broker):
-            if connection.client_id == fault.client:
+            if fault.client in (connection.client_id, CLIENTS):
                 _ENDINGS[fault.how](connection, fault.reason)
 
     def _connections(self, only: int | None = None) -> Iterator[Connection]:
@@ -243,7 +246,7 @@ class LocalHosting:
         }
         return Disks(storages, self._directories.copy(), self.clock.lead_ms)
 
-    def storage(self, broker: int) -> MemoryStorage:
+    def storage(self, broker: int) -> MemoryStorage | FileStorage:
         """Return the storage of a broker; an empty one if the broker is new."""
         return self._storages.setdefault(broker, MemoryStorage())
 

@@ -9,11 +9,12 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Iterable
+from itertools import product
 from math import inf
 
 from minikafka.broker.net.turns import Turns
 from minikafka.core.base.clock import TimeSource
-from minikafka.faults import Endpoint
+from minikafka.faults import CLIENTS, Endpoint
 
 CLIENTS_MAX = 10_000
 """The number of client ids that a cluster keeps."""
@@ -120,8 +121,8 @@ class LinkTable:
         self, a: Iterable[Endpoint], b: Iterable[Endpoint], *, oneway: bool = False
     ) -> None:
         """Cut every link from `a` to `b`, and also the way back unless `oneway`."""
-        others = sorted(b, key=str)
-        for source in sorted(a, key=str):
+        others = sorted(self._expanded(b), key=str)
+        for source in sorted(self._expanded(a), key=str):
             for target in others:
                 self._link(source, target).cut = True
                 if not oneway:
@@ -138,7 +139,8 @@ class LinkTable:
         oneway: bool = False,
     ) -> None:
         """Slow down data from `a` to `b`, and back unless `oneway`; see `ClusterNetwork.set_link`."""
-        for pair in ((a, b),) if oneway else ((a, b), (b, a)):
+        pairs = list(product(self._expanded([a]), self._expanded([b])))
+        for pair in pairs if oneway else (*pairs, *((to, of) for of, to in pairs)):
             link = self._link(*pair)
             if latency is not None:
                 link.latency = latency if isinstance(latency, tuple) else (latency, latency)
@@ -188,10 +190,19 @@ class LinkTable:
         return not (self._is_frozen(a, b) or self.is_cut(a, b) or self.is_cut(b, a))
 
     def meet(self, client_id: str) -> None:
-        """Note a client that has sent a request."""
+        """Note a client that has sent a request. A new one gets the faults of `CLIENTS`."""
+        if self.has_client_links and client_id not in self.clients:
+            for pair, model in [each for each in self._links.items() if CLIENTS in each[0]]:
+                link = self._link(*(client_id if end == CLIENTS else end for end in pair))
+                link.cut, link.latency = model.cut, model.latency
+                link.jitter, link.bandwidth = model.jitter, model.bandwidth
         self.clients[client_id] = None
         if len(self.clients) > CLIENTS_MAX:
             del self.clients[next(iter(self.clients))]
+
+    def _expanded(self, ends: Iterable[Endpoint]) -> list[Endpoint]:
+        given = list(ends)
+        return [*given, *self.clients] if CLIENTS in given else given
 
     def _link(self, source: Endpoint, target: Endpoint) -> _Link:
         if isinstance(source, str) or isinstance(target, str):
