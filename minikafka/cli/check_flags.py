@@ -227,8 +227,8 @@ def check(
     """Kill an application again and again; show which records it loses or repeats, and why.
 
     A program runs as a process, and an aiokafka application in a simulation. Arguments, --env,
-    --file and commands can have the placeholders {address}, {host}, {port}, {registry}, {http},
-    {dir}, {run}, {instance} and {free_port}. {via:HOST:PORT} lets the check disturb a database.
+    --file and commands can have the placeholders {address}, {addresses}, {host}, {port},
+    {registry}, {http}, {dir}, {run}, {instance} and {free_port}. {via:HOST:PORT} lets the check disturb a database.
     """
     from minikafka.cli.check_command import check_command
 

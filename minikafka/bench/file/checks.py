@@ -35,7 +35,7 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.placeholders import check_placeholders
 
 CLIENTS_MAX = 200
-_PLACEHOLDERS = ("address", "host", "port", "registry", "dir", "name", "free_port")
+_PLACEHOLDERS = ("address", "addresses", "host", "port", "registry", "dir", "name", "free_port")
 _NOT_VIRTUAL = ("security", "schema_registry", "processes", "bootstrap_servers")
 _NOT_PROCESSES = ("racks", "voters", "version", "defaults", "security", "schema_registry")
 

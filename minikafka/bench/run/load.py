@@ -42,7 +42,7 @@ from minikafka.bench.run.cluster_watch import PATIENCE_S, ClusterWatch
 from minikafka.bench.run.clusters import BenchCluster, free_ports
 from minikafka.bench.run.ledger import Ledger
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.placeholders import filled
+from minikafka.core.base.placeholders import address_values, filled
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
@@ -283,10 +283,8 @@ class Load:
             return SimulatedClient(self._place.host(client.name), task, report)
         if not plan.command:
             return LibraryProcess(task, report)
-        address = cluster.servers.split(",")[0].strip()
-        host, _, port = address.rpartition(":")
-        values = {"address": address, "host": host, "port": port, "registry": cluster.registry}
-        values |= {
+        values = address_values(cluster.servers) | {
+            "registry": cluster.registry,
             "dir": str(self._place),
             "name": client.name,
             "free_port": str(free_ports(1)[0]),

@@ -20,7 +20,7 @@ from minikafka.check.registry_client import RegistryClient
 from minikafka.check.user_files import read_text
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.placeholders import filled
+from minikafka.core.base.placeholders import address_values, filled
 from minikafka.system import LOOK_S, shell_word
 
 ADDRESS = "KAFKA_BOOTSTRAP_SERVERS"
@@ -135,9 +135,8 @@ class Surroundings:
         self.options = options
         self.cluster = cluster
         addresses = cluster.bootstrap_servers.split(",")
-        host, _, port = addresses[0].rpartition(":")
         self.ports = [int(each.rpartition(":")[2]) for each in addresses]
-        self.values = {"address": addresses[0], "host": host, "port": port}
+        self.values = address_values(cluster.bootstrap_servers)
         self.values |= {"dir": folder, "run": number}
         self.registry: RegistryClient | None = None
         if has_registry:

@@ -6,7 +6,17 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from difflib import get_close_matches
 
-PLACEHOLDERS = ("address", "host", "port", "registry", "http", "dir", "run", "free_port")
+PLACEHOLDERS = (
+    "address",
+    "addresses",
+    "host",
+    "port",
+    "registry",
+    "http",
+    "dir",
+    "run",
+    "free_port",
+)
 
 # `${name}` belongs to the shell, and `%{name}` to curl.
 _NAME = r"(via(?:_port)?:[^{}\s]*|[a-z][a-z_-]*)"
@@ -17,6 +27,17 @@ _CODE_OPTION = re.compile(
     r"(?:-[a-z]*[cepr]|--eval|--print|eval|-command|/c)[ =]", re.IGNORECASE
 )
 _CODE = re.compile(r"""[\s(;'"]""")
+
+
+def address_values(servers: str) -> dict[str, str]:
+    """Return the values of the placeholders for brokers.
+
+    >>> address_values("a:1,b:2")
+    {'address': 'a:1', 'addresses': 'a:1,b:2', 'host': 'a', 'port': '1'}
+    """
+    address = servers.partition(",")[0].strip()
+    host, _, port = address.rpartition(":")
+    return {"address": address, "addresses": servers, "host": host, "port": port}
 
 
 def filled(
