@@ -1,4 +1,4 @@
-"""A route for each fault of `minikafka.faults` that a cluster on sockets has.
+"""A route for each fault of `minikafka.faults` that a cluster on sockets has, and for each wait.
 
 Changes of brokers run one after the other. They have no time limit and continue if the client
 disconnects, because an interrupted start would leave a broker half started.
@@ -6,6 +6,7 @@ disconnects, because an interrupted start would leave a broker half started.
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractAsyncContextManager, nullcontext
 from functools import partial
@@ -25,6 +26,14 @@ from minikafka.broker.net.http.errors import (
     unknown_broker,
 )
 from minikafka.cluster.links import UnknownEndpoint
+from minikafka.cluster.method_calls import (
+    CLUSTER_CALLS,
+    WAIT_CALLS,
+    AddBroker,
+    MethodCall,
+    WaitCall,
+    verb_of,
+)
 from minikafka.core.base.errors import ErrorCode
 from minikafka.faults import (
     BrokerFault,
@@ -94,7 +103,7 @@ def _actions(kind: type[Fault]) -> Iterator[dict[str, Any]]:
 
 def _route(kind: type[Fault]) -> Route:
     """Return the route of a fault: a broker's has a query, and any other has a body."""
-    path, handler = kind.name.replace("_", "-"), partial(_cause, kind, {})
+    path, handler = verb_of(kind.name), partial(_cause, kind, {})
     fields = _fields(kind)
     if issubclass(kind, BrokerFault):
         return _of_broker(path, kind.summary(), handler, fields or Fields)
@@ -104,10 +113,10 @@ def _route(kind: type[Fault]) -> Route:
         f"{kind.name}_network" if issubclass(kind, LinkFault) else kind.name,
         kind.summary(),
         handler,
-        DoneBody,
+        BrokerBody if kind is AddBroker else DoneBody,
         body=fields,
         errors=(404, 409, 504)
-        if issubclass(kind, LeaderFault)
+        if issubclass(kind, LeaderFault | MethodCall)
         else (409,)
         if issubclass(kind, RegistryFault)
         else (404,)
@@ -165,12 +174,16 @@ async def _cause(kind: type[Fault], fixed: Mapping[str, Any], call: Call) -> dic
         if isinstance(each, int) and each not in call.cluster.brokers:
             raise unknown_broker(each, call.cluster.brokers)
     # Another change may wait for a paused broker, or for a link.
-    is_serial = isinstance(fault, BrokerFault) and not isinstance(fault, Resume)
+    is_serial = isinstance(fault, BrokerFault | MethodCall) and not isinstance(
+        fault, Resume | WaitCall
+    )
     lock: AbstractAsyncContextManager[None] = (
         call.server.broker_lock if is_serial else nullcontext()
     )
     async with lock:
-        await _apply(fault, call)
+        result = await _apply(fault, call)
+    if isinstance(fault, AddBroker):
+        return await get_broker(dataclasses.replace(call, given={"broker": result}))
     return await get_broker(call) if isinstance(fault, BrokerFault) else {}
 
 
@@ -182,11 +195,10 @@ def _configs(text: str) -> dict[str, Any]:
         raise bad_request(f"config must be a JSON object such as {example}") from None
 
 
-async def _apply(fault: Fault, call: Call) -> None:
+async def _apply(fault: Fault, call: Call) -> object:
     try:
         result = fault.apply(call.cluster)
-        if isawaitable(result):
-            await result
+        return await result if isawaitable(result) else result
     except RuntimeError as error:
         # The broker is down already, or it is up already.
         is_up = call.given.get("broker") in call.cluster._nodes
@@ -251,7 +263,7 @@ FAULT_ROUTES = (
         ConnectionsBody,
         query=ConnectionsQuery,
     ),
-    *map(_route, cluster_faults()),
+    *map(_route, (*cluster_faults(), *CLUSTER_CALLS, *WAIT_CALLS)),
     Route(
         "POST",
         "/v1/cluster/load-balancer",

@@ -17,6 +17,7 @@ from msgspec.structs import FieldInfo, fields
 
 from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.method_calls import verb_of
 from minikafka.cluster.restoring import ClusterSnapshot
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.coordinator_queries import LagHistory
@@ -115,6 +116,8 @@ def find_route(
         segments = [unquote(part, errors="strict") for part in raw_path.split("/")]
     except UnicodeDecodeError:
         raise bad_request("the path is not valid UTF-8") from None
+    if segments[1:-1] == ["v1", "waits"]:
+        segments[-1] = verb_of(segments[-1])  # the name of the method works, too
     allowed = []
     for route in routes:
         texts = route.match(segments)

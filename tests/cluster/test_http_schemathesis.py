@@ -123,8 +123,9 @@ def test_ten_thousand_requests_have_the_answers_that_are_described() -> None:
     library = pytest.importorskip("schemathesis")
     checks = prepared(library)
     with running("--topic", "orders:2:3", config=SOON) as up:
+        # These wait for as long as they are asked to, or change the brokers for good.
         schema = library.openapi.from_url(f"{up.url}/v1/openapi.json").exclude(
-            operation_id="events"
+            operation_id_regex="^(events|wait_.*|add_broker|retire_broker)$"
         )
         operations = [each.ok() for each in schema.get_all_operations()]
         # Whatever breaks brokers comes last: the others are to find them whole.

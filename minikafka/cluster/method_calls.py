@@ -1,0 +1,130 @@
+"""The waits and other methods of a cluster that are no faults, but have a route and a command.
+
+They have the form of the values in `minikafka.faults`, from which routes and commands are derived.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from msgspec import structs
+
+from minikafka.faults import Endpoint, Fault
+
+
+class MethodCall(Fault, frozen=True):
+    """A call of the method `name`. Its fields are the method's arguments, in their order."""
+
+    path = "/v1/cluster"
+
+    def apply(self, target: Any) -> Any:
+        """Call the method of a cluster."""
+        return getattr(target, self.name)(*structs.astuple(self))
+
+
+class AddBroker(MethodCall, frozen=True):
+    """Start one more broker, with the next id.
+
+    Args:
+        rack: its broker.rack.
+    """
+
+    name = "add_broker"
+    rack: str | None = None
+
+
+class RetireBroker(MethodCall, frozen=True):
+    """Shut a broker down permanently, and unregister it."""
+
+    name = "retire_broker"
+    broker: int
+
+    @property
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The broker."""
+        return (self.broker,)
+
+
+class StopSchemaRegistry(MethodCall, frozen=True):
+    """Stop the schema registry, so that clients cannot reach it."""
+
+    name = "stop_schema_registry"
+
+
+class StartSchemaRegistry(MethodCall, frozen=True):
+    """Start the schema registry again, at the same address."""
+
+    name = "start_schema_registry"
+
+
+class WaitCall(MethodCall, frozen=True, kw_only=True):
+    """A wait. Its last argument is `timeout`, in seconds."""
+
+    path = "/v1/waits"
+    timeout: float | None = None
+
+
+class WaitForGroup(WaitCall, frozen=True):
+    """Wait until a group has this many members, and each of them is ready to read.
+
+    Args:
+        group: id of the group.
+        members: the exact number of members.
+    """
+
+    name = "wait_for_group"
+    group: str
+    members: int = 1
+
+
+class WaitConsumed(WaitCall, frozen=True):
+    """Wait until a group has committed all records of its topics.
+
+    Args:
+        group: id of the group.
+    """
+
+    name = "wait_consumed"
+    group: str
+
+
+class WaitForRecords(WaitCall, frozen=True):
+    """Wait until a topic has at least so many committed records.
+
+    Args:
+        topic: name of the topic.
+        count: number of records in all partitions together.
+    """
+
+    name = "wait_for_records"
+    topic: str
+    count: int
+
+
+class WaitInSync(WaitCall, frozen=True):
+    """Wait until every partition has a leader and all its replicas in the ISR.
+
+    Args:
+        topic: name of a topic; the default is all topics.
+    """
+
+    name = "wait_in_sync"
+    topic: str | None = None
+
+
+CLUSTER_CALLS: tuple[type[Fault], ...] = (
+    AddBroker,
+    RetireBroker,
+    StopSchemaRegistry,
+    StartSchemaRegistry,
+)
+WAIT_CALLS: tuple[type[Fault], ...] = (WaitForGroup, WaitConsumed, WaitForRecords, WaitInSync)
+
+
+def verb_of(method: str) -> str:
+    """Return the last word of a method's route, which is also its command.
+
+    >>> verb_of("set_link"), verb_of("wait_for_group")
+    ('set-link', 'for-group')
+    """
+    return method.replace("_", "-").removeprefix("wait-")
