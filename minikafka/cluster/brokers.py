@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -31,6 +31,7 @@ from minikafka.faults import Fault
 
 if TYPE_CHECKING:
     from minikafka.broker.net.tcp_channel import Opener
+    from minikafka.cluster.file_hosting import FileHosting
 
 NOT_STARTED = "the cluster is not started: call start() or use `with`"
 
@@ -42,9 +43,12 @@ class Brokers:
         racks: the rack of each broker by its id.
         given: the configs of all brokers.
         hosting: None runs the brokers in this process.
+        data: the folder for their files; None keeps the logs in memory.
 
     Attributes:
         ids: of all brokers, running or not.
+        first_ids: of the brokers in `addresses`.
+        files: the hosting of a cluster with `data`, from its start on.
         nodes: the running brokers by id.
         starts: how often each broker was started.
         listeners: as configured; `bound_listeners` has those of each broker with their ports.
@@ -62,8 +66,11 @@ class Brokers:
         release: str,
         seeds: Seeds,
         hosting: Hosting | None,
+        data: str | None = None,
     ) -> None:
-        self.ids = self._first_ids = tuple(racks)
+        self.ids = self.first_ids = tuple(racks)
+        self.data = data
+        self.files: FileHosting | None = None
         self.given = given
         self.release = release
         self.seeds = seeds
@@ -95,8 +102,8 @@ class Brokers:
             raise RuntimeError(NOT_STARTED)
         return self._hosting
 
-    def open(self, transport: Transport, opener: Opener | None, voters: int) -> None:
-        """Create the network and the clock in the running loop, and choose the first voters."""
+    def open(self, transport: Transport, opener: Opener | None) -> None:
+        """Create the network and the clock in the running loop."""
         if self.is_started:
             raise RuntimeError("a cluster can be started only once: create a new one")
         self.is_started = True
@@ -104,17 +111,44 @@ class Brokers:
             loop = asyncio.get_running_loop()
             self.watch = LoopWatch(loop)
             time = self.watch.time
-            self._hosting = LocalHosting(
-                Network(loop, transport, time=time, opener=opener),
-                LoopClock(time.time, wall_ms),
-                self.seeds,
-            )
+            network = Network(loop, transport, time=time, opener=opener)
+            clock = LoopClock(time.time, wall_ms)
+            if self.data is not None:
+                from minikafka.cluster.file_hosting import FileHosting
+
+                self.files = FileHosting(network, clock, self.seeds, self.data)
+            self._hosting = self.files or LocalHosting(network, clock, self.seeds)
         if isinstance(self._hosting, LocalHosting):
             self._hosting.attach(self.nodes, self.start_node, self.on_fault)
+
+    def choose_voters(self, given: int | None) -> None:
+        """Choose so many first voters, or take them and the brokers from `data`."""
+        count = given or (3 if len(self.ids) >= 3 else 1)
+        if self.files is None:
+            disks = {broker: self.hosting.directory_id(broker) for broker in self.ids[:count]}
+        else:
+            from minikafka.cluster.file_hosting import StoredCluster
+
+            new = StoredCluster(self.cluster_id, self.ids, racks=self._racks())
+            stored = self.files.load(new, count, is_given=given is not None)
+            for broker, rack in stored.racks.items():
+                self.configs.setdefault(broker, self.config_of(broker, rack))
+            self.ids = self.first_ids = tuple(stored.racks)
+            self.cluster_id, disks = stored.cluster_id, stored.first_voters
+            # With the same seed, ids of topics and processes must not repeat an earlier run's.
+            self.seeds = self.seeds.child(f"run-{stored.runs}")
         # DIVERGENCE(quorum-voters): Kafka's nodes read them from the snapshot of a formatted disk.
-        self.first_voters = VoterSet(
-            Voter(broker, self.hosting.directory_id(broker)) for broker in self.ids[:voters]
-        )
+        self.first_voters = VoterSet(Voter(*each) for each in disks.items())
+
+    def set_ids(self, ids: Iterable[int]) -> None:
+        """Change which brokers belong to the cluster, also for its next start."""
+        self.ids = tuple(ids)
+        if self.files is not None:
+            self.files.stored.racks = self._racks()
+            self.files.save()
+
+    def _racks(self) -> dict[int, str | None]:
+        return {broker: self.configs[broker].broker_rack for broker in self.ids}
 
     async def close(self) -> None:
         """Release the ports, and stop watching the event loop."""
@@ -159,9 +193,11 @@ class Brokers:
         node = self._make_node(broker, sockets)
         try:
             await node.within(node.start())
-        except BaseException:
+        except BaseException as error:
             # The node's listener may be open already.
             await node.within(node.stop(leave=False))
+            if self.files is not None:
+                self.files.explain(broker, error)
             raise
         node.use_keys(self.rotated_keys.get(broker, {}))
         self.nodes[broker] = node
@@ -174,7 +210,7 @@ class Brokers:
     def publish_addresses(self) -> None:
         """Set `addresses` to the present ones of the brokers with which the cluster began."""
         found: dict[str, list[str]] = {}
-        for broker in self._first_ids:
+        for broker in self.first_ids:
             for each in self.bound_listeners[broker]:
                 if each.is_advertised:
                     shown = each.advertised

@@ -7,8 +7,9 @@ org.apache.kafka.common.test.KafkaClusterTestKit.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from functools import cached_property
 from typing import TYPE_CHECKING, Self
 
@@ -24,7 +25,7 @@ from minikafka.cluster.admin.voters import VoterAdmin
 from minikafka.cluster.broker_faults import BrokerFaults, BrokerHandle
 from minikafka.cluster.brokers import NOT_STARTED, Brokers, LoadBalancer
 from minikafka.cluster.calls import CLIENT_ID
-from minikafka.cluster.cluster_config import first_id, shared_config, warn_about
+from minikafka.cluster.cluster_config import data_folder, first_id, shared_config, warn_about
 from minikafka.cluster.forwarding import of_part
 from minikafka.cluster.hosting import Hosting
 from minikafka.cluster.importing.importer import IMPORT_CONFIG, Importer, ImportSource
@@ -58,6 +59,8 @@ if TYPE_CHECKING:
 
 START_TIMEOUT_S = 30.0
 """Time for the brokers to register before `start` fails."""
+CATCH_UP_S = 5.0
+"""How long `start` waits for the replicas of stored topics to be in sync."""
 
 _TRANSPORTS: tuple[Transport, ...] = ("memory", "tcp")
 
@@ -103,6 +106,8 @@ class AsyncCluster:
             have shorter times.
         hosts: host names under which clients reach the schema registry, besides localhost, IP
             addresses and the names of the brokers, for example ["host.docker.internal"].
+        data: a folder in which all brokers store their files. The next cluster with this folder
+            continues with the topics, groups and schemas; `import_from` applies only to the first.
 
     Raises:
         ConfigError: Kafka rejects the value of a config.
@@ -130,10 +135,11 @@ class AsyncCluster:
         schema_registry: bool | int = False,
         defaults: str | None = None,
         hosts: Sequence[str] = (),
+        data: str | os.PathLike[str] | None = None,
     ) -> None:
         _check_numbers(brokers, racks, voters)
         self._registry = RegistryBeside(schema_registry, host, hosts)
-        self._voter_count = voters or (3 if brokers >= 3 else 1)
+        self._voter_count = voters
         self._transport = one_of("transport", transport, _TRANSPORTS)
         self._importer = None if import_from is None else Importer(import_from)
         release = NEWEST_RELEASE if version is None else release_name(version)
@@ -149,7 +155,8 @@ class AsyncCluster:
         }
         seeds = Seeds(fresh_seed() if seed is None else seed)
         placed = dict(enumerate(racks or [None] * brokers, first))
-        self._brokers = own = Brokers(placed, given, release, seeds, hosting)
+        folder = data_folder(data, is_simulated=hosting is not None)
+        self._brokers = own = Brokers(placed, given, release, seeds, hosting, folder)
         found = listeners_of(own.configs[first], brokers, host, port, advertised_host, security)
         self._security = SecurityPlan(own, found, config, users, self._transport)
         warn_about(self._security.warnings)
@@ -189,25 +196,37 @@ class AsyncCluster:
         Raises:
             ConfigError: a keystore or a key set cannot be read.
             OSError: a port is in use. No broker is left running.
-            RuntimeError: the cluster was started before; create a new one.
+            RuntimeError: the cluster was started before; create a new one. Or the folder `data` is
+                in use, is damaged, or has a cluster with other brokers.
             TimeoutError: a broker did not register within 30 seconds.
         """
         brokers = self._brokers
-        brokers.open(self._transport, self._security.link_opener(), self._voter_count)
+        brokers.open(self._transport, self._security.link_opener())
         nodes: list[Node] = []
         try:
-            if self._importer is not None:
-                self._importer.fill_disks(brokers, has_default_factor=self._has_default_factor)
+            brokers.choose_voters(self._voter_count)
+            is_new = brokers.files is None or not brokers.files.stored.runs
+            importer = self._importer if is_new else None
+            if importer is not None:
+                importer.fill_disks(brokers, has_default_factor=self._has_default_factor)
+            if brokers.files is not None:
+                brokers.files.stored.runs += 1
+                brokers.files.save()
             # The first voter starts last: it asks the others for their votes at once.
             for broker in reversed(brokers.ids):
                 nodes.insert(0, await brokers.start_node(broker))
             deadline = brokers.hosting.time.time() + START_TIMEOUT_S
-            if self._importer is not None:
+            if importer is not None:
                 nodes[0].broker.quorum.campaign()
             for node in nodes:
                 await node.within(node.ready(deadline))
-            if self._importer is not None:
-                await self._importer.until_ready(self._view, self._waits)
+            if importer is not None:
+                await importer.until_ready(self._view, self._waits)
+            if not is_new:
+                # A replica that is far behind catches up while the cluster is in use.
+                with suppress(TimeoutError):
+                    await self._waits.wait_in_sync(timeout=CATCH_UP_S)
+            self._security.keep_authority()
             await self._security.create_users()
             brokers.publish_addresses()
             await self._registry.open(self, brokers.hosting.publish)
@@ -250,10 +269,11 @@ class AsyncCluster:
             TimeoutError: the broker did not register within 30 seconds, for example because most
                 voters are down.
         """
-        broker = max(self._brokers.starts) + 1
+        files = self._brokers.files
+        broker = max(*self._brokers.starts, files.stored.last_broker if files else 0) + 1
         self._brokers.configs[broker] = self._brokers.config_of(broker, rack)
         node = await self._brokers.start_node(broker)
-        self._brokers.ids = (*self._brokers.ids, broker)
+        self._brokers.set_ids((*self._brokers.ids, broker))
         deadline = self._brokers.hosting.time.time() + START_TIMEOUT_S
         await node.within(node.ready(deadline))
         return broker
@@ -276,7 +296,7 @@ class AsyncCluster:
             raise ValueError(f"broker {broker} is the only voter: add another voter first")
         if broker in self.voters:
             await self.remove_voter(broker)
-        self._brokers.ids = tuple(other for other in self._brokers.ids if other != broker)
+        self._brokers.set_ids(other for other in self._brokers.ids if other != broker)
         node = self._nodes.pop(broker, None)
         if node is not None:
             await _stop(node)
@@ -289,6 +309,7 @@ class AsyncCluster:
         # Every node is stopped even if another one raises. The nodes skip the controlled
         # shutdown, because the last broker could not hand over its leaderships.
         async with AsyncExitStack() as stack:
+            stack.callback(self._security.close)
             stack.push_async_callback(self._brokers.close)
             for broker in sorted(self._nodes):
                 node = self._nodes.pop(broker)
@@ -373,7 +394,8 @@ class AsyncCluster:
 
     @cached_property
     def _clock(self) -> ClusterClock:
-        return ClusterClock(self._nodes, self._brokers.hosting)
+        has_files = self._brokers.data is not None
+        return ClusterClock(self._nodes, self._brokers.hosting, has_files=has_files)
 
     @property
     def ca_file(self) -> str:

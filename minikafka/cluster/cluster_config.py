@@ -38,6 +38,15 @@ def first_id(given: Mapping[str, ConfigInput] | None) -> int:
     return found[0] if found else 1
 
 
+def data_folder(data: str | os.PathLike[str] | None, *, is_simulated: bool) -> str | None:
+    """Return the argument `data` as a path that does not depend on the working directory."""
+    if data == "":
+        raise ValueError("data must not be empty; leave it out to keep the logs in memory")
+    if data is not None and is_simulated:
+        raise ValueError("a simulated cluster has simulated disks: leave out data")
+    return None if data is None else os.path.abspath(data)
+
+
 def shared_config(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
     """Return the configs that apply to every broker, and warn about unknown names.
 

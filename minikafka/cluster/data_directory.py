@@ -14,6 +14,7 @@ from typing import Self
 from uuid import UUID
 
 from minikafka.cluster.file_storage import FileStorage
+from minikafka.cluster.hosting import DataDirectoryRefused
 from minikafka.core.base.ids import parse_short_id, short_id
 from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
 from minikafka.system import close_locked, fsync_directory, open_locked
@@ -22,10 +23,6 @@ _LOCK = ".lock"
 _META = "meta.properties"
 _VERSION = "1"
 _KEYS = ("cluster.id", "node.id", "directory.id")
-
-
-class DataDirectoryRefused(Exception):
-    """The broker cannot use this directory; the message has the reason in one line."""
 
 
 class DataDirectory:

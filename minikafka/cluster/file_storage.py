@@ -38,10 +38,11 @@ _PREFIX = "+"
 class _File:
     """The cached facts about one file."""
 
-    __slots__ = ("entry_durable", "size")
+    __slots__ = ("durable_size", "entry_durable", "size")
 
     def __init__(self, size: int, *, entry_durable: bool) -> None:
         self.size = size
+        self.durable_size = -1  # for `lose_unflushed`; -1 before the first fsync
         self.entry_durable = entry_durable  # False: a power loss may remove the file
 
 
@@ -75,7 +76,8 @@ class FileStorage:
                     name = stored.lstrip(_PREFIX)
                     self._prefixes[_directory(name)] = stored.removesuffix(name)
                 # The file's writer may have died before making it durable.
-                self._add(name, _File(path.stat().st_size, entry_durable=False))
+                self._add(name, file := _File(path.stat().st_size, entry_durable=False))
+                file.durable_size = file.size
 
     def close(self) -> None:
         """Close all files without flushing them. Do not use the storage afterwards."""
@@ -127,6 +129,7 @@ class FileStorage:
         if file is None:
             raise BrokerBug(f"fsync of {name}, which does not exist")
         os.fsync(self._open(name))
+        file.durable_size = file.size
         if not file.entry_durable:
             self._fsync_entries(name)
 
@@ -168,6 +171,14 @@ class FileStorage:
         """Return the sorted names with a prefix; fast if the prefix is a directory ending in `/`."""
         names = self._directories.get(prefix, {}) if prefix.endswith("/") else self._files
         return sorted(name for name in names if name.startswith(prefix))
+
+    def lose_unflushed(self) -> None:
+        """Imitate a power loss: drop what was written through this storage and never fsynced."""
+        for name, file in sorted(self._files.items()):
+            if file.durable_size < 0:
+                self.delete(name)
+            elif file.durable_size < file.size:
+                self.truncate(name, file.durable_size)
 
     # --- inside ---
 

@@ -29,6 +29,10 @@ if TYPE_CHECKING:
     from minikafka.cluster.node import Node
 
 
+class DataDirectoryRefused(RuntimeError):
+    """A broker or a cluster cannot use its directory; the message has the reason in one line."""
+
+
 class Place(Struct, frozen=True):
     """Where one incarnation of a broker runs.
 
@@ -46,7 +50,8 @@ class Place(Struct, frozen=True):
         directory_id: id of the disk, which changes when the disk is replaced. ZERO_ID if the
             voters are fixed by config.
         log_directory: identifies the directory that this process has locked; ZERO_ID if none.
-        log_memory_max_bytes: bounds the records in memory; None if the storage is in memory.
+        log_memory_max_bytes: bounds the records in memory. None is the config if the broker has
+            a `log_directory`, and otherwise keeps all records in memory.
         capacity_bytes: default limit for a storage in memory; None for no limit.
     """
 

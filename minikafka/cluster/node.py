@@ -29,7 +29,7 @@ from minikafka.core.base.addresses import (
 )
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.deferred import Deferred
-from minikafka.core.base.ids import BrokerId
+from minikafka.core.base.ids import ZERO_ID, BrokerId
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.quorum.voters import VoterSet
 
@@ -40,6 +40,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+LOG_MEMORY_MAX_BYTES = 128 << 20
+"""The default of log.memory.max.bytes for a broker with a data directory."""
 _LOOK_AGAIN_MS = 60_000
 
 
@@ -327,7 +329,7 @@ class Node:
             if address is None
             else (address[0], address[1] or reached_at),
             log_directory=place.log_directory,
-            log_memory_max_bytes=place.log_memory_max_bytes,
+            log_memory_max_bytes=self._log_memory_max_bytes(),
             capacity_bytes=place.capacity_bytes,
         )
         self._dispatcher = Dispatcher(self._broker, self._traffic, place.network.links)
@@ -339,6 +341,12 @@ class Node:
         place.network.register(self.node_id, self._dispatcher, reached_host, reached_at)
         await self._broker.start()
         self._broker.work.spawn(self._let_clients_in()).on_done(self._let_in)
+
+    def _log_memory_max_bytes(self) -> int | None:
+        place, given = self._place, self.config.log_memory_max_bytes
+        if place.log_memory_max_bytes is not None or place.log_directory == ZERO_ID:
+            return place.log_memory_max_bytes
+        return LOG_MEMORY_MAX_BYTES if given is None else given
 
     def set_authorizer(self, configs: Mapping[str, str]) -> None:
         """Let the running broker use the authorizer of these configs."""

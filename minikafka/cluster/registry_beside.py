@@ -12,7 +12,7 @@ from minikafka.core.base.arguments import checks_arguments
 from minikafka.faults import FailSchemaRegistry, Fault, HealSchemaRegistry
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
+    from collections.abc import Awaitable, Callable, Mapping, Sequence
 
     from minikafka.schema_registry.registry_server import SchemaRegistryServer
     from minikafka.schema_registry.schema_topic import SchemaCluster
@@ -25,6 +25,10 @@ class RegistryBeside:
     Args:
         wanted: the argument `schema_registry`.
         hosts: further host names to accept in requests.
+
+    Attributes:
+        token: the registry requires it; set it before the start.
+        listen: starts the registry for the first time; `minikafka up` tries another port there.
 
     Raises:
         ValueError: `wanted` is not a port, or `hosts` cannot take effect.
@@ -43,6 +47,8 @@ class RegistryBeside:
         for name in hosts:
             check_host("each name in hosts", name)
         self._host, self._hosts = host or "127.0.0.1", tuple(hosts)
+        self.token: str | None = None
+        self.listen: Callable[[SchemaRegistryServer], Awaitable[None]] = lambda new: new.start()
 
     async def stop_schema_registry(self) -> None:
         """Stop the schema registry, so that clients cannot reach it.
@@ -108,7 +114,9 @@ class RegistryBeside:
     def server(self) -> SchemaRegistryServer:
         """The registry; raises RuntimeError if there is none."""
         if self._port is None:
-            raise RuntimeError("the cluster has no schema registry: pass schema_registry=True")
+            raise RuntimeError(
+                "the cluster has no schema registry: pass schema_registry=True or --schema-registry"
+            )
         if self._registry is None:
             raise RuntimeError("the cluster is not started: call start() or use `with`")
         return self._registry
@@ -120,9 +128,9 @@ class RegistryBeside:
             from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
             registry = SchemaRegistryServer(
-                cluster, host=self._host, port=self._port, hosts=self._hosts
+                cluster, host=self._host, port=self._port, hosts=self._hosts, token=self.token
             )
-            await registry.start()
+            await self.listen(registry)
             self._registry = registry
 
     async def close(self) -> None:

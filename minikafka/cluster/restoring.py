@@ -79,8 +79,8 @@ class Snapshots:
         written may be included.
 
         Raises:
-            RuntimeError: the cluster is simulated, or most voters of the metadata quorum are
-                down.
+            RuntimeError: the cluster is simulated or has `data`, or most voters of the metadata
+                quorum are down.
         """
         hosting = self._local_hosting()
         nodes = self._brokers.nodes
@@ -165,6 +165,10 @@ class Snapshots:
         hosting = self._brokers.hosting
         if not isinstance(hosting, LocalHosting):
             raise RuntimeError("a simulated cluster has no snapshots: run the scenario again")
+        if self._brokers.files is not None:
+            raise RuntimeError(
+                "a cluster with files has no snapshots: stop it, and copy its folder instead"
+            )
         return hosting
 
     def _down(self) -> list[int]:

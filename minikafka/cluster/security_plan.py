@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import os
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
     from minikafka.broker.net.tcp_channel import Opener
     from minikafka.cluster.security.client_settings import ClientAccess, ClientLibrary
     from minikafka.cluster.security.cluster_security import ClusterSecurity
+    from minikafka.cluster.security.run_certificates import RunCertificates, SharedCertificates
 
 
 def _without_tls(listeners: ClusterListeners) -> ClusterListeners:
@@ -59,6 +61,7 @@ class SecurityPlan:
     ) -> None:
         self._brokers = brokers
         self._security: ClusterSecurity | None = None
+        self._kept: SharedCertificates | None = None
         self.warnings: Sequence[str] = ()
         link = None
         if brokers.is_simulated:
@@ -79,7 +82,12 @@ class SecurityPlan:
 
         texts = {name: config_text(value) for name, value in given.items()}
         security = ClusterSecurity(
-            listeners.first, texts, users, link=link, release=brokers.release
+            listeners.first,
+            texts,
+            users,
+            self._certificates(),
+            link=link,
+            release=brokers.release,
         )
         if not brokers.is_simulated:
             self.warnings = security.warnings
@@ -94,6 +102,31 @@ class SecurityPlan:
             self._security = security
             brokers.override(security.configs)
             brokers.new_node = partial(SecuredNode, security)
+
+    def _certificates(self) -> Callable[[], RunCertificates] | None:
+        """Return the source of certificates that clients still trust after a start with `data`."""
+        data = self._brokers.data
+        if data is None:
+            return None
+        import hashlib
+        from pathlib import Path
+
+        from minikafka.cluster.security.run_certificates import SharedCertificates
+
+        self._kept = SharedCertificates(
+            hashlib.sha256(os.fsencode(data)).hexdigest()[:16], Path(data)
+        )
+        return self._kept.open
+
+    def keep_authority(self) -> None:
+        """Store the certificate authority in the folder `data`, if the cluster has both."""
+        if self._kept is not None:
+            self._kept.keep()
+
+    def close(self) -> None:
+        """Remove the keys of a cluster with `data` from the folder for temporary files."""
+        if self._kept is not None:
+            self._kept.close()
 
     @property
     def is_secured(self) -> bool:

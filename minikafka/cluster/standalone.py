@@ -20,8 +20,8 @@ from uuid import UUID
 from msgspec.structs import replace
 
 from minikafka.broker.net.network import Network
-from minikafka.cluster.data_directory import DataDirectory, DataDirectoryRefused
-from minikafka.cluster.hosting import Place, memory_bytes
+from minikafka.cluster.data_directory import DataDirectory
+from minikafka.cluster.hosting import DataDirectoryRefused, Place, memory_bytes
 from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
@@ -48,10 +48,6 @@ if TYPE_CHECKING:
 
 Address: TypeAlias = tuple[str, int]
 _ID_BYTES = 16
-_AUTHORITY = "certificate-authority.pem"
-
-LOG_MEMORY_MAX_BYTES = 128 << 20
-"""The default of log.memory.max.bytes for a broker with a data directory."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -165,9 +161,7 @@ class StandaloneSecurity:
 
         # All brokers of a cluster have the same voters, and so the same authority.
         name = options.cluster_id or cluster_id_of(options.voters)
-        self._certificates = SharedCertificates(
-            name, options.data and options.data / _AUTHORITY
-        )
+        self._certificates = SharedCertificates(name, options.data)
         self.cluster = ClusterSecurity(
             options.listeners,
             options.config,
@@ -248,7 +242,7 @@ class StandaloneBroker:
             cluster_id=cluster_id,
             voters=static_voters(tuple(options.voters)),
             seeds=seeds,
-            place=self._place(loop, storage, config),
+            place=self._place(loop, storage),
         )
 
     def _import(self, storage: Storage, config: BrokerConfig, cluster_id: str) -> None:
@@ -264,11 +258,8 @@ class StandaloneBroker:
                 self._directory.close()
             raise
 
-    def _place(
-        self, loop: asyncio.AbstractEventLoop, storage: Storage, config: BrokerConfig
-    ) -> Place:
+    def _place(self, loop: asyncio.AbstractEventLoop, storage: Storage) -> Place:
         options = self.options
-        memory = config.log_memory_max_bytes
         listeners = options.listeners or (ClientListener(*options.listen),)
         (broker_host, broker_port), address = _broker_address(options)
         opener = None if self.security.opener is None else self.security.opener.stream
@@ -281,9 +272,6 @@ class StandaloneBroker:
             broker_port=broker_port,
             advertised_to_brokers=address,
             log_directory=ZERO_ID if self._directory is None else self._directory.id,
-            log_memory_max_bytes=None
-            if self._directory is None
-            else (LOG_MEMORY_MAX_BYTES if memory is None else memory),
             capacity_bytes=memory_bytes() // 2,
         )
 

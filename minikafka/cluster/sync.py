@@ -7,6 +7,7 @@ org.apache.kafka.common.test.KafkaClusterTestKit.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Self
 
@@ -83,6 +84,7 @@ class Cluster(Blocking):
         schema_registry: bool | int = False,
         defaults: str | None = None,
         hosts: Sequence[str] = (),
+        data: str | os.PathLike[str] | None = None,
     ) -> None:
         arguments = {
             name: each for name, each in locals().items() if name not in ("self", "__class__")

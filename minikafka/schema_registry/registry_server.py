@@ -190,14 +190,18 @@ class SchemaRegistryServer:
         addresses = ",".join(cluster.addresses(each) for each in cluster.listeners).split(",")
         return (self._host, *self._hosts, *(each.rpartition(":")[0] for each in addresses))
 
-    async def start(self) -> None:
+    async def start(self, port: int | None = None) -> None:
         """Start to listen; after a `stop`, on the same port.
+
+        Args:
+            port: replaces the port given to the constructor.
 
         Raises:
             OSError: the port is in use.
         """
         if self._running is not None:
             return
+        self._port = self._port if port is None else port
         admission = Admission(hosts=self._host_names())
         api = _Api(SchemaTopic(self._cluster), admission, self._token, self._users, self.faults)
         connections = ConnectionFactory(api.handle, _refusal, _LIMITS)

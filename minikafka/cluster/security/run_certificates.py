@@ -116,12 +116,12 @@ class SharedCertificates:
     They are in a folder for temporary files. Each process holds a shared lock on it until `close`.
 
     Args:
-        kept: a file in which the authority outlasts all processes; see `keep`.
+        data: a folder in which the authority outlasts all processes; see `keep`.
     """
 
-    def __init__(self, name: str, kept: Path | None) -> None:
+    def __init__(self, name: str, data: Path | None) -> None:
         self._folder = Path(tempfile.gettempdir()) / f"minikafka-certificates-{name}"
-        self._kept = kept
+        self._kept = data and data / "certificate-authority.pem"
         self._lock: int | None = None
 
     def open(self) -> RunCertificates:
@@ -140,7 +140,7 @@ class SharedCertificates:
         raise OSError(errno.EBUSY, "other processes keep removing it", self._folder)
 
     def keep(self) -> None:
-        """Copy the authority to `kept`, so that clients still trust a cluster that starts again."""
+        """Copy the authority to `data`, so that clients still trust a cluster that starts again."""
         if self._kept is not None and self._lock is not None:
             new = self._kept.with_suffix(".new")
             _write_secret(new, (self._folder / _SECRET).read_bytes())

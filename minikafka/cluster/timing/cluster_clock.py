@@ -81,9 +81,13 @@ class ClusterClock:
 
     Args:
         nodes: the running brokers by id. This is the cluster's own table, so it is current.
+        has_files: the records outlast the cluster.
     """
 
-    def __init__(self, nodes: Mapping[int, Node], hosting: Hosting) -> None:
+    def __init__(
+        self, nodes: Mapping[int, Node], hosting: Hosting, *, has_files: bool = False
+    ) -> None:
+        self._has_files = has_files
         self._nodes = nodes
         self._hosting = hosting
         self._lock = asyncio.Lock()
@@ -101,9 +105,15 @@ class ClusterClock:
 
         Raises:
             TypeError: a value is not a number.
-            ValueError: a value is negative or not finite, or no time is given.
+            ValueError: a value is negative or not finite, or no time is given. Or the cluster has
+                `data`.
         """
         total_ms = duration_ms(seconds, minutes, hours, days)
+        if self._has_files:
+            raise ValueError(
+                "the clock of a cluster with files cannot be advanced, because its next start "
+                "would move it back: use a cluster in memory"
+            )
         async with self._lock:
             self._patience_s = SETTLE_S
             # Let the brokers notice closed connections first, so that those sessions can
