@@ -26,7 +26,7 @@ from minikafka.cli.parsing import parse_address, parse_pairs, parse_voters
 from minikafka.cli.running import collect_rarely, run_until_signal
 from minikafka.cli.up_options import BrokerArguments
 from minikafka.cluster.cluster_config import first_id, provided_config
-from minikafka.cluster.data_directory import DataDirectoryRefused
+from minikafka.cluster.hosting import DataDirectoryRefused
 from minikafka.cluster.importing.segment_files import ImportRefused
 from minikafka.cluster.listeners.cluster_listeners import listeners_at, security_protocol
 from minikafka.cluster.standalone import (
@@ -92,7 +92,10 @@ def _options(typed: BrokerArguments) -> StandaloneOptions:
     broker_listen = typed.broker_listen
     directories = config.get("log.dirs") or config.get("log.dir") or ""
     data = typed.data or directories.split(",")[0].strip()
-    note_without_effect(COMMAND, config, image.without_effect if image else ())
+    unused = (
+        (*image.without_effect, *["KAFKA_CREATE_TOPICS"] * bool(image.topics)) if image else ()
+    )
+    note_without_effect(COMMAND, config, unused)
     if typed.from_env and config.get("process.roles", "").strip() == "controller":
         # Clients could not reach it: a compose file publishes no port of a controller.
         config.setdefault(REGISTERS, "false")

@@ -15,7 +15,7 @@ from minikafka import __version__
 from minikafka.cli.bench_options import bench_app
 from minikafka.cli.check_flags import Engine, Scheduler, check
 from minikafka.cli.failures import UsageFailed
-from minikafka.cli.fault_commands import fault_command
+from minikafka.cli.fault_commands import HTTP_SECONDS, fault_command
 from minikafka.cli.schema_options import Decode, KeySchema, RegistryUrl, ValueSchema
 from minikafka.cli.topics_options import (
     BootstrapServers,
@@ -34,6 +34,7 @@ from minikafka.cli.typer_commands import (
     with_options_of,
 )
 from minikafka.cli.up_options import BrokerArguments, UpOptions
+from minikafka.cluster.method_calls import CLUSTER_CALLS, WAIT_CALLS, verb_of
 from minikafka.faults import cluster_faults
 
 app = typer.Typer(
@@ -49,6 +50,10 @@ faults_app = typer.Typer(
     invoke_without_command=True,
 )
 app.add_typer(faults_app, name="faults")
+wait_app = typer.Typer(
+    help="Wait until a running `minikafka up` is in a state; exit 1 if it is not."
+)
+app.add_typer(wait_app, name="wait")
 app.add_typer(bench_app, name="bench")
 
 # BadParameter is public, its bases are not; they are the errors of a command line.
@@ -56,7 +61,7 @@ _UsageError: Any = typer.BadParameter.__base__
 _CommandLineError: Any = _UsageError.__base__
 
 DEFAULT_SERVERS = "127.0.0.1:9092"
-_FAULT_COMMANDS = {kind.name.replace("_", "-"): kind for kind in cluster_faults()}
+_FAULT_COMMANDS = {verb_of(kind.name): kind for kind in (*cluster_faults(), *CLUSTER_CALLS)}
 
 HttpUrl = Annotated[
     str,
@@ -193,7 +198,7 @@ TopicSpecs = Annotated[
     typer.Option(
         "--topic",
         metavar="NAME[:PARTITIONS[:RF]]",
-        help="Topic to create, with its partitions and replication factor; repeatable.",
+        help="Topic to create; repeatable. Configs can follow: orders:3:cleanup.policy=compact.",
     ),
 ]
 UpConfig = Annotated[
@@ -241,7 +246,8 @@ BrokerSettings = Annotated[
 Brokers = Annotated[
     int | None,
     typer.Option(
-        min=1, help="Number of brokers. Default: 3, or as many as --from-env describes."
+        min=1,
+        help="Number of brokers. Default: 3, or as many as --data has or --from-env describes.",
     ),
 ]
 Inputs = Annotated[
@@ -285,19 +291,38 @@ RegistryPort = Annotated[
         help="Start a schema registry on this port; 0 picks a free port.",
     ),
 ]
+ClusterData = Annotated[
+    str | None,
+    typer.Option(
+        metavar="DIR",
+        help="Folder in which topics, groups and schemas stay for the next start. Default: they "
+        "are in memory.",
+    ),
+]
+Racks = Annotated[
+    str | None, typer.Option(metavar="RACK,...", help="The broker.rack of each broker.")
+]
+VoterCount = Annotated[
+    int | None,
+    typer.Option(
+        help="Number of voters of the metadata quorum. Default: 3, or 1 below 3 brokers."
+    ),
+]
+BrokerTransport = Annotated[
+    str, typer.Option(metavar="memory|tcp", help="How the brokers reach each other.")
+]
 COMMANDS_BY_JOB = {
     "Commands that start a cluster": ("up", "run", "broker"),
     "Commands for the files of a broker": ("recover",),
     "Commands for topics and records of any Kafka cluster": ("topics", "produce", "consume"),
     "Commands that watch and break a running cluster": (
-        "status", "top", *_FAULT_COMMANDS, "faults",
+        "status", "top", *_FAULT_COMMANDS, "faults", "wait",
     ),
     "Commands that find what is lost, and what faults cost": ("check", "matrix", "bench"),
     "Commands that test minikafka itself": ("trial", "trials"),
 }  # fmt: skip
 UP = UpOptions()
 DEFAULT_URL = "http://127.0.0.1:8080"
-HTTP_SECONDS = 60.0
 
 
 @functools.cache
@@ -371,6 +396,7 @@ def _cluster_options(
     http_host: HttpHost = UP.http_host,
     http_allowed_hosts: AllowedHosts = None,
     http_without_token: WithoutToken = False,
+    data: ClusterData = None,
     topics: TopicSpecs = None,
     input: Inputs = None,
     config: UpConfig = None,
@@ -385,6 +411,9 @@ def _cluster_options(
     users: Users = None,
     schema_registry: Registry = False,
     schema_registry_port: RegistryPort = None,
+    racks: Racks = None,
+    voters: VoterCount = None,
+    transport: BrokerTransport = UP.transport,
 ) -> UpOptions:
     """Return the options that `up` and `run` have in common."""
     return UpOptions(**_given(locals()))
@@ -426,8 +455,8 @@ def _run(
     """Run a command beside a new cluster, and exit with its exit code.
 
     The command finds the cluster in KAFKA_BOOTSTRAP_SERVERS. Its arguments
-    and --env can have the placeholders {address}, {host}, {port}, {registry},
-    {http}, {dir} and {free_port}.
+    and --env can have the placeholders {address}, {addresses}, {host}, {port},
+    {registry}, {http}, {dir} and {free_port}.
     """
     from minikafka.cli.run_command import run_beside
 
@@ -523,6 +552,9 @@ _HTTP_OPTIONS = (
 )
 for _verb, _fault in _FAULT_COMMANDS.items():
     app.command(_verb)(fault_command(_fault, _HTTP_OPTIONS))
+for _wait in WAIT_CALLS:
+    wait_app.command(verb_of(_wait.name))(fault_command(_wait, _HTTP_OPTIONS))
+    wait_app.command(_wait.name, hidden=True)(fault_command(_wait, _HTTP_OPTIONS))
 
 
 @faults_app.callback()

@@ -13,6 +13,7 @@ from minikafka.cli.failures import CommandFailed, UsageFailed, failures_of
 from minikafka.cli.image_variables import ImageSettings, image_settings
 from minikafka.cli.parsing import parse_address
 from minikafka.cli.up_options import BrokerArguments, UpOptions
+from minikafka.cluster.file_hosting import CLUSTER_FILE
 from minikafka.core.base.addresses import address_text, reachable_host
 from minikafka.core.base.config_listeners import client_listeners, controller_listener
 
@@ -24,15 +25,15 @@ DATA_DIRECTORIES = (
 )
 """The directories in which the images keep their logs."""
 
-_OF_BOTH = ("from_env", "config", "properties", "version", "advertised_host")
+_OF_BOTH = ("from_env", "config", "properties", "version", "advertised_host", "in_container")
 _HEALTH_S = 4.0
 
 
 def container_up(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
-    """Run what the variables of a container describe: a cluster in memory, or one node.
+    """Run what the variables of a container describe: a whole cluster, or one node.
 
     Args:
-        up: runs a cluster in memory.
+        up: runs a whole cluster.
 
     Raises:
         UsageFailed: a variable or an option is invalid.
@@ -44,22 +45,26 @@ def container_up(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
         options, from_env=True, config=(*_advertised(image.config), *options.config)
     )
     listens = "listeners" in image.config
-    data = _data_directory(image)
-    if data is None:
+    data = options.data or _data_directory(image)
+    given, defaults = asdict(options), asdict(UpOptions())
+    only_up = [
+        name
+        for name, value in given.items()
+        if value != defaults[name] and name not in _OF_BOTH and not name.startswith("http_")
+    ]
+    if data is None or _is_whole_cluster(image, Path(data), is_needed=bool(only_up)):
         every = None if listens else "0.0.0.0"
-        return up(replace(options, host=options.host or every))
+        return up(replace(options, host=options.host or every, data=data))
     from minikafka.cli.broker_command import broker
 
-    given, defaults = asdict(options), asdict(UpOptions())
-    for name, value in given.items():
-        if value != defaults[name] and name not in _OF_BOTH and not name.startswith("http_"):
-            raise UsageFailed(
-                COMMAND,
-                "the variables describe a node with files, which has only the options of "
-                "minikafka broker: use the command `broker --from-env`",
-            )
+    if set(only_up) - {"data"}:
+        raise UsageFailed(
+            COMMAND,
+            f"the variables or the files in {data} are those of a single node, which has only the "
+            "options of minikafka broker: use the command `broker --from-env`, or an empty volume",
+        )
     listen = None if listens else "0.0.0.0:9092"
-    shared = {name: given[name] for name in _OF_BOTH}
+    shared = {name: given[name] for name in _OF_BOTH if name != "in_container"}
     return broker(BrokerArguments(listen=listen, data=data, **shared))
 
 
@@ -76,11 +81,24 @@ def _data_directory(image: ImageSettings) -> str | None:
     config = image.config
     named = (config.get("log.dirs") or config.get("log.dir") or "").split(",")[0].strip()
     volume = next(filter(_is_on_volume, DATA_DIRECTORIES), None)
-    is_alone = len(image.voters) < 2 and config.get("process.roles") not in (
-        "broker",
-        "controller",
-    )
-    return named or volume or (None if is_alone else DATA_DIRECTORIES[0])
+    return named or volume or (None if _is_alone(image) else DATA_DIRECTORIES[0])
+
+
+def _is_alone(image: ImageSettings) -> bool:
+    has_one_role = image.config.get("process.roles") in ("broker", "controller")
+    return len(image.voters) < 2 and not has_one_role
+
+
+def _is_whole_cluster(image: ImageSettings, data: Path, *, is_needed: bool) -> bool:
+    """Return True if a container with files runs `up --data`, which no other container can join.
+
+    Args:
+        is_needed: an option was given that `minikafka broker` lacks.
+    """
+    if not _is_alone(image) or (data / "meta.properties").exists():
+        return False
+    is_closed = all("@localhost:" in each or "@127." in each for each in image.voters)
+    return is_closed or is_needed or bool(image.topics) or (data / CLUSTER_FILE).exists()
 
 
 def _is_on_volume(directory: str) -> bool:

@@ -1,4 +1,4 @@
-"""A command for each fault of `minikafka.faults` that a cluster on sockets has.
+"""A command for each fault of `minikafka.faults` that a cluster on sockets has, and for each wait.
 
 The required fields of a fault are arguments, and the others are options.
 """
@@ -16,8 +16,12 @@ from msgspec.structs import FieldInfo
 
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.parsing import parse_pairs
+from minikafka.cluster.method_calls import WaitCall, verb_of
 from minikafka.faults import BrokerFault, Crash, Endpoint, Fault
 
+HTTP_SECONDS = 60.0
+_WAIT_SECONDS = 600.0
+"""More than the default of any wait."""
 _CONFIGS: Any = dict[str, Any] | None
 _Power = Annotated[bool, typer.Option("--power", help="An alias of --mode power.")]
 
@@ -26,19 +30,24 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
     """Return the function of a fault's command.
 
     Args:
-        common: the options `http` and `timeout`.
+        common: the options `http` and `timeout`. A wait has a `timeout` of its own.
     """
-    verb = kind.name.replace("_", "-")
+    verb, is_wait = verb_of(kind.name), issubclass(kind, WaitCall)
+    words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 
-    def command(*, http: str, timeout: float, power: bool = False, **given: Any) -> int:
+    def command(*, http: str, power: bool = False, **given: Any) -> int:
         from minikafka.cli.running_cluster import cause_fault
 
+        timeout = given["timeout"]
+        if is_wait:
+            timeout = HTTP_SECONDS + (_WAIT_SECONDS if timeout is None else max(timeout, 0))
         try:
             values = _values(kind, {**given, "mode": "power"} if power else given)
         except ValueError as error:
-            raise UsageFailed(f"minikafka {verb}", str(error)) from error
+            raise UsageFailed(f"minikafka {words}", str(error)) from error
         if not issubclass(kind, BrokerFault):
-            return cause_fault(verb, http, timeout, f"{kind.path}/{verb}", values or None)
+            body = values if kind.arguments() else None
+            return cause_fault(words, http, timeout, f"{kind.path}/{verb}", body)
         path = f"{kind.path.format(broker=values.pop('broker'))}/{verb}?{urlencode(values)}"
         return cause_fault(verb, http, timeout, path, None)
 

@@ -61,6 +61,7 @@ class ImageSettings(Struct, frozen=True):
     Args:
         config: broker configs by Kafka's names.
         users: passwords by name, for SCRAM.
+        topics: those of `KAFKA_CREATE_TOPICS`, in the form of `--topic`.
         without_effect: variables that are no broker configs.
     """
 
@@ -68,6 +69,7 @@ class ImageSettings(Struct, frozen=True):
     cluster_id: str | None = None
     users: dict[str, str] = {}
     without_effect: tuple[str, ...] = ()
+    topics: tuple[str, ...] = ()
 
     @property
     def voters(self) -> list[str]:
@@ -104,6 +106,13 @@ def image_settings(environment: Mapping[str, str], root: Path = Path("/")) -> Im
         r"\d+@[^,]+?:\d+(?=:)", variables.take("KAFKA_INITIAL_CONTROLLERS")
     ):
         variables.values.setdefault("KAFKA_CONTROLLER_QUORUM_VOTERS", ",".join(initial))
+    # NAME:PARTITIONS:REPLICAS[:POLICY], as in the image wurstmeister/kafka.
+    separator = variables.take("KAFKA_CREATE_TOPICS_SEPARATOR", ",").replace("$'\\n'", "\n")
+    topics = tuple(
+        re.sub(r":(?=compact|delete)", ":cleanup.policy=", each.strip(" \n\"'"))
+        for each in variables.take("KAFKA_CREATE_TOPICS").split(separator)
+        if each.strip()
+    )
     if bitnami is None:
         _derive_listeners(variables)
         config = _mounted(root / _MOUNTED) | _secrets(variables, root / _SECRETS)
@@ -113,7 +122,9 @@ def image_settings(environment: Mapping[str, str], root: Path = Path("/")) -> Im
     if "zookeeper.connect" in config:
         config.setdefault(LIKE_ZOOKEEPER, "true")
     users = {} if bitnami is None else bitnami.scram_users
-    return ImageSettings(config, cluster_id or None, users, tuple(variables.without_effect))
+    return ImageSettings(
+        config, cluster_id or None, users, tuple(variables.without_effect), topics
+    )
 
 
 class _Variables:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from os.path import dirname, isdir
 
@@ -16,21 +17,24 @@ class TopicSpec(Struct, frozen=True):
     name: str
     partitions: int
     replication_factor: int | None
+    config: dict[str, str] = {}
 
 
-def parse_topic(text: str) -> TopicSpec:
-    """Return the topic of `NAME[:PARTITIONS[:RF]]`; the default is one partition.
+def parse_topic(text: str, option: str = "--topic") -> TopicSpec:
+    """Return the topic of `NAME[:PARTITIONS[:RF]][:KEY=VALUE...]`; the default is one partition.
 
-    >>> parse_topic("orders:6")
-    TopicSpec(name='orders', partitions=6, replication_factor=None)
+    >>> parse_topic("orders:6:cleanup.policy=compact")
+    TopicSpec(name='orders', partitions=6, replication_factor=None, config={'cleanup.policy': 'compact'})
     """
-    name, *numbers = text.split(":")
+    # A value can have colons, as the lists of throttled replicas do.
+    head, *configs = re.split(r":(?=[a-z][\w.]*=)", text)
+    name, *numbers = head.split(":")
     if not name or len(numbers) > 2 or not all(_is_count(each) for each in numbers):
-        shape = "NAME[:PARTITIONS[:RF]], for example orders:6:3"
-        raise ValueError(f"--topic must look like {shape}, not {text!r}")
+        shape = "NAME[:PARTITIONS[:RF]][:KEY=VALUE...], for example orders:6:3"
+        raise ValueError(f"{option} must look like {shape}, not {text!r}")
     counts = [int(each) for each in numbers]
-    partitions = counts[0] if counts else 1
-    return TopicSpec(name, partitions, counts[1] if len(counts) == 2 else None)
+    partitions, factor = counts[0] if counts else 1, counts[1] if len(counts) == 2 else None
+    return TopicSpec(name, partitions, factor, parse_pairs(option, configs))
 
 
 def parse_pairs(option: str, items: Sequence[str], shape: str = "KEY=VALUE") -> dict[str, str]:

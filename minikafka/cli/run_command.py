@@ -20,14 +20,16 @@ from minikafka.cli.parsing import parse_pairs
 from minikafka.cli.running import run_until_signal
 from minikafka.cli.up import StartedCluster, serving
 from minikafka.cli.up_options import UpOptions
-from minikafka.core.base.placeholders import check_placeholders, filled, is_used
+from minikafka.cli.without_docker import is_this_machine
+from minikafka.cluster.cluster import AsyncCluster
+from minikafka.core.base.placeholders import address_values, check_placeholders, filled, is_used
 from minikafka.system import ProcessFamily, forward_signals
 
 COMMAND = "minikafka run"
 # The exit codes of a shell.
 NOT_EXECUTABLE, NOT_FOUND, SIGNALLED = 126, 127, 128
 
-_THIS_MACHINE = ("localhost:", "127.", "[::1]:")
+_LOOPBACK = ("localhost", "127.", "[::1]")
 
 
 def run_beside(options: UpOptions, variables: Sequence[str], command: Sequence[str]) -> int:
@@ -66,45 +68,51 @@ def run_beside(options: UpOptions, variables: Sequence[str], command: Sequence[s
         with tempfile.TemporaryDirectory(
             prefix="minikafka-", ignore_cleanup_errors=True
         ) as path:
-            values = _values(started, Path(path))
-            added = _variables(started, values["address"], Path(path))
+            listener = _listener(started.cluster)
+            values = _values(started, listener, Path(path))
+            added = _variables(started, listener, values["address"], Path(path))
             added |= {
                 name: filled(text, values, foreign=True) for name, text in environment.items()
             }
             words = [filled(each, values, foreign=True) for each in command]
             codes.append(await _exit_code(words, {**os.environ, **added}))
 
-    run_until_signal(serving(options, work))
+    run_until_signal(serving(options, work, has_client=True))
     # After a signal during the start the command has not run, which is no success.
     return codes[0] if codes else SIGNALLED + signal.SIGINT
 
 
-def _values(started: StartedCluster, folder: Path) -> dict[str, str]:
+def _values(started: StartedCluster, listener: str, folder: Path) -> dict[str, str]:
     """Return the values of the placeholders."""
-    address = started.cluster.addresses(_listener(started)).split(",")[0]
-    host, _, port = address.rpartition(":")
     with socket.create_server(("127.0.0.1", 0)) as server:
         free_port = server.getsockname()[1]
     (folder / "dir").mkdir()
     return {
-        "address": address, "host": host, "port": port, "registry": started.registry_url or "",
+        **address_values(started.cluster.addresses(listener)), "registry": started.registry_url or "",
         "http": started.http_url or "", "dir": str(folder / "dir"), "run": "0",
         "free_port": str(free_port),
     }  # fmt: skip
 
 
-def _listener(started: StartedCluster) -> str:
+def _listener(cluster: AsyncCluster) -> str:
     """Return the first listener for this machine: the others of a compose file are for containers."""
-    cluster = started.cluster
-    own = (
-        name for name in cluster.listeners if cluster.addresses(name).startswith(_THIS_MACHINE)
+    hosts = {
+        name: address_values(cluster.addresses(name))["host"] for name in cluster.listeners
+    }
+    for name in sorted(hosts, key=lambda name: not hosts[name].startswith(_LOOPBACK)):
+        if is_this_machine(hosts[name].strip("[]")):
+            return name
+    show_note(
+        f"{COMMAND}: clients get the host {hosts[cluster.listeners[0]]}, which is not this machine; "
+        "if the command cannot connect, use --advertised-host localhost"
     )
-    return next(own, cluster.listeners[0])
+    return cluster.listeners[0]
 
 
-def _variables(started: StartedCluster, address: str, folder: Path) -> dict[str, str]:
+def _variables(
+    started: StartedCluster, listener: str, address: str, folder: Path
+) -> dict[str, str]:
     """Return the variables that each command gets. Other commands of minikafka read most of them."""
-    listener = _listener(started)
     found = {
         "KAFKA_BOOTSTRAP_SERVERS": address,
         "MINIKAFKA_BOOTSTRAP_SERVERS": started.cluster.addresses(listener),

@@ -21,6 +21,7 @@ from minikafka.broker.net.descriptors import report_lack_of_descriptors
 
 # Imported now, because the first message may report that no more files can be opened.
 from minikafka.cli.output import printable, printable_lines
+from minikafka.faults import Fault, Restart
 from minikafka.system import drop_output, interrupting_signals, is_closed_pipe, on_signals
 
 OUT_OF_MEMORY = (
@@ -80,6 +81,16 @@ def collect_rarely() -> None:
     gc.freeze()
     gc.set_threshold(50_000, 20, 50)
     gc.enable()
+
+
+def collect_after_restart(fault: Fault) -> None:
+    """Free the former process of a broker, whose reference cycles hold a copy of its logs.
+
+    After `collect_rarely`, a full collection may not come for days.
+    """
+    if isinstance(fault, Restart):
+        gc.unfreeze()
+        gc.collect()
 
 
 async def _signalled(work: Coroutine[None, None, int], *, hurry: bool) -> int:

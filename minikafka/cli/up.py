@@ -9,36 +9,37 @@ import os
 import sys
 import warnings
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
-from typing import TYPE_CHECKING
+from functools import partial
+from typing import TYPE_CHECKING, cast
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.broker.apis.registry import REGISTERED
+from minikafka.broker.net.network import Transport
 from minikafka.cli.failures import CommandFailed, UsageFailed
 from minikafka.cli.output import printable
 from minikafka.cli.parsing import TopicSpec, parse_pairs, parse_topic
-from minikafka.cli.running import collect_rarely, run_until_signal
+from minikafka.cli.running import collect_after_restart, collect_rarely, run_until_signal
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.hosting import DataDirectoryRefused
 from minikafka.cluster.importing.segment_files import ImportRefused
 from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
 from minikafka.core.base.config_keys import ConfigWarning
 from minikafka.core.base.config_unused import unused_configs
-from minikafka.core.base.errors import KafkaError
 from minikafka.core.wire.codec import preload
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.server import HttpServer
 
 if TYPE_CHECKING:
     from minikafka.cli.image_variables import ImageSettings
-    from minikafka.cli.up_input import StartInput
+    from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
 BROKERS = 3
 HOST, PORT = "127.0.0.1", 9092
-HTTP_PORT = "8080"
-REGISTRY_PORT = 8081
+HTTP_PORT, REGISTRY_PORT = 8080, 8081
 
 # Versions that current clients send, by API; Produce and Fetch need no schemas.
 _FIRST_ASKED: Mapping[ApiKey, Sequence[int]] = {
@@ -57,7 +58,7 @@ _FIRST_ASKED: Mapping[ApiKey, Sequence[int]] = {
 
 
 _OF_ONE_PROCESS = ("log.dir", "log.dirs", "metadata.log.dir")
-"""Settings of a node with files; `up` keeps all logs in memory."""
+"""Settings of a node with files; `up` has `--data` instead."""
 
 
 class StartedCluster(Struct, frozen=True):
@@ -81,12 +82,21 @@ def up(options: UpOptions) -> int:
     if options.in_container:
         from minikafka.cli.container import container_up
 
-        return container_up(replace(options, in_container=False), up)
+        return container_up(options, _in_foreground)
+    return _in_foreground(options)
+
+
+def _in_foreground(options: UpOptions) -> int:
     return run_until_signal(serving(options, _announce))
 
 
-def serving(options: UpOptions, work: _Work) -> Coroutine[None, None, int]:
+def serving(
+    options: UpOptions, work: _Work, *, has_client: bool = False
+) -> Coroutine[None, None, int]:
     """Check the options; return a coroutine that runs the cluster until `work` has ended.
+
+    Args:
+        has_client: `work` starts a client on this machine.
 
     Raises:
         UsageFailed: an option or a config is invalid.
@@ -94,42 +104,74 @@ def serving(options: UpOptions, work: _Work) -> Coroutine[None, None, int]:
     """
     try:
         specs = [parse_topic(text) for text in options.topics]
-        check_host("--host", options.host or "")
-        check_host("--http-host", options.http_host)
-        check_host("--advertised-host", options.advertised_host or "")
-        for name in options.http_allowed_hosts:
-            check_host("--http-allowed-host", name)
-        image = None
-        if options.from_env:
-            from minikafka.cli.broker_settings import read_image
-
-            image = read_image(options.command)
+        hosts = [
+            ("--host", options.host or ""),
+            ("--http-host", options.http_host),
+            ("--advertised-host", options.advertised_host or ""),
+            *(("--http-allowed-host", name) for name in options.http_allowed_hosts),
+        ]
+        for option, host in hosts:
+            check_host(option, host)
+        image = _image(options, has_client=has_client) if options.from_env else None
         config = _config(options, image)
         cluster = _cluster(options, config, image)
         server = _http_server(cluster, options)
+        specs += _topics_of(image, specs, len(cluster.brokers)) if image else []
         given = None
         if options.input:
             from minikafka.cli.up_input import read_input
 
             partitions = cluster._brokers.configs[cluster.brokers[0]].num_partitions
             given = read_input(options.input, specs, partitions)
-    except ImportRefused as error:
+    except (ImportRefused, DataDirectoryRefused) as error:
         raise CommandFailed(options.command, str(error)) from error
     except (ConfigError, ValueError, ImportError) as error:
         raise UsageFailed(options.command, str(error)) from error
 
     async def serve() -> int:
         await _start(cluster, options, config.get("listeners"))
-        try:
-            await _create_topics(cluster, specs, given, options)
-            await _serve(cluster, server, options, work)
-        finally:
+        async with contextlib.AsyncExitStack() as stack:
+            stack.push_async_callback(cluster.close)
             if server is not None:
-                await server.close()
-            await cluster.close()
+                stack.push_async_callback(server.close)
+            if image and not options.in_container:
+                from minikafka.cli.without_docker import published_ports
+
+                await stack.enter_async_context(published_ports(cluster, options.command))
+            if specs or given:
+                from minikafka.cli.up_topics import create_topics
+
+                await create_topics(cluster, specs, given, options.command)
+            await _serve(cluster, server, options, work)
         return 0
 
     return serve()
+
+
+def _image(options: UpOptions, *, has_client: bool) -> ImageSettings:
+    """Return the settings of `--from-env`, with addresses that work where this process runs."""
+    from minikafka.cli.broker_settings import read_image
+    from minikafka.cli.without_docker import on_this_machine
+
+    image = read_image(options.command)
+    if options.in_container or (options.host, options.port) != (None, None):
+        return image
+    return on_this_machine(image, options.command, has_client=has_client)
+
+
+def _topics_of(
+    image: ImageSettings, given: Sequence[TopicSpec], brokers: int
+) -> list[TopicSpec]:
+    """Return the topics of `KAFKA_CREATE_TOPICS` that no `--topic` replaces."""
+    found = {
+        spec.name: spec
+        for spec in (parse_topic(each, "KAFKA_CREATE_TOPICS") for each in image.topics)
+    }
+    return [
+        replace(spec, replication_factor=min(spec.replication_factor or brokers, brokers))
+        for name, spec in found.items()
+        if all(name != each.name for each in given)
+    ]
 
 
 def _cluster(
@@ -139,14 +181,15 @@ def _cluster(
     users = parse_pairs("--user", options.users, "NAME=PASSWORD")
     if users and not (options.security or listens):
         raise ValueError("--user needs a listener with SASL: add --security sasl_plaintext")
-    # A compose file publishes only the ports of the brokers that it has.
-    brokers = max(1, len(image.voters)) if image and image.config else BROKERS
+    registry = options.schema_registry_port
+    if registry is None and options.schema_registry:
+        registry = REGISTRY_PORT
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always", ConfigWarning)
         # `_config` has listed the unknown configs.
         warnings.filterwarnings("ignore", "Kafka does not know", ConfigWarning)
         cluster = AsyncCluster(
-            options.brokers or brokers,
+            options.brokers or _broker_count(options, image),
             config,
             host=options.host or (None if listens else HOST),
             port=PORT
@@ -159,12 +202,39 @@ def _cluster(
             security=options.security,
             users=users or (image.users if image else None) or None,
             defaults=options.defaults,
+            schema_registry=False if registry is None else registry,
+            hosts=() if registry is None else options.http_allowed_hosts,
+            data=options.data,
+            racks=None if options.racks is None else options.racks.split(","),
+            voters=options.voters,
+            transport=cast("Transport", options.transport),
         )
+    cluster._registry.token = os.environ.get(TOKEN_VARIABLE) or None
+    cluster._registry.listen = partial(_listen, options)
     for each in caught:
         sys.stderr.write(f"{options.command}: {printable(str(each.message))}\n")
     if image and image.cluster_id:
         cluster._brokers.cluster_id = image.cluster_id
     return cluster
+
+
+def _broker_count(options: UpOptions, image: ImageSettings | None) -> int:
+    """Return the number of brokers without `--brokers`."""
+    if options.data:
+        from minikafka.cluster.file_hosting import stored_cluster
+
+        if stored := stored_cluster(options.data):
+            return len(stored.first_brokers)
+    if options.racks:
+        return len(options.racks.split(","))
+    if not image or not (image.config or (options.in_container and options.data)):
+        return BROKERS
+    from minikafka.cli.without_docker import replicas_needed
+
+    # A compose file publishes only the ports of the brokers that it has.
+    return max(
+        1, len(image.voters), 1 if options.in_container else replicas_needed(image.config)
+    )
 
 
 def _config(options: UpOptions, image: ImageSettings | None = None) -> dict[str, str]:
@@ -183,7 +253,11 @@ def _config(options: UpOptions, image: ImageSettings | None = None) -> dict[str,
         has_security=bool(options.security),
         variables=image.config if image else None,
     )
-    ignored = [name for name in _OF_ONE_PROCESS if name in config and name not in typed]
+    ignored = [
+        name
+        for name in _OF_ONE_PROCESS
+        if name not in typed and config.get(name, options.data) != options.data
+    ]
     note_without_effect(
         options.command, config, [*ignored, *(image.without_effect if image else ())]
     )
@@ -194,9 +268,11 @@ async def _serve(
     cluster: AsyncCluster, server: HttpServer | None, options: UpOptions, work: _Work
 ) -> None:
     if server is not None:
-        await _listen(server, options)
+        await _listen(options, server)
     collect_rarely()
-    registry_url = await _open_registry(cluster, options)
+    cluster.on_fault.append(collect_after_restart)
+    has_registry = options.schema_registry or options.schema_registry_port is not None
+    registry_url = cluster.schema_registry_url if has_registry else None
     loading = asyncio.create_task(_preload_all(server))
     try:
         await work(
@@ -237,7 +313,7 @@ async def _start(cluster: AsyncCluster, options: UpOptions, listeners: str | Non
         raise CommandFailed(
             options.command, _listen_failure(error, options, listeners, len(cluster.brokers))
         ) from error
-    except ImportRefused as error:
+    except (ImportRefused, DataDirectoryRefused) as error:
         raise CommandFailed(options.command, str(error)) from error
 
 
@@ -252,7 +328,7 @@ def _client_lines(cluster: AsyncCluster) -> str:
 
 
 def _http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer | None:
-    text = HTTP_PORT if options.http_port is None else options.http_port.strip().lower()
+    text = str(HTTP_PORT) if options.http_port is None else options.http_port.strip().lower()
     if text == "off":
         return None
     if not (text.isascii() and text.isdecimal() and int(text) < 65_536):
@@ -269,50 +345,31 @@ def _http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer | None
     )
 
 
-async def _listen(server: HttpServer, options: UpOptions) -> None:
-    """Start the HTTP API; if its default port is in use, take a free one."""
+async def _listen(options: UpOptions, server: HttpServer | SchemaRegistryServer) -> None:
+    """Start the HTTP API or the registry; if its default port is in use, take a free one."""
+    what, option, host, given, default = (
+        ("the HTTP API", "--http-port", options.http_host, options.http_port, HTTP_PORT)
+        if isinstance(server, HttpServer)
+        else (
+            "the schema registry", "--schema-registry-port", options.host or HOST,
+            options.schema_registry_port, REGISTRY_PORT,
+        )
+    )  # fmt: skip
     try:
         try:
             await server.start()
         except OSError as error:
-            if error.errno != errno.EADDRINUSE or options.http_port is not None:
+            if error.errno != errno.EADDRINUSE or given is not None:
                 raise
-            message = f"port {HTTP_PORT} is in use; the HTTP API uses a free port"
+            message = f"port {default} is in use; {what} uses a free port"
             sys.stderr.write(f"{options.command}: {message}\n")
             await server.start(port=0)
     except OSError as error:
-        in_use = error.errno == errno.EADDRINUSE
-        free = "--http-port 0 picks a free port"
-        reason = f"port {server.port} is in use; {free}" if in_use else error.strerror or error
-        message = f"cannot start the HTTP API on {options.http_host}: {reason}"
+        reason = error.strerror or error
+        if error.errno == errno.EADDRINUSE:
+            reason = f"port {given} is in use; {option} 0 picks a free port"
+        message = f"cannot start {what} on {host}: {reason}"
         raise CommandFailed(options.command, message) from error
-
-
-async def _open_registry(cluster: AsyncCluster, options: UpOptions) -> str | None:
-    """Start the schema registry, and return its URL; if its default port is in use, take a free one."""
-    given = options.schema_registry_port
-    if not options.schema_registry and given is None:
-        return None
-    from minikafka.schema_registry.registry_server import SchemaRegistryServer
-
-    host = options.host or HOST
-    hosts, token = tuple(options.http_allowed_hosts), os.environ.get(TOKEN_VARIABLE) or None
-    port = REGISTRY_PORT if given is None else given
-    server = SchemaRegistryServer(cluster, host=host, port=port, hosts=hosts, token=token)
-    try:
-        await server.start()
-    except OSError as error:
-        in_use = error.errno == errno.EADDRINUSE
-        if not in_use or given is not None:
-            free = "--schema-registry-port 0 picks a free port"
-            reason = f"port {port} is in use; {free}" if in_use else error.strerror or error
-            message = f"cannot start the schema registry on {host}: {reason}"
-            raise CommandFailed(options.command, message) from error
-        message = f"port {REGISTRY_PORT} is in use; the schema registry uses a free port"
-        sys.stderr.write(f"{options.command}: {message}\n")
-        server = SchemaRegistryServer(cluster, host=host, hosts=hosts, token=token)
-        await server.start()
-    return server.url
 
 
 async def _preload_all(server: HttpServer | None) -> None:
@@ -334,44 +391,13 @@ async def _preload() -> None:
             await asyncio.sleep(0)
 
 
-async def _create_topics(
-    cluster: AsyncCluster,
-    specs: Sequence[TopicSpec],
-    given: StartInput | None,
-    options: UpOptions,
-) -> None:
-    """Create the topics of `--topic` and `--input`, and write the input."""
-    for spec in specs if given is None else given.topics:
-        if spec not in specs and spec.name in cluster._view.image().topics:
-            continue  # from --import
-        keeps = given is not None and given.has_times(spec.name)
-        try:
-            await cluster.create_topic(
-                spec.name,
-                partitions=spec.partitions,
-                replication_factor=spec.replication_factor,
-                config={"retention.ms": -1} if keeps else None,
-            )
-        except KafkaError as error:
-            raise CommandFailed(
-                options.command, f"cannot create topic {spec.name!r}: {error}"
-            ) from error
-    for source in given.sources if given else ():
-        from minikafka.cli.up_input import write_input
-
-        try:
-            await write_input(cluster, source)
-        except KafkaError as error:
-            message = f"cannot write the --input of topic {source.topic!r}: {error}"
-            raise CommandFailed(options.command, message) from error
-
-
 def _listen_failure(
     error: OSError, options: UpOptions, listeners: str | None, brokers: int
 ) -> str:
     host, port = options.host or HOST, PORT if options.port is None else options.port
     if listeners and options.host is None and options.port is None:
-        return f"cannot listen on {listeners}: {error.strerror}; --port 0 picks free ports"
+        fix = "--port N replaces them with one on this machine, and --port 0 picks free ports"
+        return f"cannot listen on {listeners}: {error.strerror or error}; {fix}"
     if error.errno != errno.EADDRINUSE:
         return f"cannot listen on {host}: {error.strerror or error}"
     last = port + brokers - 1

@@ -42,6 +42,8 @@ class UpOptions(Struct, frozen=True):
         schema_registry_port: start a schema registry on this port; 0 is a free one.
         input: records for topics, as TOPIC=@FILE or TOPIC=TEMPLATE.
         defaults: "kafka" for Kafka's default of every config.
+        data: the folder for the files of all brokers; None keeps the logs in memory.
+        racks: of the brokers, comma separated.
         from_env: read the variables of Kafka's container images.
         in_container: this is the process of the container image.
         command: the name at the start of messages.
@@ -69,6 +71,10 @@ class UpOptions(Struct, frozen=True):
     defaults: str | None = None
     from_env: bool = False
     in_container: bool = False
+    data: str | None = None
+    racks: str | None = None
+    voters: int | None = None
+    transport: str = "memory"
     command: str = "minikafka up"
 
 

@@ -7,13 +7,14 @@ import socket
 import subprocess
 import sys
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 
 import pytest
 
 from minikafka import Cluster
 from minikafka.cli import container, main
+from minikafka.cli.failures import UsageFailed
 from minikafka.cli.image_variables import image_settings
 from minikafka.cli.up_options import UpOptions
 from minikafka.core.base.errors import ErrorCode
@@ -97,13 +98,42 @@ def test_single_node_without_a_volume_is_in_memory(
     assert seen == [UpOptions(host=host, config=config, from_env=True)]
 
 
-def test_volume_keeps_the_logs(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A volume above the directory of an image counts, and such a node has no --topic."""
-    monkeypatch.setattr(os, "environ", {})
-    monkeypatch.setattr(os.path, "ismount", lambda path: path == Path("/bitnami"))
-    monkeypatch.setattr("minikafka.cli.broker_command.broker", lambda typed: typed.data)
-    assert str(container.container_up(UpOptions(), lambda _: 1)) == "/bitnami/kafka/data"
-    assert main(["up", "--in-container", "--topic", "orders"]) == 2
+@pytest.mark.parametrize(
+    ("voters", "topics", "file", "runs"),
+    [
+        ("", (), "", "up"),
+        ("1@localhost:9093", (), "", "up"),
+        ("1@kafka:9093", (), "", "broker"),
+        ("1@kafka:9093", ("orders",), "", "up"),
+        ("1@kafka:9093", (), "cluster.json", "up"),
+        ("", (), "meta.properties", "broker"),
+        ("", ("orders",), "meta.properties", None),
+        ("1@a:9093,2@b:9093", ("orders",), "", None),
+    ],
+)
+def test_volume_keeps_the_logs(
+    voters: str,
+    topics: tuple[str, ...],
+    file: str,
+    runs: str | None,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """A container is a whole cluster, unless others may join it or its files are of one node."""
+    data = tmp_path / "data"
+    data.mkdir()
+    (data / (file or ".keep")).touch()
+    monkeypatch.setattr(os, "environ", {"KAFKA_CONTROLLER_QUORUM_VOTERS": voters})
+    monkeypatch.setattr(container, "DATA_DIRECTORIES", ("/none", str(data)))
+    monkeypatch.setattr(os.path, "ismount", lambda path: path == tmp_path)
+    monkeypatch.setattr(
+        "minikafka.cli.broker_command.broker", lambda typed: ("broker", typed.data)
+    )
+    with nullcontext() if runs else pytest.raises(UsageFailed, match="or an empty volume"):
+        found = container.container_up(
+            UpOptions(topics=topics), lambda given: ("up", given.data)
+        )
+        assert found == (runs, str(data))
 
 
 @pytest.mark.filterwarnings("ignore::minikafka.ConfigWarning")

@@ -166,3 +166,35 @@ def test_background_process_ends_with_the_command() -> None:
     """It has the pipe of standard output, so `run` returns only when the process has ended."""
     done = run("--brokers", "1", "--", "sh", "-c", "sleep 1000 & echo started")
     assert (done.returncode, done.stdout) == (0, "started\n")
+
+
+@pytest.mark.parametrize("advertised", ["localhost", "kafka"])
+def test_compose_file_works_without_the_network_of_docker(
+    advertised: str, capfd: pytest.CaptureFixture[str]
+) -> None:
+    """The listener has the name of the container, and another port than the published one."""
+    inside, outside = free_ports(2)
+    variables = {
+        "KAFKA_LISTENERS": f"PLAINTEXT://kafka:{inside}",
+        "KAFKA_ADVERTISED_LISTENERS": f"PLAINTEXT://{advertised}:{outside}",
+        "KAFKA_CREATE_TOPICS": "other:1:1, orders:2:3:compact",
+    }
+    without_look_up = (
+        "import runpy, minikafka.cli.without_docker as module;"
+        "module.is_this_machine = lambda host: host != 'kafka';"
+        "runpy.run_module('minikafka', run_name='__main__')"
+    )
+    describe = [
+        *MINIKAFKA,
+        "topics",
+        "describe",
+        "orders",
+        "--bootstrap-servers",
+        "{addresses}",
+    ]
+    command = [sys.executable, "-c", without_look_up, "run", "--from-env", "--", *describe]
+    subprocess.run(command, env={**os.environ, **variables}, check=True)
+    printed, notes = capfd.readouterr()
+    assert printed.count("leader=1 replicas=1 ") == 2
+    assert "cleanup.policy=compact" in printed
+    assert ("kafka is not this machine" in notes) == (advertised == "kafka")

@@ -29,8 +29,12 @@ class Up:
         url: of the HTTP API.
     """
 
-    def __init__(self, bootstrap: str, url: str) -> None:
-        self.bootstrap, self.url = bootstrap, url
+    def __init__(self, bootstrap: str, url: str, process: Any = None) -> None:
+        self.bootstrap, self.url, self.process = bootstrap, url, process
+
+    def next_value(self) -> str:
+        """Return the value in the next line of the output, such as the URL of the registry."""
+        return self.process.stdout.readline().strip().partition("=")[2]
 
     def ask(self, path: str, body: object = None) -> Any:
         """Return the response of the API; a request with a body is a POST."""
@@ -58,7 +62,7 @@ def running(
     try:
         assert process.stdout is not None
         bootstrap = process.stdout.readline().strip().removeprefix("bootstrap.servers=")
-        yield Up(bootstrap, process.stdout.readline().strip().removeprefix("http="))
+        yield Up(bootstrap, process.stdout.readline().strip().removeprefix("http="), process)
     finally:
         process.terminate()
         process.communicate()

@@ -21,23 +21,24 @@ class _NoServer(asyncio.Protocol):
 
 
 class BalancedPort:
-    """Listens on a free port from its creation until `close`.
+    """Listens on a port from its creation until `close`.
 
     Args:
         choose: returns the server for a new connection, or None.
+        port: 0 picks a free one.
 
     Raises:
         OSError: the host cannot be bound.
     """
 
-    def __init__(self, host: str, choose: Callable[[], Server | None]) -> None:
+    def __init__(self, host: str, choose: Callable[[], Server | None], port: int = 0) -> None:
         loop = asyncio.get_running_loop()
         if host in ("", "::"):
-            listener = all_interfaces(0)
+            listener = all_interfaces(port)
             listener.listen(BACKLOG)
         else:
             family = socket.AF_INET6 if ":" in host else socket.AF_INET
-            listener = socket.create_server((host, 0), family=family, backlog=BACKLOG)
+            listener = socket.create_server((host, port), family=family, backlog=BACKLOG)
         self.port: int = listener.getsockname()[1]
         self._choose = choose
         self._serving = loop.create_task(self._serve(listener))

@@ -1,0 +1,138 @@
+"""The memory of `minikafka up` under a light load that lasts: records, groups, transactions, faults.
+
+    python -m benchmarks.bench_day -- --data /tmp/day --set log.memory.max.bytes=1048576
+
+Each minute of load has 960 records of 100 bytes, 20 transactions, 7 new members of a group, and
+4 faults. The arguments after `--` are those of `minikafka up`.
+"""
+
+from __future__ import annotations
+
+import argparse
+import itertools
+import json
+import subprocess
+import sys
+import threading
+import time
+import urllib.request
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+
+import psutil
+from confluent_kafka import Consumer, KafkaException, Producer
+
+QUIET = {"log_level": 0}
+FAULTS = (
+    ("crash", "restart"),
+    ("stop", "restart"),
+    ("pause", "resume"),
+    ("crash?mode=power", "restart"),
+)
+
+
+class Load:
+    """The clients, each in a thread of its own."""
+
+    def __init__(self, servers: str, url: str, speed: float) -> None:
+        self.settings = {"bootstrap.servers": servers, **QUIET}
+        self.url, self.speed = url, speed
+        self.done: Counter[str] = Counter()
+        self.ended = threading.Event()
+
+    def every(self, seconds: float) -> Iterator[int]:
+        """Yield after each pause, until the end of the run."""
+        for number in itertools.count():
+            if self.ended.wait(seconds / self.speed):
+                return
+            yield number
+
+    def records(self) -> None:
+        """Write one record at a time."""
+        producer = Producer({**self.settings, "enable.idempotence": True, "linger.ms": 0})
+
+        def count(error: object, _: object) -> None:
+            self.done["failed" if error else "records"] += 1
+
+        for _ in self.every(1 / 16):
+            producer.produce("orders", bytes(100), on_delivery=count)
+            producer.poll(0)
+
+    def transactions(self) -> None:
+        """Commit transactions, and abort each fifth one. Start again after an error."""
+        while not self.ended.is_set():
+            producer = Producer({**self.settings, "transactional.id": "billing"})
+            with suppress(KafkaException):
+                producer.init_transactions(30)
+                for number in self.every(3):
+                    producer.begin_transaction()
+                    producer.produce("invoices", bytes(100))
+                    (producer.commit_transaction if number % 5 else producer.abort_transaction)(
+                        30
+                    )
+                    self.done["transactions"] += 1
+
+    def members(self) -> None:
+        """Let one member after the other read and commit for some seconds."""
+        while not self.ended.is_set():
+            consumer = Consumer(
+                {**self.settings, "group.id": "shop", "session.timeout.ms": 6000}
+            )
+            consumer.subscribe(["orders", "invoices"])
+            end = time.monotonic() + max(1, 8 / self.speed)
+            while time.monotonic() < end:
+                consumer.poll(0.1)
+            consumer.close()
+            self.done["members"] += 1
+
+    def faults(self) -> None:
+        """Break and repair each broker in turn."""
+        for number in self.every(13):
+            for action in FAULTS[number % len(FAULTS)]:
+                self.post(f"/v1/brokers/{number % 3 + 1}/{action}")
+                time.sleep(max(0.2, 1 / self.speed))
+            self.done["faults"] += 1
+
+    def post(self, path: str) -> None:
+        """Call a route without a body."""
+        request = urllib.request.Request(self.url + path, b"")
+        urllib.request.urlopen(request, timeout=120).close()
+
+
+def main() -> None:
+    """Print one line of JSON for each minute of load."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--minutes", type=int, default=60)
+    parser.add_argument("--speed", type=float, default=1, help="shortens all pauses")
+    parser.add_argument("options", nargs="*")
+    arguments = parser.parse_args()
+    command = [sys.executable, "-m", "minikafka", "up", "--port", "0", "--http-port", "0"]
+    command += ["--topic", "orders:3", "--topic", "invoices:3", *arguments.options]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as up:
+        assert up.stdout is not None
+        servers, url = (up.stdout.readline().strip().partition("=")[2] for _ in range(2))
+        load, process = Load(servers, url, arguments.speed), psutil.Process(up.pid)
+        jobs: list[Callable[[], None]] = [
+            load.records,
+            load.transactions,
+            load.members,
+            load.faults,
+        ]
+        threads = [threading.Thread(target=job) for job in jobs]
+        try:
+            for thread in threads:
+                thread.start()
+            for minute in range(1, arguments.minutes + 1):
+                time.sleep(60 / arguments.speed)
+                mib = round(process.memory_info().rss / 2**20, 1)
+                print(json.dumps({"minute": minute, "rss_mib": mib, **load.done}), flush=True)
+        finally:
+            load.ended.set()
+            for thread in threads:
+                thread.join()
+            up.terminate()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,100 @@
+"""Creates the topics of `--topic` and `--input`, unless the folder of `--data` has them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import TYPE_CHECKING
+
+from minikafka.cli.failures import CommandFailed
+from minikafka.cli.output import printable, show_note
+from minikafka.cli.parsing import TopicSpec
+from minikafka.cluster.cluster import AsyncCluster
+from minikafka.core.base.errors import KafkaError
+
+if TYPE_CHECKING:
+    from minikafka.cli.up_input import StartInput
+
+
+async def create_topics(
+    cluster: AsyncCluster, specs: Sequence[TopicSpec], given: StartInput | None, command: str
+) -> None:
+    """Create the topics, and write the input to those that need it.
+
+    Args:
+        specs: the topics of `--topic`.
+    """
+    files = cluster._brokers.files
+    stored = set() if files is None else set(cluster._view.image().topics)
+    for spec in specs if given is None else given.topics:
+        name = spec.name
+        sources = [each for each in given.sources if each.topic == name] if given else []
+        with _failure(command, f"create topic {name!r}"):
+            begun = files.stored.unfinished_inputs.get(name) if files else None
+            # After a run in between, the topic may have records of the user.
+            if name in stored and sources and files and begun == files.stored.runs - 1:
+                await cluster.delete_topic(name)
+            elif name in stored:
+                if spec in specs and (differs := _differences(cluster, spec)):
+                    note = f"--topic does not change the stored topic {name!r}, which has {differs}"
+                    show_note(printable(f"{command}: {note}"))
+                if sources and _has_had_records(cluster, name):
+                    has = (
+                        "has had records" if begun is None else "has a part of an earlier input"
+                    )
+                    fix = "delete the topic to fill it again"
+                    show_note(f"{command}: {name!r} {has}, so its --input is left out; {fix}")
+                    continue
+            exists = name in cluster._view.image().topics  # also from --import
+            if not exists or (spec in specs and name not in stored):
+                keeps = {"retention.ms": "-1"} if given and given.has_times(name) else {}
+                await cluster.create_topic(
+                    name,
+                    partitions=spec.partitions,
+                    replication_factor=spec.replication_factor,
+                    config=keeps | spec.config,
+                )
+        with _failure(command, f"write the --input of topic {name!r}"):
+            for source in sources:
+                from minikafka.cli.up_input import write_input
+
+                _note_input(cluster, name, is_unfinished=True)
+                await write_input(cluster, source)
+        if sources:
+            _note_input(cluster, name, is_unfinished=False)
+
+
+@contextmanager
+def _failure(command: str, what: str) -> Iterator[None]:
+    try:
+        yield
+    except KafkaError as error:
+        raise CommandFailed(command, f"cannot {what}: {error}") from error
+
+
+def _note_input(cluster: AsyncCluster, topic: str, *, is_unfinished: bool) -> None:
+    """Let the next start fill a topic again if this one ends before the input is complete."""
+    files = cluster._brokers.files
+    if files is not None:
+        files.stored.unfinished_inputs[topic] = files.stored.runs
+        if not is_unfinished:
+            del files.stored.unfinished_inputs[topic]
+        files.save()
+
+
+def _has_had_records(cluster: AsyncCluster, topic: str) -> bool:
+    replicas = (each for node in cluster._nodes.values() for each in node.broker.replicas)
+    return any(
+        each.log.log_end_offset for each in replicas if each.topic_partition.topic == topic
+    )
+
+
+def _differences(cluster: AsyncCluster, spec: TopicSpec) -> str:
+    """Return what an existing topic has in place of the wishes of `--topic`."""
+    topic = cluster.overview().topics[spec.name]
+    count, factor = len(topic.partitions), len(topic.partitions[0].replicas)
+    found = [f"{count} partition{'s' * (count > 1)}"] if count != spec.partitions else []
+    if spec.replication_factor not in (None, factor):
+        found.append(f"the replication factor {factor}")
+    changed = (key for key, value in spec.config.items() if topic.config.get(key) != value)
+    return ", ".join([*found, *(f"another {key}" for key in changed)])

@@ -1,0 +1,105 @@
+"""`--from-env` outside of a container: does what the network of Docker does for a compose file.
+
+The name of a container does not exist here, and nothing publishes a port under another number.
+"""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import AsyncIterator, Mapping
+from contextlib import AsyncExitStack, asynccontextmanager
+from functools import cache, partial
+
+from msgspec.structs import replace
+
+from minikafka.broker.net.balanced_port import BalancedPort
+from minikafka.broker.net.socket_server import Server
+from minikafka.cli.broker_settings import show_warnings
+from minikafka.cli.failures import CommandFailed
+from minikafka.cli.image_variables import ImageSettings
+from minikafka.cluster.cluster import AsyncCluster
+from minikafka.core.base.addresses import EVERY_INTERFACE, address_text
+from minikafka.core.base.config_listeners import client_listeners
+
+_LOOPBACK = "127.0.0.1"
+
+
+@cache
+def is_this_machine(host: str) -> bool:
+    """Return True if a host name or an address is one of this machine. No packet goes there."""
+    try:
+        with socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET) as probe:
+            probe.bind((host, 0))
+    except (OSError, UnicodeError):
+        return False
+    return True
+
+
+def on_this_machine(image: ImageSettings, command: str, *, has_client: bool) -> ImageSettings:
+    """Return the settings with listeners that can be bound here.
+
+    Args:
+        has_client: a client on this machine needs an address, so one is advertised if none is.
+    """
+    config = dict(image.config)
+    listeners = client_listeners(config) if "listeners" in config else ()
+    for each in listeners:
+        if each.host not in EVERY_INTERFACE and not is_this_machine(each.host):
+            _replace_host(config, "listeners", each.host)
+    shown = [each.advertised_host for each in listeners if each.is_advertised]
+    if shown and not any(host is None or is_this_machine(host) for host in shown):
+        problem = f"the advertised host {shown[0]} is not this machine"
+        fix = ": for clients on this machine, add --advertised-host localhost"
+        show_warnings(
+            command, [problem + (f", so clients get {_LOOPBACK}" if has_client else fix)]
+        )
+        for host in shown if has_client else ():
+            _replace_host(config, "advertised.listeners", str(host))
+    return replace(image, config=config)
+
+
+def _replace_host(config: dict[str, str], name: str, host: str) -> None:
+    config[name] = config[name].replace(f"//{address_text(host, 0)[:-1]}", f"//{_LOOPBACK}:")
+
+
+def replicas_needed(config: Mapping[str, str]) -> int:
+    """Return how many brokers the compose file must have, by its replication factors."""
+    texts = (
+        config.get(f"{kind}.replication.factor", "") for kind in ("default", "offsets.topic")
+    )
+    return max((int(text) for text in texts if text.strip().isdecimal()), default=1)
+
+
+@asynccontextmanager
+async def published_ports(cluster: AsyncCluster, command: str) -> AsyncIterator[None]:
+    """Lead each advertised port of this machine to its listener, if that has another port.
+
+    Raises:
+        CommandFailed: another listener of the cluster has such a port.
+    """
+
+    def server(broker: int, index: int) -> Server | None:
+        node = cluster._nodes.get(broker)
+        found = node.client_servers[index] if node else None
+        return found if found and found.is_accepting else None
+
+    listeners = cluster._brokers.bound_listeners
+    bound = {each.port for own in listeners.values() for each in own}
+    async with AsyncExitStack() as stack:
+        for broker, own in sorted(listeners.items()):
+            for index, each in enumerate(own):
+                host, port = each.advertised.host, each.advertised.port
+                if not each.is_advertised or port == each.port or not is_this_machine(host):
+                    continue
+                problem = f"the listener {each.name} advertises port {port}, which"
+                if port in bound:
+                    fix = f"--port {port} replaces the listeners with one"
+                    raise CommandFailed(command, f"{problem} another listener has; {fix}")
+                try:
+                    published = BalancedPort(host, partial(server, broker, index), port)
+                except OSError:
+                    fix = f"unless that is a proxy for port {each.port}, add --port 0"
+                    show_warnings(command, [f"{problem} another program has; {fix}"])
+                else:
+                    stack.push_async_callback(published.close)
+        yield

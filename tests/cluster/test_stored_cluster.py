@@ -1,0 +1,156 @@
+"""A cluster with `data` continues where the last one in its folder has ended."""
+
+from __future__ import annotations
+
+import errno
+import json
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from minikafka import Cluster
+from minikafka.cli import main
+from minikafka.cluster.file_storage import FileStorage
+from tests.support.kafka_data import CLEAN, unpack_kafka_data
+
+MINIKAFKA = [sys.executable, "-m", "minikafka"]
+
+
+def values(cluster: Cluster, topic: str) -> list[bytes | None]:
+    """Return the values of a topic."""
+    return [each.value for each in cluster.records(topic)]
+
+
+def test_next_cluster_has_the_topics_and_the_brokers(tmp_path: Path) -> None:
+    """Also with the same seed, which must not repeat the id of a topic or of a broker."""
+    with Cluster(data=tmp_path, seed=1) as first:
+        first.create_topic("old")
+        first.produce("old", [b"a", b"b"])
+        assert (first.add_broker("east"), first.add_broker()) == (4, 5)
+        first.retire_broker(5)
+        first.crash(2)
+        before = first.overview()
+    with Cluster(data=tmp_path, seed=1) as second:
+        assert values(second, "old") == [b"a", b"b"]
+        assert second.isr("old", 0) == {1, 2, 3}
+        second.create_topic("new")
+        after = second.overview()
+        assert after.cluster_id == before.cluster_id
+        assert after.topics["new"].topic_id != before.topics["old"].topic_id
+        assert [(each.id, each.rack) for each in after.brokers][2:] == [(3, None), (4, "east")]
+        assert second.add_broker() == 6
+
+
+def test_power_loss_and_new_disk_reach_the_files(tmp_path: Path) -> None:
+    """Only flushed records outlast the power, and none outlasts its disk."""
+    with Cluster(2, data=tmp_path) as cluster:
+        for topic, config in (("flushed", {"flush.messages": 1}), ("cached", {})):
+            cluster.create_topic(topic, replication_factor=1, config=config)
+            cluster.reassign(topic, 0, [2])
+            cluster.produce(topic, b"a")
+        cluster.crash(2, "power")
+        cluster.restart(2)
+        cluster.wait_for_records("flushed", 1, timeout=60)
+        cluster.wait_in_sync(timeout=60)
+        assert values(cluster, "cached") == []
+        cluster.crash(2)
+        cluster.replace_disk(2)
+        assert not (tmp_path / "broker-2" / "flushed-0").exists()
+
+
+def test_folder_that_does_not_fit_is_refused_and_unchanged(tmp_path: Path) -> None:
+    """Each message has the cause, and the cluster that owns the folder goes on."""
+    data = tmp_path / "data"
+
+    def refusal(brokers: int = 2, **arguments: Any) -> str:
+        with pytest.raises(RuntimeError) as raised:
+            Cluster(brokers, **{"data": data, **arguments}).start()
+        return str(raised.value)
+
+    with Cluster(2, data=data) as cluster:
+        assert "in use by another cluster" in refusal()
+        cluster.create_topic("orders")
+        cluster.produce("orders", b"a")
+        with pytest.raises(RuntimeError, match="with files has no snapshots"):
+            cluster.snapshot()
+        with pytest.raises(ValueError, match="with files cannot be advanced"):
+            cluster.clock.advance(days=30)
+    for other in ({"brokers": 3}, {"voters": 2}, {"config": {"node.id": 0}}):
+        assert "began with brokers 1 and 2" in refusal(**other)
+    assert "Use an empty folder" in refusal(data=tmp_path)
+    assert "minikafka broker --data" in refusal(data=data / "broker-1")
+    assert "Not a directory" in refusal(data=data / "cluster.json") or sys.platform == "win32"
+    shutil.move(data / "broker-2", tmp_path / "moved")
+    assert "broker-2 is missing: restore it" in refusal()
+    shutil.move(tmp_path / "moved", data / "broker-2")
+    with Cluster(2, data=data) as cluster:
+        assert values(cluster, "orders") == [b"a"]
+
+
+def test_broker_halts_if_its_disk_fails(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    """The others go on, and it can start again when the disk has room."""
+    append = FileStorage.append
+
+    def append_unless_full(storage: FileStorage, name: str, data: bytes) -> int:
+        if storage._root.name == "broker-3":
+            raise OSError(errno.ENOSPC, "No space left on device")
+        return append(storage, name, data)
+
+    with Cluster(data=tmp_path) as cluster:
+        with monkeypatch.context() as patch:
+            patch.setattr(FileStorage, "append", append_unless_full)
+            cluster.create_topic("orders", replication_factor=2)
+            cluster.wait_until(lambda: cluster.overview().brokers[2].condition == "down", 60)
+        assert "broker-3: No space left on device" in caplog.text
+        cluster.restart(3)
+        cluster.wait_in_sync(timeout=60)
+
+
+def test_import_and_certificate_authority_stay(tmp_path: Path) -> None:
+    """The second start imports nothing, and clients trust the same file."""
+    unpack_kafka_data(tmp_path)
+    seen = []
+    for _ in range(2):
+        with Cluster(
+            1, data=tmp_path / "data", import_from=tmp_path / CLEAN, security="ssl"
+        ) as cluster:
+            cluster.produce("orders", b"new")
+            authority = cluster.ca_file, Path(cluster.ca_file).read_bytes()
+            seen.append((len(cluster.records("orders")), authority))
+    assert seen[0][0] > 1
+    assert seen[1] == (seen[0][0] + 1, seen[0][1])
+
+
+@pytest.mark.long
+def test_input_fills_a_topic_once(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+    """Unless the last start ended before it was complete. `--topic` changes no stored topic."""
+    data, lines = tmp_path / "data", tmp_path / "lines"
+    lines.write_text("a\nb\n", "utf-8")
+    read = [*MINIKAFKA, "consume", "orders", "--from-beginning", "--exit-at-end"]
+
+    def run(*options: str) -> tuple[str, str]:
+        command = [*MINIKAFKA, "run", "--port", "0", "--data", str(data), *options]
+        done = subprocess.run(
+            [*command, "--input", f"orders=@{lines}", "--", *read],
+            capture_output=True, text=True, check=True,
+        )  # fmt: skip
+        return done.stdout, done.stderr
+
+    assert run("--brokers", "1", "--topic", "orders:1:retention.ms=-1") == ("a\nb\n", "")
+    lines.write_text("c\n", "utf-8")
+    printed, notes = run("--topic", "orders:2:retention.ms=5000")
+    assert printed == "a\nb\n"
+    assert "which has 1 partition, another retention.ms" in notes
+    assert "its --input is left out" in notes
+    stored = json.loads((data / "cluster.json").read_text("utf-8"))
+    stored["unfinished_inputs"] = {"orders": stored["runs"]}
+    (data / "cluster.json").write_text(json.dumps(stored), "utf-8")
+    assert run() == ("c\n", "")
+    assert main(["up", "--port", "0", "--data", str(data), "--brokers", "3"]) == 1
+    assert "began with broker 1" in capfd.readouterr().err
