@@ -63,6 +63,11 @@ class WaitCall(MethodCall, frozen=True, kw_only=True):
     path = "/v1/waits"
     timeout: float | None = None
 
+    def apply(self, target: Any) -> Any:
+        """Call the method; without `timeout`, with its own default."""
+        given = structs.astuple(self)
+        return getattr(target, self.name)(*(given[:-1] if self.timeout is None else given))
+
 
 class WaitForGroup(WaitCall, frozen=True):
     """Wait until a group has this many members, and each of them is ready to read.

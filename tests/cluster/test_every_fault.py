@@ -107,6 +107,7 @@ class Target:
             self.do(name, **arguments, timeout=BRIEF_S)
         cause()
         self.do(name, **arguments, timeout=PATIENCE_S)
+        self.do(name, **arguments)
 
 
 @contextmanager
