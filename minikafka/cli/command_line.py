@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from minikafka import __version__
 from minikafka.cli.bench_options import bench_app
 from minikafka.cli.check_flags import Engine, Scheduler, check
+from minikafka.cli.cluster_flags import broker_options, cluster_options
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.fault_commands import HTTP_SECONDS, fault_command
 from minikafka.cli.schema_options import Decode, KeySchema, RegistryUrl, ValueSchema
@@ -87,230 +88,6 @@ Mutate = Annotated[
         help="Plant this bug, which the checks must find. docs/maintainers/mutations.md lists them.",
     ),
 ]
-HttpHost = Annotated[
-    str,
-    typer.Option(
-        help="Address for the HTTP API. Set MINIKAFKA_HTTP_TOKEN to use one that other "
-        "machines can reach."
-    ),
-]
-HttpPort = Annotated[
-    str | None,
-    typer.Option(
-        metavar="PORT|off",
-        help="Port of the HTTP API. Default of up: 8080, or a free port if 8080 is in use. "
-        "Default of run: a free port.",
-    ),
-]
-AllowedHosts = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--http-allowed-host",
-        metavar="NAME",
-        help="Host name under which clients and proxies reach the HTTP API, besides localhost "
-        "and IP addresses; repeatable.",
-    ),
-]
-AdvertisedHost = Annotated[
-    str | None,
-    typer.Option(
-        help="Host name that clients connect to. Default: --host, or localhost if --host is "
-        "0.0.0.0 or ::."
-    ),
-]
-Voters = Annotated[
-    str | None,
-    typer.Option(
-        metavar="ID@HOST:PORT,...",
-        help="The metadata quorum: the id and --broker-listen address of each voter. Give "
-        "every broker the same list.",
-    ),
-]
-DataDirectory = Annotated[
-    str | None,
-    typer.Option(
-        metavar="DIR",
-        help="Directory for the logs. Default: log.dirs in --properties. Without it they are in memory and end with the process: "
-        "a restarted voter has lost its votes and the cluster's metadata.",
-    ),
-]
-Properties = Annotated[
-    str | None,
-    typer.Option(
-        metavar="FILE",
-        help="Kafka's own server.properties. Other options replace its settings.",
-    ),
-]
-Release = Annotated[
-    str | None,
-    typer.Option(
-        "--version",
-        metavar="RELEASE",
-        help="Release of Apache Kafka to behave as, for example 3.9. Default: the newest one.",
-    ),
-]
-ClusterSeed = Annotated[
-    int | None,
-    typer.Option(
-        help="Seed of all ids and random choices. Default: other ids and choices in each run."
-    ),
-]
-Security = Annotated[
-    str | None,
-    typer.Option(
-        metavar="PROTOCOL",
-        help="ssl, sasl_plaintext or sasl_ssl: security of the listener for clients. Saved as a "
-        "file, the output has the settings for --command-config. Default: plaintext.",
-    ),
-]
-Users = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--user",
-        metavar="NAME=PASSWORD",
-        help="User for SASL; repeatable. Default: app=secret.",
-    ),
-]
-ClientHost = Annotated[
-    str | None,
-    typer.Option(
-        help="Address for Kafka clients; :: for all interfaces, IPv4 and IPv6. Default: 127.0.0.1."
-    ),
-]
-ClientPort = Annotated[
-    int | None,
-    typer.Option(
-        min=0,
-        max=65_535,
-        help="Port of the first broker; each further broker uses the next port. 0 picks free ports. "
-        "Default: 9092.",
-    ),
-]
-WithoutToken = Annotated[
-    bool,
-    typer.Option(
-        "--http-without-token",
-        help="Let other machines use the HTTP API without a token, for example in a container.",
-    ),
-]
-TopicSpecs = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--topic",
-        metavar="NAME[:PARTITIONS[:RF]]",
-        help="Topic to create; repeatable. Configs can follow: orders:3:cleanup.policy=compact.",
-    ),
-]
-UpConfig = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--config",
-        "--set",
-        metavar="KEY=VALUE",
-        help="Broker config under Kafka's name; repeatable.",
-    ),
-]
-Imports = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--import",
-        metavar="DIR",
-        help="Start with the topics in this log directory of Apache Kafka, or with a single "
-        "partition, such as DIR/orders-0; repeatable. The files are only read.",
-    ),
-]
-Listen = Annotated[
-    str | None,
-    typer.Option(
-        metavar="HOST:PORT",
-        help=f"Address for clients; port 0 picks a free port. Default: {DEFAULT_SERVERS}.",
-    ),
-]
-BrokerListen = Annotated[
-    str | None,
-    typer.Option(
-        metavar="HOST:PORT",
-        help="Address for other brokers. Default: a voter's address in --voters, otherwise "
-        "a free port.",
-    ),
-]
-BrokerSettings = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--set",
-        "--config",
-        metavar="KEY=VALUE",
-        help="Broker config under Kafka's name; repeatable.",
-    ),
-]
-Brokers = Annotated[
-    int | None,
-    typer.Option(
-        min=1,
-        help="Number of brokers. Default: 3, or as many as --data has or --from-env describes.",
-    ),
-]
-Inputs = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--input",
-        metavar="TOPIC=@FILE",
-        help="Records that the topic has from the start: one value a line, or the lines of "
-        "minikafka consume --format json; repeatable.",
-    ),
-]
-FromEnv = Annotated[
-    bool,
-    typer.Option(
-        "--from-env",
-        help="Read broker configs from KAFKA_* and KAFKA_CFG_*, as the container images of "
-        "Apache, Confluent and Bitnami do.",
-    ),
-]
-Defaults = Annotated[
-    str | None,
-    typer.Option(
-        metavar="minikafka|kafka",
-        help="kafka: every config has Kafka's default. Default: minikafka, with shorter times "
-        "for groups and failovers.",
-    ),
-]
-Registry = Annotated[
-    bool,
-    typer.Option(
-        "--schema-registry",
-        help="Start a schema registry on port 8081, or a free port if 8081 is in use.",
-    ),
-]
-RegistryPort = Annotated[
-    int | None,
-    typer.Option(
-        metavar="PORT",
-        min=0,
-        max=65_535,
-        help="Start a schema registry on this port; 0 picks a free port.",
-    ),
-]
-ClusterData = Annotated[
-    str | None,
-    typer.Option(
-        metavar="DIR",
-        help="Folder in which topics, groups and schemas stay for the next start. Default: they "
-        "are in memory.",
-    ),
-]
-Racks = Annotated[
-    str | None, typer.Option(metavar="RACK,...", help="The broker.rack of each broker.")
-]
-VoterCount = Annotated[
-    int | None,
-    typer.Option(
-        help="Number of voters of the metadata quorum. Default: 3, or 1 below 3 brokers."
-    ),
-]
-BrokerTransport = Annotated[
-    str, typer.Option(metavar="memory|tcp", help="How the brokers reach each other.")
-]
 COMMANDS_BY_JOB = {
     "Commands that start a cluster": ("up", "run", "broker"),
     "Commands for the files of a broker": ("recover",),
@@ -321,7 +98,6 @@ COMMANDS_BY_JOB = {
     "Commands that find what is lost, and what faults cost": ("check", "matrix", "bench"),
     "Commands that test minikafka itself": ("trial", "trials"),
 }  # fmt: skip
-UP = UpOptions()
 DEFAULT_URL = "http://127.0.0.1:8080"
 
 
@@ -379,48 +155,8 @@ def _root(
 # --- starting a cluster ---------------------------------------------------------------------
 
 
-def _given(parameters: dict[str, Any]) -> dict[str, Any]:
-    """Return the parameters of a command that have a value, with tuples for lists."""
-    return {
-        name: tuple(value) if isinstance(value, list) else value
-        for name, value in parameters.items()
-        if value is not None
-    }
-
-
-def _cluster_options(
-    brokers: Brokers = UP.brokers,
-    host: ClientHost = UP.host,
-    port: ClientPort = UP.port,
-    http_port: HttpPort = UP.http_port,
-    http_host: HttpHost = UP.http_host,
-    http_allowed_hosts: AllowedHosts = None,
-    http_without_token: WithoutToken = False,
-    data: ClusterData = None,
-    topics: TopicSpecs = None,
-    input: Inputs = None,
-    config: UpConfig = None,
-    properties: Properties = None,
-    from_env: FromEnv = False,
-    defaults: Defaults = None,
-    seed: ClusterSeed = None,
-    advertised_host: AdvertisedHost = None,
-    version: Release = None,
-    import_from: Imports = None,
-    security: Security = None,
-    users: Users = None,
-    schema_registry: Registry = False,
-    schema_registry_port: RegistryPort = None,
-    racks: Racks = None,
-    voters: VoterCount = None,
-    transport: BrokerTransport = UP.transport,
-) -> UpOptions:
-    """Return the options that `up` and `run` have in common."""
-    return UpOptions(**_given(locals()))
-
-
 @app.command()
-@with_options_of(_cluster_options)
+@with_options_of(cluster_options)
 def up(
     options: UpOptions,
     in_container: Annotated[bool, typer.Option("--in-container", hidden=True)] = False,
@@ -437,7 +173,7 @@ def up(
 
 
 @app.command("run", context_settings={"allow_interspersed_args": False})
-@with_options_of(_cluster_options)
+@with_options_of(cluster_options)
 def _run(
     options: UpOptions,
     command: Annotated[
@@ -474,42 +210,13 @@ def health(
 
 
 @app.command()
-def broker(
-    node_id: Annotated[
-        int | None,
-        typer.Option(min=0, help="Id of this broker; it votes if --voters has this id."),
-    ] = None,
-    voters: Voters = None,
-    listen: Listen = None,
-    broker_listen: BrokerListen = None,
-    advertised_host: Annotated[
-        str | None,
-        typer.Option(
-            help="Host name that clients connect to. Default: the host of --listen, or localhost "
-            "if that is 0.0.0.0 or ::."
-        ),
-    ] = None,
-    data: DataDirectory = None,
-    cluster_id: Annotated[
-        str | None,
-        typer.Option(
-            help="Id of the cluster. Default: the id stored in --data, or one derived from --voters."
-        ),
-    ] = None,
-    config: BrokerSettings = None,
-    properties: Properties = None,
-    version: Release = None,
-    import_from: Imports = None,
-    security: Security = None,
-    users: Users = None,
-    from_env: FromEnv = False,
-) -> int:
+@with_options_of(broker_options)
+def broker(options: BrokerArguments) -> int:
     """Run one broker of a cluster that has one process per broker, until Ctrl-C.
 
     Once the broker has joined the cluster, it prints bootstrap.servers=HOST:PORT. Ctrl-C and
     SIGTERM shut it down cleanly; a second signal ends it at once.
     """
-    options = BrokerArguments(**_given(locals()))
     from minikafka.cli import broker_command
 
     return broker_command.broker(options)

@@ -97,6 +97,11 @@ class BrokerArguments(Struct, frozen=True):
     from_env: bool = False
 
 
+def spellings(field: str) -> tuple[str, ...]:
+    """Return the options that set a field."""
+    return _SPELLINGS.get(field, ("--" + field.replace("_", "-"),))
+
+
 def read_plain_options(arguments: Sequence[str]) -> UpOptions | None:
     """Return the options after `minikafka up`, or None if typer must read them."""
     values = plain_values(UpOptions, arguments)
@@ -118,7 +123,7 @@ def plain_values(kind: type[Struct], arguments: Sequence[str]) -> dict[str, Any]
     fields = {
         option: (name, annotation.removesuffix(" | None"))
         for name, annotation in kind.__annotations__.items()
-        for option in _SPELLINGS.get(name, ("--" + name.replace("_", "-"),))
+        for option in spellings(name)
     }
     values: dict[str, Any] = {}
     rest = iter(arguments)
