@@ -19,11 +19,10 @@ from minikafka.cli.failures import UsageFailed
 from minikafka.cli.fault_commands import HTTP_SECONDS, fault_command
 from minikafka.cli.schema_options import Decode, KeySchema, RegistryUrl, ValueSchema
 from minikafka.cli.topics_options import (
-    BootstrapServers,
-    CommandConfig,
     Internal,
     TimeoutSeconds,
     TopicName,
+    target_options,
     topics_app,
 )
 from minikafka.cli.typer_commands import (
@@ -348,10 +347,10 @@ def faults_add(
 
 
 @app.command()
+@with_options_of(target_options)
 def produce(
+    target: Any,
     topic: TopicName,
-    bootstrap_servers: BootstrapServers = None,
-    command_config: CommandConfig = None,
     key_separator: Annotated[
         str | None,
         typer.Option(
@@ -379,13 +378,12 @@ def produce(
     schema: ValueSchema = None,
     key_schema: KeySchema = None,
     schema_registry: RegistryUrl = None,
-    timeout: TimeoutSeconds = 30.0,
 ) -> int:
     """Send each line of stdin as a record."""
     from minikafka.cli import client_commands
 
     return client_commands.produce(
-        client_commands.Target(bootstrap_servers, command_config, timeout),
+        target,
         topic,
         key_separator=key_separator,
         headers=header or [],
@@ -411,10 +409,10 @@ def recover(
 
 
 @app.command()
+@with_options_of(target_options)
 def consume(
+    target: Any,
     topic: TopicName,
-    bootstrap_servers: BootstrapServers = None,
-    command_config: CommandConfig = None,
     from_beginning: Annotated[
         bool,
         typer.Option("--from-beginning", help="Start with the oldest record, not the end."),
@@ -447,13 +445,12 @@ def consume(
     ] = "value",
     decode: Decode = False,
     schema_registry: RegistryUrl = None,
-    timeout: TimeoutSeconds = 30.0,
 ) -> int:
     """Print the records of a topic, one per line, until Ctrl-C."""
     from minikafka.cli import client_commands
 
     return client_commands.consume(
-        client_commands.Target(bootstrap_servers, command_config, timeout),
+        target,
         topic,
         from_beginning=from_beginning,
         max_messages=max_messages,

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Any
 
 import typer
+
+from minikafka.cli.typer_commands import with_options_of
 
 topics_app = typer.Typer(help="List, create, delete and describe topics of any Kafka cluster.")
 
@@ -35,25 +37,34 @@ TopicName = Annotated[str, typer.Argument(metavar="TOPIC", help="Name of the top
 Internal = Annotated[bool, typer.Option("--internal", help="Include Kafka's internal topics.")]
 
 
-@topics_app.command("list")
-def topics_list(
+def target_options(
     bootstrap_servers: BootstrapServers = None,
     command_config: CommandConfig = None,
-    internal: Annotated[bool, typer.Option(help="Include Kafka's internal topics.")] = False,
     timeout: TimeoutSeconds = 30.0,
+) -> Any:
+    """Return the `Target` of a command."""
+    from minikafka.cli.client_commands import Target
+
+    return Target(bootstrap_servers, command_config, timeout)
+
+
+@topics_app.command("list")
+@with_options_of(target_options)
+def topics_list(
+    target: Any,
+    internal: Annotated[bool, typer.Option(help="Include Kafka's internal topics.")] = False,
 ) -> int:
     """List the topics, one per line."""
     from minikafka.cli import client_commands
 
-    target = client_commands.Target(bootstrap_servers, command_config, timeout)
     return client_commands.list_topics(target, internal=internal)
 
 
 @topics_app.command("create")
+@with_options_of(target_options)
 def topics_create(
+    target: Any,
     topic: TopicName,
-    bootstrap_servers: BootstrapServers = None,
-    command_config: CommandConfig = None,
     partitions: Annotated[
         int,
         typer.Option("--partitions", "-p", min=-1, help="-1 uses the broker's num.partitions."),
@@ -71,42 +82,33 @@ def topics_create(
         list[str] | None,
         typer.Option(metavar="KEY=VALUE", help="Topic config under Kafka's name; repeatable."),
     ] = None,
-    timeout: TimeoutSeconds = 30.0,
 ) -> int:
     """Create a topic."""
     from minikafka.cli import client_commands
 
-    target = client_commands.Target(bootstrap_servers, command_config, timeout)
     return client_commands.create_topic(
         target, topic, partitions, replication_factor, config or []
     )
 
 
 @topics_app.command("delete")
-def topics_delete(
-    topic: TopicName,
-    bootstrap_servers: BootstrapServers = None,
-    command_config: CommandConfig = None,
-    timeout: TimeoutSeconds = 30.0,
-) -> int:
+@with_options_of(target_options)
+def topics_delete(target: Any, topic: TopicName) -> int:
     """Delete a topic and all its records."""
     from minikafka.cli import client_commands
 
-    target = client_commands.Target(bootstrap_servers, command_config, timeout)
     return client_commands.delete_topic(target, topic)
 
 
 @topics_app.command("describe")
+@with_options_of(target_options)
 def topics_describe(
+    target: Any,
     topic: Annotated[
         str | None, typer.Argument(metavar="TOPIC", help="Default: all topics.")
     ] = None,
-    bootstrap_servers: BootstrapServers = None,
-    command_config: CommandConfig = None,
-    timeout: TimeoutSeconds = 30.0,
 ) -> int:
     """Show leaders, replicas, ISR and configs of topics."""
     from minikafka.cli import client_commands
 
-    target = client_commands.Target(bootstrap_servers, command_config, timeout)
     return client_commands.describe_topics(target, topic)
