@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.admin.controller import TIMEOUT_S, ask_controller
+from minikafka.cluster.admin.controller import ask_controller, until_applied
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments, one_of
@@ -104,11 +104,8 @@ class AclAdmin:
         shape = {"creations": [dict(zip(_FIELDS, acl, strict=True)) for acl in acls]}
         view = self._brokers.view
         await ask_controller(view, ApiKey.CREATE_ACLS, 3, shape, lambda answer: answer.results)
-        await self._waits.wait_until(
-            lambda: all(
-                acl in (image.acls or ()) for image in view.connected_images() for acl in acls
-            ),
-            TIMEOUT_S,
+        await until_applied(
+            view, self._waits, lambda image: all(acl in (image.acls or ()) for acl in acls)
         )
 
     def _switch_on(self) -> None:

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.admin.controller import TIMEOUT_S, ask_controller
+from minikafka.cluster.admin.controller import ask_controller, until_applied
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.metadata.image_parts import CLIENT_METRICS_RESOURCE
-from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -50,8 +48,21 @@ class MetricsAdmin:
             KafkaError: INVALID_REQUEST if the interval is out of range; INVALID_CONFIG if `match`
                 names an unknown attribute or has a malformed pattern.
         """
-        await _subscribe(self._view, name, metrics, interval_ms, match)
-        await self._waits.wait_until(_is_ready(self._view, name), timeout=TIMEOUT_S)
+        configs = {
+            "metrics": metrics,
+            "interval.ms": str(interval_ms),
+            "match": ",".join(
+                f"{attribute}={text}" for attribute, text in (match or {}).items()
+            ),
+        }
+        resource = {
+            "resource_type": CLIENT_METRICS_RESOURCE,
+            "resource_name": name,
+            "configs": [{"name": each, "value": text} for each, text in configs.items()],
+        }
+        view, shape = self._view, {"resources": [resource], "validate_only": False}
+        await ask_controller(view, ApiKey.ALTER_CONFIGS, 2, shape, lambda got: got.responses)
+        await until_applied(view, self._waits, lambda image: name in image.client_metrics)
 
     def client_metrics(self, client_id: str | None = None) -> list[PushedMetrics]:
         """Return the metrics that clients have pushed, oldest first.
@@ -62,51 +73,11 @@ class MetricsAdmin:
         Args:
             client_id: only the pushes of clients with this `client.id`; the default is all.
         """
-        return _pushed(self._view, client_id)
-
-
-async def _subscribe(
-    view: ClusterView,
-    name: str,
-    metrics: str,
-    interval_ms: int,
-    match: Mapping[str, str] | None,
-) -> None:
-    """Set the configs of a client metrics subscription.
-
-    Raises:
-        KafkaError: INVALID_REQUEST, INVALID_CONFIG.
-    """
-    configs = {
-        "metrics": metrics,
-        "interval.ms": str(interval_ms),
-        "match": ",".join(f"{attribute}={text}" for attribute, text in (match or {}).items()),
-    }
-    shape: Shape = {
-        "resources": [
-            {
-                "resource_type": CLIENT_METRICS_RESOURCE,
-                "resource_name": name,
-                "configs": [{"name": each, "value": text} for each, text in configs.items()],
-            }
-        ],
-        "validate_only": False,
-    }
-    await ask_controller(view, ApiKey.ALTER_CONFIGS, 2, shape, lambda answer: answer.responses)
-
-
-def _is_ready(view: ClusterView, name: str) -> Callable[[], bool]:
-    """Return a predicate: True when the connected brokers have applied the subscription."""
-    return lambda: all(name in image.client_metrics for image in view.connected_images())
-
-
-def _pushed(view: ClusterView, client_id: str | None) -> list[PushedMetrics]:
-    """Return the metrics that clients have pushed to the running brokers, oldest first."""
-    found = [
-        each
-        for broker in sorted(view.nodes)
-        if "telemetry" in view.nodes[broker].broker.__dict__  # created by the first request
-        for each in view.nodes[broker].broker.telemetry.pushed
-        if client_id is None or each.client_id == client_id
-    ]
-    return sorted(found, key=lambda each: each.received_ms)
+        found = [
+            each
+            for _, node in sorted(self._view.nodes.items())
+            if "telemetry" in vars(node.broker)  # created by the first request
+            for each in node.broker.telemetry.pushed
+            if client_id is None or each.client_id == client_id
+        ]
+        return sorted(found, key=lambda each: each.received_ms)

@@ -12,7 +12,9 @@ from typing import Any
 
 from minikafka.cluster.calls import call_controller
 from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
@@ -45,6 +47,13 @@ async def ask_controller(
             if result.error_code != ErrorCode.NONE:
                 raise KafkaError(ErrorCode(int(result.error_code)), result.error_message)
     return answer
+
+
+async def until_applied(
+    view: ClusterView, waits: Waits, has_change: Callable[[MetadataImage], bool]
+) -> None:
+    """Wait until the metadata of each broker that the controller reaches has a change."""
+    await waits.wait_until(lambda: all(map(has_change, view.connected_images())), TIMEOUT_S)
 
 
 @contextmanager

@@ -2,14 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-
-from minikafka.cluster.admin.controller import (
-    TIMEOUT_S,
-    ask_controller,
-)
+from minikafka.cluster.admin.controller import ask_controller, until_applied
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.metadata.image_parts import QuotaEntity
@@ -63,42 +57,23 @@ class QuotaAdmin:
             "controller_mutation_rate": controller_mutation_rate,
             "connection_creation_rate": connection_creation_rate,
         }
+        kinds = {"user": user, "client-id": client_id, "ip": ip}
+        named = [(kind, name) for kind, name in kinds.items() if name is not None]
+        entry = {
+            "entity": [
+                {"entity_type": kind, "entity_name": name or None} for kind, name in named
+            ],
+            "ops": [
+                {"key": name, "value": value or 0.0, "remove": value is None}
+                for name, value in values.items()
+            ],
+        }
+        view, shape = self._view, {"entries": [entry], "validate_only": False}
+        await ask_controller(
+            view, ApiKey.ALTER_CLIENT_QUOTAS, 1, shape, lambda got: got.entries
+        )
         entity = QuotaEntity(user, client_id, ip)
-        await _alter(self._view, entity, values)
         wanted = {name: value for name, value in values.items() if value is not None}
-        await self._waits.wait_until(_is_applied(self._view, entity, wanted), timeout=TIMEOUT_S)
-
-
-async def _alter(
-    view: ClusterView, entity: QuotaEntity, values: Mapping[str, float | None]
-) -> None:
-    """Set or remove each quota of an entity.
-
-    Raises:
-        KafkaError: INVALID_REQUEST, BROKER_NOT_AVAILABLE.
-    """
-    kinds = {"user": entity.user, "client-id": entity.client_id, "ip": entity.ip}
-    entry = {
-        "entity": [
-            {"entity_type": kind, "entity_name": name or None}
-            for kind, name in kinds.items()
-            if name is not None
-        ],
-        "ops": [
-            {"key": name, "value": value or 0.0, "remove": value is None}
-            for name, value in values.items()
-        ],
-    }
-    shape = {"entries": [entry], "validate_only": False}
-    await ask_controller(
-        view, ApiKey.ALTER_CLIENT_QUOTAS, 1, shape, lambda answer: answer.entries
-    )
-
-
-def _is_applied(
-    view: ClusterView, entity: QuotaEntity, wanted: Mapping[str, float]
-) -> Callable[[], bool]:
-    """Return a predicate: True when the connected brokers have applied the quotas."""
-    return lambda: all(
-        image.client_quotas.get(entity, {}) == wanted for image in view.connected_images()
-    )
+        await until_applied(
+            view, self._waits, lambda image: image.client_quotas.get(entity, {}) == wanted
+        )
