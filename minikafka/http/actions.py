@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from msgspec.structs import asdict
@@ -13,6 +15,7 @@ from minikafka.broker.net.http.errors import (
     HttpError,
     bad_request,
 )
+from minikafka.cluster.links import UnknownEndpoint
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.routes import Call
 from minikafka.http.views import topic_shape
@@ -21,14 +24,38 @@ SNAPSHOTS_MAX = 16
 """How many snapshots a server keeps; a new one replaces the one that was used least recently."""
 
 
+@contextmanager
+def refusals(call: Call) -> Iterator[None]:
+    """Turn the errors of a cluster's method into those of HTTP."""
+    try:
+        yield
+    except RuntimeError as error:
+        # For example, the broker is down already, or it is up already.
+        is_up = call.given.get("broker") in call.cluster._nodes
+        code = (
+            ErrorCode.DUPLICATE_BROKER_REGISTRATION if is_up else ErrorCode.BROKER_NOT_AVAILABLE
+        )
+        raise HttpError(CONFLICT, code, str(error)) from error
+    except UnknownEndpoint as error:
+        raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, str(error)) from error
+    except ValueError as error:
+        raise bad_request(str(error)) from error
+    except TimeoutError as error:
+        message = str(error).partition("\n")[0]
+        raise HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from error
+    except OSError as error:
+        message = (
+            f"the server cannot listen on its port: {error.strerror or type(error).__name__}"
+        )
+        raise HttpError(CONFLICT, ErrorCode.BROKER_NOT_AVAILABLE, message) from error
+
+
 async def take_snapshot(call: Call) -> dict[str, Any]:
     """Save the state of the cluster in memory."""
     server = call.server
     async with server.broker_lock:
-        try:
+        with refusals(call):
             snapshot = await call.cluster.snapshot()
-        except RuntimeError as error:
-            raise HttpError(CONFLICT, ErrorCode.BROKER_NOT_AVAILABLE, str(error)) from error
     if len(server.snapshots) >= SNAPSHOTS_MAX:
         del server.snapshots[next(iter(server.snapshots))]
     server.snapshot_count += 1
@@ -47,14 +74,8 @@ async def restore_snapshot(call: Call) -> dict[str, Any]:
             )
             raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, message)
         server.snapshots[number] = snapshot
-        try:
+        with refusals(call):
             await call.cluster.restore(snapshot)
-        except TimeoutError as error:
-            raise HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, str(error)) from error
-        except OSError as error:
-            reason = error.strerror or type(error).__name__
-            message = f"a broker cannot listen on its port: {reason}"
-            raise HttpError(CONFLICT, ErrorCode.BROKER_NOT_AVAILABLE, message) from error
     return {}
 
 
@@ -93,9 +114,7 @@ def _not_everywhere(done: str) -> HttpError:
 
 async def advance_clock(call: Call) -> dict[str, Any]:
     """Let time pass for the brokers."""
-    try:
-        async with call.server.broker_lock:
+    async with call.server.broker_lock:
+        with refusals(call):
             await call.cluster.clock.advance(**asdict(call.body))
-    except ValueError as error:
-        raise bad_request(str(error)) from error
     return {}

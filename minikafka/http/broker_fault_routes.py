@@ -18,14 +18,9 @@ from msgspec import Meta, structs
 
 from minikafka.broker.net.connection_log import ConnectionRecord
 from minikafka.broker.net.http.errors import (
-    CONFLICT,
-    GATEWAY_TIMEOUT,
-    NOT_FOUND,
-    HttpError,
     bad_request,
     unknown_broker,
 )
-from minikafka.cluster.links import UnknownEndpoint
 from minikafka.cluster.method_calls import (
     CLUSTER_CALLS,
     WAIT_CALLS,
@@ -34,7 +29,6 @@ from minikafka.cluster.method_calls import (
     WaitCall,
     verb_of,
 )
-from minikafka.core.base.errors import ErrorCode
 from minikafka.faults import (
     BrokerFault,
     Crash,
@@ -49,6 +43,7 @@ from minikafka.faults import (
     RotateCertificate,
     cluster_faults,
 )
+from minikafka.http.actions import refusals
 from minikafka.http.routes import Call, Route
 from minikafka.http.structs import BROKERS_MAX, BrokerBody, DoneBody, Fields, Id, about
 from minikafka.http.views import get_broker
@@ -181,7 +176,9 @@ async def _cause(kind: type[Fault], fixed: Mapping[str, Any], call: Call) -> dic
         call.server.broker_lock if is_serial else nullcontext()
     )
     async with lock:
-        result = await _apply(fault, call)
+        with refusals(call):
+            result = fault.apply(call.cluster)
+            result = await result if isawaitable(result) else result
     if isinstance(fault, AddBroker):
         return await get_broker(dataclasses.replace(call, given={"broker": result}))
     return await get_broker(call) if isinstance(fault, BrokerFault) else {}
@@ -193,30 +190,6 @@ def _configs(text: str) -> dict[str, Any]:
     except msgspec.DecodeError:
         example = '{"num.partitions": 3}'
         raise bad_request(f"config must be a JSON object such as {example}") from None
-
-
-async def _apply(fault: Fault, call: Call) -> object:
-    try:
-        result = fault.apply(call.cluster)
-        return await result if isawaitable(result) else result
-    except RuntimeError as error:
-        # The broker is down already, or it is up already.
-        is_up = call.given.get("broker") in call.cluster._nodes
-        code = (
-            ErrorCode.DUPLICATE_BROKER_REGISTRATION if is_up else ErrorCode.BROKER_NOT_AVAILABLE
-        )
-        raise HttpError(CONFLICT, code, str(error)) from error
-    except UnknownEndpoint as error:
-        raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, str(error)) from error
-    except ValueError as error:
-        raise bad_request(str(error)) from error
-    except TimeoutError as error:
-        message = str(error).partition("\n")[0]
-        raise HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from error
-    except OSError as error:
-        reason = error.strerror or type(error).__name__
-        message = f"the broker cannot listen on its port: {reason}"
-        raise HttpError(CONFLICT, ErrorCode.BROKER_NOT_AVAILABLE, message) from error
 
 
 class LoadBalancerBody(Fields):

@@ -6,11 +6,14 @@ from typing import Any
 
 from msgspec.structs import asdict
 
-from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request, unknown_broker
+from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, unknown_broker
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.core.base.errors import ErrorCode
+from minikafka.http.actions import refusals
 from minikafka.http.routes import Call
+
+_FILTERS = ("topic", "partition", "broker", "group", "client_id", "transactional_id")
 
 
 async def list_faults(call: Call) -> dict[str, Any]:
@@ -28,10 +31,8 @@ async def add_fault(call: Call) -> dict[str, Any]:
         wait_ms = given.pop(f"{name}_ms")
         given[name] = None if wait_ms is None else wait_ms / 1000
     percent = given.pop("chance_percent")
-    try:
+    with refusals(call):
         rule = FaultRule(**given, chance=None if percent is None else percent / 100)
-    except ValueError as error:
-        raise bad_request(str(error)) from error
     return _shape(call.cluster.faults.add(rule))
 
 
@@ -55,10 +56,8 @@ async def remove_faults(call: Call) -> dict[str, Any]:
 async def list_requests(call: Call) -> dict[str, Any]:
     """Return the newest requests of clients, newest last."""
     filters = {name: call.given[name] for name in ("api", "client_id", "topic", "broker")}
-    try:
+    with refusals(call):
         found = call.cluster.requests.filter(**filters)
-    except ValueError as error:
-        raise bad_request(str(error)) from error
     return {
         "requests": [
             {
@@ -89,13 +88,6 @@ def _shape(fault: ActiveFault) -> dict[str, Any]:
         "hold": rule.hold,
         "throttle_ms": None if rule.throttle is None else round(rule.throttle * 1000),
         "after": rule.after,
-        "topic": rule.topic,
-        "partition": rule.partition,
-        "broker": rule.broker,
-        "group": rule.group,
-        "client_id": rule.client_id,
-        "transactional_id": rule.transactional_id,
-        "times": rule.times,
-        "nth": rule.nth,
+        **{name: getattr(rule, name) for name in (*_FILTERS, "times", "nth")},
         "chance_percent": None if rule.chance is None else round(rule.chance * 100),
     }
