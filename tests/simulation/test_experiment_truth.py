@@ -41,6 +41,12 @@ HELD_BACK = f"""seconds = 17
 topics.orders = {{}}
 faults = [{{ at = 3, do = "partition", a = "leader of orders-0", b = "producer-1" }}]
 {LOAD}config."request.timeout.ms" = 2000"""
+RESTARTED = f"""seconds = 28
+topics.orders = {{}}
+faults = [
+    {{ at = 0.5, do = "partition", a = "leader of orders-0", b = "producer-1" }},
+    {{ at = 4.8, do = "stop", client = "producer-1", seconds = 12 }},
+]{LOAD}config."request.timeout.ms" = 5000"""
 RETENTION = f"""seconds = 16
 cluster.config = {{ "log.retention.check.interval.ms" = 1000, "log.initial.task.delay.ms" = 0 }}
 topics.orders.config = {{ "retention.ms" = 2000, "segment.ms" = 1000 }}
@@ -72,6 +78,7 @@ faults = [
         pytest.param(CUT, [], id="records above the watermark are not lost"),
         pytest.param(IN_TRANSIT, [], id="records on a slow link are not lost"),
         pytest.param(HELD_BACK, ["retry"], id="a failed request arrives after the cut"),
+        pytest.param(RESTARTED, ["retry"], id="idempotence does not order two processes"),
         pytest.param(FAILOVER, ["failover"], id="failover"),
         pytest.param(POWER, ["unflushed"], id="power loss"),
         pytest.param(UNCLEAN, ["unclean"], id="unclean election"),

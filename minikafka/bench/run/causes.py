@@ -251,7 +251,13 @@ class Observations:
 
     def of_retry(self, of: Literal["duplicated", "reordered"], producer: int) -> OutcomeCause:
         """Return why the log differs from the records that the run gave to the client in order."""
-        if is_idempotent(self._experiment.producers[producer]):
+        plan = self._experiment.producers[producer]
+        if of == "reordered" and any(
+            fault.client == plan.name and fault.do in ("crash", "stop") for fault in self._faults
+        ):
+            evidence = "Idempotence cannot order the batches of a producer that was restarted."
+            return OutcomeCause(of, "retry", _RETRIES[of], evidence)
+        if is_idempotent(plan):
             return OutcomeCause(of, "unknown", evidence="The producer was idempotent.")
         settings = {"enable.idempotence": "true", "acks": "all"}
         cure = "Set enable.idempotence=true, which needs acks=all."
