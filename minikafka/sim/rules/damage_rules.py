@@ -77,9 +77,10 @@ def _removed_records_are_set_aside(replica: Replica) -> str | None:
         return None
     files = [disk.content(name) for name in disk.list(f"{DIRECTORY}/{expected.name}/")]
     kept = [batch for content in files for batch in valid_batches(content)]
-    if sum(batch.size for batch in kept) < sum(map(len, files)):
+    whole = {(b.base_offset, b.leader_epoch) for b in kept if not is_placeholder(b)}
+    is_corrupt = sum(batch.size for batch in kept) < sum(map(len, files))
+    if is_corrupt or whole - expected.entries.keys():  # no checksum covers offset and epoch
         return None  # a fault had damaged some of these batches
-    whole = {(batch.base_offset, batch.leader_epoch) for batch in kept}
     holes = [
         range(batch.base_offset, batch.next_offset) for batch in kept if is_placeholder(batch)
     ]
