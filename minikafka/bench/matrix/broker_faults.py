@@ -9,8 +9,14 @@ from __future__ import annotations
 
 from asyncio import sleep
 
-from minikafka.bench.matrix.producer_cell import BROKER_CONFIG, REPLICAS, TOPIC, ProducerRun
-from minikafka.bench.matrix.producer_rows import PRODUCER_ROWS, producer_loss
+from minikafka.bench.matrix.producer_cell import (
+    BROKER_CONFIG,
+    PRODUCER_ROWS,
+    REPLICAS,
+    TOPIC,
+    ProducerRun,
+    producer_loss,
+)
 from minikafka.bench.matrix.table import Column, MatrixTable
 from minikafka.broker.requests.fault_rule import FaultRule
 

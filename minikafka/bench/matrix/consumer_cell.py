@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
@@ -210,9 +210,7 @@ class _Process:
         await self._consumer.commit({ClientPartition(ORDERS, 0): record.offset + 1})
 
 
-_ORDERS_OF_WORK: Mapping[
-    str, Callable[[_Process, Sequence[Any]], Coroutine[Any, Any, None]]
-] = {
+_ORDERS_OF_WORK = {
     "first": _Process.commit_first,
     "last": _Process.commit_last,
     "automatic": _Process.commit_later,
