@@ -27,8 +27,7 @@ from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.bench.run.row_figures import row_of
-from minikafka.bench.run.row_notes import conditions_of, limits_of, overload_of
-from minikafka.bench.run.stories import explain
+from minikafka.bench.run.stories import conditions_of, explain, limits_of, overload_of
 from minikafka.core.base.config import config_text
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
