@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Mapping
 from typing import Any
 
 from minikafka.bench.clients.client_configs import (
@@ -22,7 +21,7 @@ from minikafka.bench.experiment import (
 )
 from minikafka.bench.figures import bounds_of, check_figure
 from minikafka.bench.file.fault_checks import check_faults
-from minikafka.bench.file.tables import KeyPath, Mistake, nearest
+from minikafka.bench.file.tables import KeyPath, Mistake, mistakes_at, nearest
 from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
 from minikafka.core.base.config import BrokerConfig, LogConfig, config_text
 from minikafka.core.base.config_names import (
@@ -31,7 +30,6 @@ from minikafka.core.base.config_names import (
     nearest_topic_config,
 )
 from minikafka.core.base.config_topics import TOPIC_KEYS
-from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.placeholders import check_placeholders
 
 CLIENTS_MAX = 200
@@ -64,20 +62,12 @@ def check_experiment(
     if experiment.seconds is not None and experiment.warm_up >= experiment.seconds:
         raise Mistake(("warm_up",), "warm_up must be shorter than seconds")
     for title, figure in experiment.figures.items():
-        with _mistakes_at(("figures", title)):
+        with mistakes_at(("figures", title)):
             check_figure(figure, experiment)
     for figure, bound in experiment.expect.items():
-        with _mistakes_at(("expect", figure)):
+        with mistakes_at(("expect", figure)):
             bounds_of(bound)
             check_figure(figure, experiment)
-
-
-@contextmanager
-def _mistakes_at(path: KeyPath) -> Iterator[None]:
-    try:
-        yield
-    except (ValueError, KafkaError) as error:
-        raise Mistake(path, str(error)) from None
 
 
 def _check_cluster(experiment: Experiment, is_virtual: bool) -> None:
@@ -89,7 +79,7 @@ def _check_cluster(experiment: Experiment, is_virtual: bool) -> None:
         if getattr(cluster, name):
             raise Mistake(("cluster", name), f"{name} does not work with processes = true")
     if cluster.bootstrap_servers is not None:
-        with _mistakes_at(("cluster", "bootstrap_servers")):
+        with mistakes_at(("cluster", "bootstrap_servers")):
             parse_bootstrap_servers(cluster.bootstrap_servers)
         if cluster.schema_registry:
             message = "a running cluster gets no registry: put the address of yours into env"
@@ -122,7 +112,7 @@ def _check_topics(experiment: Experiment) -> None:
             )
             raise Mistake(("topics", topic, "replication_factor"), message)
         for name, value in plan.config.items():
-            with _mistakes_at(("topics", topic, "config", name)):
+            with mistakes_at(("topics", topic, "config", name)):
                 if name not in TOPIC_KEYS:
                     hint = _hint(nearest_topic_config(name))
                     raise ValueError(f"a topic has no config {name!r}{hint}")
@@ -152,15 +142,15 @@ def _check_client(
 def _check_program(experiment: Experiment, plan: ClientPlan, path: KeyPath) -> None:
     for key, texts in (("command", plan.command), ("env", plan.env.values())):
         for text in texts:
-            with _mistakes_at((*path, key)):
+            with mistakes_at((*path, key)):
                 check_placeholders(text, key, foreign=key == "command", known=_PLACEHOLDERS)
                 if "{registry}" in text and not experiment.cluster.schema_registry:
                     raise ValueError("{registry} needs schema_registry = true in [cluster]")
     if not plan.command:
-        with _mistakes_at((*path, "client")):
+        with mistakes_at((*path, "client")):
             check_installed(plan.client)
     for name in plan.config:
-        with _mistakes_at((*path, "config", name)):
+        with mistakes_at((*path, "config", name)):
             check_setting(plan, name)
 
 
@@ -171,13 +161,12 @@ def _check_producer(experiment: Experiment, plan: ProducerPlan, path: KeyPath) -
             (*path, "partitions"), f"{plan.topic} has the partitions 0 to {count - 1}"
         )
     if plan.keys is not None:
-        with _mistakes_at((*path, "keys")):
+        with mistakes_at((*path, "keys")):
             if plan.partitions:
                 raise ValueError("the keys decide on the partitions: remove keys or partitions")
             policy = experiment.cluster.config.get("log.cleanup.policy", "")
-            if "compact" in str(
-                experiment.topics[plan.topic].config.get("cleanup.policy", policy)
-            ):
+            policy = experiment.topics[plan.topic].config.get("cleanup.policy", policy)
+            if "compact" in str(policy):
                 raise ValueError("a compacted record would count as lost: remove keys")
             plan.partitions = key_partitions(plan, count)
     plan.partitions = plan.partitions or list(range(count))
@@ -206,7 +195,7 @@ def _check_consumer(plan: ConsumerPlan, path: KeyPath) -> None:
     if not plan.group:
         raise Mistake(path, 'this entry of consumers needs a line group = "…"')
     plan.name = plan.name or plan.group
-    with _mistakes_at((*path, "commit")):
+    with mistakes_at((*path, "commit")):
         Commits.of(plan.commit)
 
 

@@ -20,7 +20,7 @@ from minikafka.bench.fault_kinds import (
     is_of_client,
     repair_of,
 )
-from minikafka.bench.file.tables import KeyPath, Mistake, nearest, plain, value_of
+from minikafka.bench.file.tables import KeyPath, Mistake, mistakes_at, nearest, plain, value_of
 from minikafka.cluster.cluster_config import first_id
 from minikafka.core.base.placeholders import check_placeholders
 from minikafka.core.wire.versions import ApiKey
@@ -143,12 +143,10 @@ class _Checks:
         from minikafka.broker.requests.fault_rule import FaultRule
 
         given = step.arguments
-        try:
+        with mistakes_at((*path, "do")):
             rule = FaultRule(
                 given["api"], error=given.get("error", 1), times=given.get("times", 1)
             )
-        except ValueError as error:
-            raise Mistake((*path, "do"), str(error)) from None
         if "client_id" not in given and rule.key in _OBSERVING_APIS:
             message = 'the run itself sends such requests: add a line client_id = "…"'
             raise Mistake((*path, "api"), message)
@@ -247,11 +245,9 @@ class _Checks:
                 example = f'{name} = "docker … kafka-{{broker}}"'
                 message = f"{step.do} needs a command: add {example} to [cluster.commands]"
                 raise Mistake((*path, "do"), message)
-            at, fields = ("cluster", "commands", name), FAULT_KINDS[name].__struct_fields__
-            try:
+            fields = FAULT_KINDS[name].__struct_fields__
+            with mistakes_at(("cluster", "commands", name)):
                 check_placeholders(cluster.commands[name], name, known=fields, foreign=True)
-            except ValueError as error:
-                raise Mistake(at, str(error)) from None
         for name in given:
             if f"{{{name}}}" not in cluster.commands[step.do]:
                 message = f"{name} has no effect: the command of {step.do} lacks {{{name}}}"

@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 import tomllib
 from bisect import bisect_left
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from typing import Any, TypeAlias, TypeVar
 
 import msgspec
@@ -20,6 +21,7 @@ from minikafka.bench.experiment import (
     TopicPlan,
 )
 from minikafka.broker.requests.protocol_names import did_you_mean
+from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.words import listed
 
 KeyPath: TypeAlias = tuple[str | int, ...]
@@ -31,19 +33,11 @@ S = TypeVar("S", bound=msgspec.Struct)
 FLAT_TABLES = ("config", "client_config", "commands", "env", "expect", "figures")
 """The tables whose keys may have dots."""
 _OUTSIDE = ("sweep", "choices", "aliases")
-_OF_LIBRARIES = (
-    "client",
-    "config",
-    "rate",
-    "record_bytes",
-    "value",
-    "partitions",
-    "commit",
-    "work_ms",
-    "keys",
-    "transaction_records",
-    "writes_to",
-)
+_OF_COMMANDS = {"topic", "name", "command", "env", "start", "stop", "group", "members"}
+_OF_LIBRARIES = {
+    *ProducerPlan.__struct_fields__,
+    *ConsumerPlan.__struct_fields__,
+} - _OF_COMMANDS
 _WORDS = {
     inspect.BoolType: "true or false",
     inspect.StrType: "a text in quotes",
@@ -59,6 +53,15 @@ class Mistake(ValueError):
     def __init__(self, path: KeyPath, message: str) -> None:
         super().__init__(message)
         self.path = path
+
+
+@contextmanager
+def mistakes_at(path: KeyPath) -> Iterator[None]:
+    """Turn the error of a check into a `Mistake` of this key."""
+    try:
+        yield
+    except (ValueError, KafkaError) as error:
+        raise Mistake(path, str(error)) from None
 
 
 def nearest(given: object, known: Iterable[str]) -> str:
@@ -178,9 +181,8 @@ def value_of(value: Any, kind: Any, path: KeyPath) -> Any:
         return msgspec.convert(value, kind, strict=False)
     except msgspec.ValidationError:
         if words:
-            raise Mistake(
-                path, f"{path[-1]} cannot be {value!r}{nearest(value, words)}"
-            ) from None
+            message = f"{path[-1]} cannot be {value!r}{nearest(value, words)}"
+            raise Mistake(path, message) from None
         raise Mistake(path, f"{path[-1]} must be {_wanted(info)}, not {value!r}") from None
 
 
