@@ -35,20 +35,21 @@ _JUMPS_MAX = 10_000
 
 
 class StallList:
-    """The longest stalls.
+    """The longest stalls after the warm-up.
 
     Attributes:
         by_place: the length of the longest one of each partition.
     """
 
-    def __init__(self, group: str | None) -> None:
+    def __init__(self, group: str | None, warm_up_s: float) -> None:
         self.longest_s = 0.0
         self.by_place: dict[TopicPartition, float] = {}
-        self._group = group
+        self._group, self._warm_up_s = group, warm_up_s
         self._heap: list[tuple[float, float, TopicPartition]] = []
 
     def add(self, place: TopicPartition, from_s: float, to_s: float) -> None:
         """Store a time in which a record was due."""
+        from_s = max(from_s, self._warm_up_s)
         length_s = to_s - from_s
         self.longest_s = max(self.longest_s, length_s)
         if length_s >= STALL_S:
@@ -259,14 +260,14 @@ class GroupAccount:
         generations: for each one, True if it began during the load.
     """
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, warm_up_s: float) -> None:
         self.numbers: dict[StreamKey, NumberRanges] = defaultdict(NumberRanges)
         self.again: dict[StreamKey, NumberRanges] = defaultdict(NumberRanges)
         self.ahead: dict[TopicPartition, dict[int, NumberRanges]] = {}
         self.positions: dict[TopicPartition, int] = {}
         self.processed_s: dict[TopicPartition, float] = {}
         self.behind_s: dict[TopicPartition, float] = {}
-        self.stalls = StallList(name)
+        self.stalls = StallList(name, warm_up_s)
         self.latencies = LatencyHistogram()
         self.owners = PartitionOwners()
         self.processed = self.lag_max = self.lag_at_end = self.kills = 0
@@ -298,8 +299,11 @@ class Ledger:
         self.sent: dict[int, NumberRanges] = defaultdict(NumberRanges)
         self.latencies: dict[tuple[int, str], LatencyHistogram] = defaultdict(LatencyHistogram)
         self.phase_of: Callable[[float], str] = lambda planned_s: "before"
-        self.stalls = StallList(None)
-        self.groups = {each.group: GroupAccount(each.group) for each in experiment.consumers}
+        self.stalls = StallList(None, experiment.warm_up)
+        self.groups = {
+            each.group: GroupAccount(each.group, experiment.warm_up)
+            for each in experiment.consumers
+        }
         self.ends = {
             TopicPartition(name, number): 0
             for name, topic in experiment.topics.items()
@@ -329,9 +333,8 @@ class Ledger:
         if stream.planned_s(run.first) >= self._experiment.warm_up:
             phase = self.phase_of(stream.planned_s(run.first))
             self.latencies[producer, phase].add(latencies)
-        self._grow(
-            place, run.count + (self.ends[place] if run.offset < 0 else run.offset), run.at_s
-        )
+        offset = self.ends[place] if run.offset < 0 else run.offset
+        self._grow(place, offset + run.count, run.at_s)
         if stream.runs % stream.stride == 0:
             stream.samples.append(run)
         stream.runs += 1
@@ -381,7 +384,7 @@ class Ledger:
         """Store the end of a partition; with a time, count its new records as a command's."""
         count = offset - self.ends[place]
         if at_s is not None and count > 0:
-            self._stall(self.stalls, place, self._grown_s.get(place, at_s), at_s)
+            self.stalls.add(place, self._grown_s.get(place, at_s), at_s)
             self.series.written(at_s, count, ())
             self._grown_s[place] = at_s
             self._grow(place, offset, at_s)
@@ -416,13 +419,10 @@ class Ledger:
             for place, end in self.ends.items():
                 # The end may be that of a transaction's marker, or of records that expired.
                 has_work = any(account.ahead.get(place, {0: end}).values())
-                if (
-                    place.topic == plan.topic
-                    and has_work
-                    and account.positions.get(place, 0) < end
-                ):
+                is_behind = has_work and account.positions.get(place, 0) < end
+                if place.topic == plan.topic and is_behind:
                     from_s = max(account.behind_s.get(place, 0.0), plan.start)
-                    self._stall(account.stalls, place, from_s, min(plan.stop or end_s, end_s))
+                    account.stalls.add(place, from_s, min(plan.stop or end_s, end_s))
 
     def _grow(self, place: TopicPartition, end: int, at_s: float) -> None:
         self.ends[place] = end
@@ -434,7 +434,7 @@ class Ledger:
         self, group: str, place: TopicPartition, to: int, count: int, wait: tuple[float, float]
     ) -> None:
         account, at_s = self.groups[group], wait[1]
-        self._stall(account.stalls, place, *wait)
+        account.stalls.add(place, *wait)
         account.positions[place], account.processed_s[place] = to, at_s
         account.behind_s.pop(place, None)
         if to < self.ends[place]:
@@ -446,11 +446,6 @@ class Ledger:
     def _write_stall(
         self, stream: RecordStream, place: TopicPartition, from_s: float, to_s: float
     ) -> None:
-        self._stall(self.stalls, place, from_s, to_s)
+        self.stalls.add(place, from_s, to_s)
         length_s = to_s - max(from_s, self._experiment.warm_up)
         stream.longest_pause_s = max(stream.longest_pause_s, length_s)
-
-    def _stall(
-        self, stalls: StallList, place: TopicPartition, from_s: float, to_s: float
-    ) -> None:
-        stalls.add(place, max(from_s, self._experiment.warm_up), to_s)
