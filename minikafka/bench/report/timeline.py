@@ -121,6 +121,10 @@ def _rate_axis(rows: Sequence[ExperimentRow], window_s: float) -> Axis:
     return linear_axis(most * 1.05)
 
 
+def _text(kind: str, text: str, anchor: str, x: float, y: float) -> Markup:
+    return element("text", kind, text, text_anchor=anchor, x=x, y=y)
+
+
 def _is_free(left: float, right: float, taken: Sequence[tuple[float, float]]) -> bool:
     return all(right <= start or end <= left for start, end in taken)
 
@@ -186,17 +190,12 @@ class Timeline:
             ("writes", "99th percentile", series.latency_p99_ms),
             ("median", "median", series.latency_p50_ms),
         ]
+        sizes: list[Curve] = [("isr", "", series.isr)]
         panels: list[tuple[str, str, Axis | None, list[Curve], int]] = [
             ("throughput", "Records a second", self._rate, rates, 110),
             ("latency", "Latency of writes in ms", self._latency, latencies, 90),
             ("lag", "Lag in records", self._lag, lags, 72),
-            (
-                "replicas",
-                "Replicas in the smallest ISR",
-                self._isr,
-                [("isr", "", series.isr)],
-                48,
-            ),
+            ("replicas", "Replicas in the smallest ISR", self._isr, sizes, 48),
         ]
         shapes, top = self._lanes(
             row, "harms", "Harmed records", self._harm_lanes(row), self._top
@@ -236,9 +235,9 @@ class Timeline:
             for line, taken in enumerate(lines):
                 if _is_free(left, left + width, taken):
                     taken.append((left, left + width))
-                    place = {"x": x - 3 if fits else x + 3, "y": line * _LINE + 12}
                     text, anchor = (f"▾ {text}", "start") if fits else (f"{text} ▾", "end")
-                    yield element("text", "named", text, text_anchor=anchor, **place), line
+                    x += -3 if fits else 3
+                    yield _text("named", text, anchor, x, line * _LINE + 12), line
                     break
 
     def _head(self, title: str, curves: Sequence[Curve], top: int) -> tuple[list[Markup], int]:
@@ -264,9 +263,8 @@ class Timeline:
         lines = "".join(f"M{self._x(at_s):.1f} {top}V{bottom + 4}" for at_s in self._time.ticks)
         yield element("path", "grid", d=lines)
         for at_s in self._time.ticks:
-            place = {"x": self._x(at_s), "y": bottom + 17}
             text = f"{number_text(at_s)} s"
-            yield element("text", "tick time", text, text_anchor="middle", **place)
+            yield _text("tick time", text, "middle", self._x(at_s), bottom + 17)
         for fault in row.faults:
             x, text = self._x(fault.at_s), f"{seconds_text(fault.at_s)}: {fault.text}"
             if fault.ended_s is not None:
@@ -294,10 +292,7 @@ class Timeline:
             yield element("path", f"curve {kind}", d=self._steps(heights, row.series.step_s))
         peak = max([0, *_known(values for _, _, values in curves)])
         if peak > axis.high:
-            place = {"x": self._right - 4, "y": top + 13}
-            yield element(
-                "text", "quiet", f"cut off; peak {peak:,.0f}", text_anchor="end", **place
-            )
+            yield _text("quiet", f"cut off; peak {peak:,.0f}", "end", self._right - 4, top + 13)
         for index in range(_PROBES if self._has_probes else 0):
             from_s, to_s = (self._time.high * each / _PROBES for each in (index, index + 1))
             first = int(from_s / row.series.step_s)
@@ -338,18 +333,14 @@ class Timeline:
 
     def _harm_lanes(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
         for kind, group in self._harms:
-            by, colour = (
-                f" by {group}" * bool(group),
-                "gone" if kind in ("lost", "skipped") else "doubt",
-            )
-            own = [each for each in row.harms if (each.kind, each.group) == (kind, group)]
-            yield (
-                kind,
-                [
-                    _Bar(h.from_s, h.to_s, f"{h.count:,}", f"{h.count:,} {kind}{by}", colour)
-                    for h in own
-                ],
-            )
+            by = f" by {group}" * bool(group)
+            colour = "gone" if kind in ("lost", "skipped") else "doubt"
+            bars = [
+                _Bar(h.from_s, h.to_s, f"{h.count:,}", f"{h.count:,} {kind}{by}", colour)
+                for h in row.harms
+                if (h.kind, h.group) == (kind, group)
+            ]
+            yield kind, bars
 
     def _pause_lanes(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
         for group, kind in ((None, "writes"), *self._groups.items()):
@@ -415,10 +406,8 @@ class Timeline:
             if room <= width:
                 left, label = x + (width - room) / 2, "length inside"
             else:
-                left, label = (
-                    x + width if x + width + room <= self.width else x - room,
-                    "length",
-                )
+                left = x + width if x + width + room <= self.width else x - room
+                label = "length"
             extent = (
                 (left, left + room) if is_full else (min(x, left), max(x + width, left + room))
             )
@@ -430,11 +419,7 @@ class Timeline:
             fits = _is_free(*extent, taken) and (room <= width or not is_full)
             if fits and bar.to_s - bar.from_s >= least_s:
                 taken.append(extent)
-                middle = {"x": left + room / 2, "y": top + 14}
-                major += [
-                    rect,
-                    element("text", label, bar.label, text_anchor="middle", **middle),
-                ]
+                major += [rect, _text(label, bar.label, "middle", left + room / 2, top + 14)]
             else:
                 minor.append(rect)
         return [element("g", "minor" * is_ranked, *minor), *major]
