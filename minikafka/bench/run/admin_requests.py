@@ -96,8 +96,7 @@ async def delete_topic(watch: ClusterWatch, name: str) -> None:
         except KafkaError as error:
             if error.code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:  # after an earlier attempt
                 raise
-        sound = [each for each in watch.brokers if each not in watch.struck]
-        return not any([await watch.describe(client, each, [name]) for each in sound])
+        return not any([await watch.describe(client, each, [name]) for each in watch.sound()])
 
     await watch.attempt(delete, f"the deletion of topic {name}")
     watch.topics = [each for each in watch.topics if each != name]

@@ -53,7 +53,7 @@ def _brokers(
     watch: ClusterWatch, role: BrokerRole, draws: Random, taken: Collection[object]
 ) -> list[int]:
     everyone, controller = sorted(watch.brokers), watch.controller
-    sound = [each for each in everyone if each not in watch.struck]
+    sound = sorted(watch.sound())
     if role.role == "controller":
         return [each for each in sound if each == controller]
     if role.role == "not controller":

@@ -71,6 +71,10 @@ class ClusterWatch:
         """Return the seconds since the start of the load."""
         return self._time() - self.zero_s
 
+    def sound(self) -> list[int]:
+        """Return the brokers that have no fault now."""
+        return [each for each in self.brokers if each not in self.struck]
+
     @asynccontextmanager
     async def client(self, timeout_s: float = _REQUEST_S) -> AsyncIterator[RemoteCluster]:
         """Yield a client with connections of its own."""
@@ -136,9 +140,8 @@ class ClusterWatch:
         while self._time() < deadline_s:
             try:
                 async with self.client(10 * _REQUEST_S) as client:
-                    client.controller = self._informant(
-                        failures
-                    )  # any broker forwards requests
+                    # Any broker forwards requests to the controller.
+                    client.controller = self._informant(failures)
                     found = await step(client, client.controller)
                 if found is not None and found is not False:
                     return found
@@ -163,13 +166,11 @@ class ClusterWatch:
         found = {}
         for topic in answer.topics:
             for each in sorted(topic.partitions, key=lambda each: each.partition_index):
-                replicas, isr = (
-                    tuple(map(int, each.replica_nodes)),
-                    tuple(map(int, each.isr_nodes)),
-                )
+                replicas = tuple(map(int, each.replica_nodes))
+                isr = tuple(sorted(map(int, each.isr_nodes)))
                 number, leader = int(each.partition_index), int(each.leader_id)
                 found[TopicPartition(topic.name, number)] = RemotePartition(
-                    number, leader, int(each.leader_epoch), replicas, tuple(sorted(isr)), ()
+                    number, leader, int(each.leader_epoch), replicas, isr, ()
                 )
         return found
 
@@ -238,10 +239,7 @@ class ClusterWatch:
 
     def _informant(self, failures: int) -> int:
         """Return the controller, which has the newest metadata, or after failures another."""
-        sound = [each for each in self.brokers if each not in self.struck] or [
-            *self.brokers,
-            -1,
-        ]
+        sound = self.sound() or [*self.brokers, -1]
         sound.sort(key=lambda each: (each != self.controller, each < 0, each))
         return sound[failures % len(sound)]
 

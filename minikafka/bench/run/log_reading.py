@@ -46,14 +46,10 @@ class LogReader:
         """Count the writes and commits of the user's commands, without end."""
         experiment, ledger, watch = self._experiment, self._ledger, self._watch
         own = {each.topic for each in experiment.producers if not each.command}
-        written = [place for place in ledger.ends if place.topic not in own]
         groups = dict.fromkeys(each.group for each in experiment.consumers if each.command)
         results = {each.writes_to for each in experiment.consumers if each.writes_to}
-        written = [
-            p
-            for p in written
-            if p.topic not in results - {e.topic for e in experiment.consumers}
-        ]
+        unread = results - {each.topic for each in experiment.consumers}
+        written = [place for place in ledger.ends if place.topic not in own | unread]
         has_writer = any(each.command for each in experiment.producers)
         if not (groups or has_writer or any(place.topic in results for place in written)):
             return
@@ -67,10 +63,9 @@ class LogReader:
                             ledger.ended_at(place, end, at_s)
                 for group in groups:
                     with suppress(KafkaError, OSError):
-                        sound = min(set(watch.brokers) - watch.struck, default=-1)
-                        for place, offset in (
-                            await self._commits(group, client, sound)
-                        ).items():
+                        sound = min(watch.sound(), default=-1)
+                        commits = await self._commits(group, client, sound)
+                        for place, offset in commits.items():
                             ledger.committed(group, place, offset, watch.now_s())
                 await asyncio.sleep(_COMMANDS_S)
 
