@@ -86,10 +86,8 @@ def rows_on_dask(
     from minikafka.sim.runner.dask_seeds import dask_cluster
     from minikafka.sim.runner.seed_runner import WorkerFailed
 
-    task, texts = (
-        partial(_on_worker, is_virtual=is_virtual),
-        list(map(json.encode, experiments)),
-    )
+    task = partial(_on_worker, is_virtual=is_virtual)
+    texts = list(map(json.encode, experiments))
     try:
         with dask_cluster(scheduler) as cluster, closing(cluster.map(task, texts)) as rows:
             yield from ((index, _row(json.decode(text))) for index, text in rows)

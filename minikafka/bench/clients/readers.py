@@ -120,13 +120,8 @@ class _Confluent(GroupReader):
             if message.error() is not None:
                 raise RuntimeError(message.error().str())
             offset = message.offset()
-            found.append(
-                (
-                    message.partition(),
-                    offset,
-                    *record_id(offset, message.key(), message.headers()),
-                )
-            )
+            producer, number = record_id(offset, message.key(), message.headers())
+            found.append((message.partition(), offset, producer, number))
         return found
 
     def store(self, positions: dict[int, int]) -> None:

@@ -312,23 +312,17 @@ class Observations:
         spans: list[tuple[float, float, str]] = []
         if stall.group is not None:
             for of, from_s, to_s, why in self._ledger.groups[stall.group].owners.idle_spans:
-                spans += [(from_s, to_s, _IDLE.get(why, "the group was rebalancing"))] * (
-                    of == place
-                )
-            producers = [
-                each for each in self._experiment.producers if each.topic == place.topic
-            ]
-            for each in writes if len(producers) == 1 else ():
-                spans += [(each.from_s, each.to_s, "writes paused, too")] * (
-                    each.partition == stall.partition
-                )
+                if of == place:
+                    spans.append((from_s, to_s, _IDLE.get(why, "the group was rebalancing")))
+            if sum(each.topic == place.topic for each in self._experiment.producers) == 1:
+                own = (each for each in writes if each.partition == stall.partition)
+                spans += [(each.from_s, each.to_s, "writes paused, too") for each in own]
             spans[:0] = [
                 *self._without_coordinator(stall.group),
                 *self._open_transactions(stall.group, place),
             ]
-        times = [each.at_s for each in self._roles[place]] + [
-            t for span in spans for t in span[:2]
-        ]
+        times = [each.at_s for each in self._roles[place]]
+        times += [t for span in spans for t in span[:2]]
         times += [
             t for each in self._faults for t in (each.at_s, each.ended_s) if t is not None
         ]
@@ -351,15 +345,11 @@ class Observations:
         return " ".join(named) if phases.keys() - {_UNEXPLAINED} else "Its cause is unknown."
 
     def _without_coordinator(self, group: str) -> Iterator[tuple[float, float, str]]:
-        for (from_s, broker), (to_s, _) in pairwise(
-            [*self.coordinators.get(group, ()), (math.inf, None)]
-        ):
+        changes = [*self.coordinators.get(group, ()), (math.inf, None)]
+        for (from_s, broker), (to_s, _) in pairwise(changes):
             if broker is None:
-                yield (
-                    from_s,
-                    to_s,
-                    "the group had no coordinator, because its offsets were offline",
-                )
+                text = "the group had no coordinator, because its offsets were offline"
+                yield from_s, to_s, text
             for fault in (f for f in self._faults if f.is_outage and broker in f.brokers):
                 text = f"the group had no new coordinator since {fault.text}"
                 yield max(from_s, fault.at_s), min(to_s, fault.ended_s or math.inf), text
@@ -368,21 +358,13 @@ class Observations:
         self, group: str, place: TopicPartition
     ) -> Iterator[tuple[float, float, str]]:
         """Yield the times in which a producer was down with records of an unfinished transaction."""
-        ledger, plans = (
-            self._ledger,
-            [p for p in self._experiment.consumers if p.group == group],
-        )
-        for index, producer in enumerate(
-            self._experiment.producers if any(map(reads_committed, plans)) else ()
-        ):
-            acked = sum(
-                len(each.acked) for key, each in ledger.streams.items() if key[0] == index
-            )
-            if (
-                producer.transaction_records
-                and producer.topic == place.topic
-                and acked < len(ledger.sent[index])
-            ):
+        ledger, experiment = self._ledger, self._experiment
+        if not any(reads_committed(p) for p in experiment.consumers if p.group == group):
+            return
+        for index, producer in enumerate(experiment.producers):
+            acked = sum(len(s.acked) for key, s in ledger.streams.items() if key[0] == index)
+            is_transacting = producer.transaction_records and producer.topic == place.topic
+            if is_transacting and acked < len(ledger.sent[index]):
                 text = f"a transaction of {producer.name} was unfinished, which read_committed waits for"
                 own = (
                     each for each in self._faults if each.client == producer.name and each.lasts

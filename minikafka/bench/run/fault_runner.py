@@ -294,9 +294,8 @@ class FaultRunner:
             self._last = strike
             watch.struck |= strike.struck
             await watch.refresh()
-        if (
-            fault.repair is not None
-        ):  # first, because a command that fails may have had its effect
+        # This comes first, because a command that fails may have had its effect.
+        if fault.repair is not None:
             self._guest.will_break(strike, fault, _repair_for(strike))
         strike.rule = await self._cause(fault)
         self._settle(strike)
@@ -325,10 +324,8 @@ class FaultRunner:
 
     def _forget(self, strike: _Strike) -> None:
         self._active.remove(strike)
-        if strike in self._failing_over and None in (
-            strike.span.led_s,
-            strike.span.controlled_s,
-        ):
+        lacks_successor = None in (strike.span.led_s, strike.span.controlled_s)
+        if strike in self._failing_over and lacks_successor:
             self._failing_over.remove(strike)
 
     async def _repair(self, strike: _Strike, *, is_shown: bool) -> None:

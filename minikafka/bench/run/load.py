@@ -337,8 +337,7 @@ class Load:
             else:
                 client.partitions -= set(event.partitions)
                 if in_load or now_s >= self.end_s or not self._has_begun:  # not at its `stop`
-                    why = (
-                        "rebalance" if client.is_ready else "stop"
-                    )  # as `_ask_to_end` leaves it
+                    # `_ask_to_end` leaves a client that is not ready.
+                    why = "rebalance" if client.is_ready else "stop"
                     account.owners.released(client.name, why, at_s, places)
                 account.revoked.update(places if in_load else ())

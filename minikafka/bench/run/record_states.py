@@ -119,10 +119,8 @@ class RecordStates:
         for key, states in self.reads[group].items():
             log = self._ledger.stored[key[1]]
             if key in self.writes:
-                count += len(
-                    states["processed"]
-                    & (self.writes[key]["lost"] | self.writes[key]["failed"])
-                )
+                missing = self.writes[key]["lost"] | self.writes[key]["failed"]
+                count += len(states["processed"] & missing)
             elif not (log.doubt or log.unread):
                 count += len(states["processed"] - log.numbers[key[0]])
         return count
@@ -134,12 +132,10 @@ class RecordStates:
             if place.topic == plan.topic:
                 log = self._ledger.stored[TopicPartition(str(plan.writes_to), place.partition)]
                 ahead = self._ledger.groups[plan.group].ahead.get(place)
-                done = (states["processed"] | states["skipped"]) & self._ledger.stored[
-                    place
-                ].numbers[producer]
-                count = len(
-                    done - (ahead or {}).get(producer, NumberRanges()) - log.numbers[producer]
-                )
+                stored = self._ledger.stored[place].numbers[producer]
+                done = (states["processed"] | states["skipped"]) & stored
+                done -= (ahead or {}).get(producer, NumberRanges())
+                count = len(done - log.numbers[producer])
                 is_sure = ahead is not None and not (log.doubt or log.unread)
                 missing, unknown = missing + count * is_sure, unknown + count * (not is_sure)
                 duplicated += log.duplicated[producer]

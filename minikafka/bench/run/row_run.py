@@ -213,9 +213,9 @@ class _Run:
     def _limit_retention(self) -> None:
         """Let a topic in memory delete old records if the load would fill the memory."""
         experiment, plan = self._experiment, self._experiment.cluster
-        for name, topic in (
-            () if plan.bootstrap_servers or plan.processes else experiment.topics.items()
-        ):
+        if plan.bootstrap_servers or plan.processes:
+            return
+        for name, topic in experiment.topics.items():
             own = [
                 each for each in experiment.producers if each.topic == name and not each.command
             ]

@@ -128,11 +128,9 @@ def _pause(row: ExperimentRow, stalls: StallList, group: str | None, partitions:
 
 def _latency(figures: WriteFigures) -> str:
     latency = figures.latency_ms
-    return (
-        ""
-        if latency.p50 is None
-        else f"{latency.p50:,.0f} ms, and the p99 was {latency.p99:,.0f} ms"
-    )
+    if latency.p50 is None:
+        return ""
+    return f"{latency.p50:,.0f} ms, and the p99 was {latency.p99:,.0f} ms"
 
 
 def _were(count: int, noun: str = "record") -> str:
@@ -200,12 +198,9 @@ def _of_delays(
     figures = row.groups[name]
     topics = {each.topic for each in experiment.consumers if each.group == name}
     if figures.rebalances:
-        revoked = (
-            f", in which {_were(figures.revoked, 'partition')} revoked"
-            if figures.revoked
-            else ""
-        )
-        yield f"It went through {counted(figures.rebalances, 'rebalance')}{revoked}."
+        revoked = f", in which {_were(figures.revoked or 0, 'partition')} revoked"
+        rebalances = counted(figures.rebalances, "rebalance")
+        yield f"It went through {rebalances}{revoked if figures.revoked else ''}."
     if figures.stopped_s:
         yield f"Its partitions had no working member for {figures.stopped_s:.1f} s in all."
     if figures.longest_pause_s >= STALL_S:
@@ -241,11 +236,8 @@ def _events(row: ExperimentRow, of: str, from_s: float, to_s: float) -> Story:
 
 
 def _sentence(text: str) -> str:
-    return (
-        f"{text[0].upper()}{text[1:]}."
-        if text.startswith(("broker", "the ", "all "))
-        else f"{text}."
-    )
+    is_name = not text.startswith(("broker", "the ", "all "))
+    return f"{text}." if is_name else f"{text[0].upper()}{text[1:]}."
 
 
 def _story(
