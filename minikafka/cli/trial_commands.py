@@ -51,9 +51,13 @@ def trial(
     with failures_of_runs("minikafka trial"):
         again = None
         if in_process:
-            report, again = _here(job, seed, timeline_lines)
+            job.prepare()
+            if why := unlike_workers():
+                show_note(f"note: {why}")
+            # The only run keeps its trace, for the story of a violation.
+            report, again = run_here(job, seed, timeline_lines)
         else:
-            report = _in_worker(job, seed)
+            (report,) = run_seeds(job, [seed], jobs=1)
         if not report.ok and not as_json:
             _explain(job, report, again or replay(job, report, timeline_lines=timeline_lines))
             _shrink(job, report, shrink_s, write_to)
@@ -121,19 +125,6 @@ def _replay_line(job: Job, seed: int) -> str:
     if options["mutate"] is not None:
         words += ["--mutate", options["mutate"]]
     return command_line(words)
-
-
-def _in_worker(job: Job, seed: int) -> Report:
-    (report,) = run_seeds(job, [seed], jobs=1)
-    return report
-
-
-def _here(job: Job, seed: int, timeline_lines: int) -> tuple[Report, Replay]:
-    """Run a seed in this process. The only run keeps its trace, for the story of a violation."""
-    job.prepare()
-    if why := unlike_workers():
-        show_note(f"note: {why}")
-    return run_here(job, seed, timeline_lines)
 
 
 def _explain(job: Job, report: Report, again: Replay) -> None:
