@@ -116,7 +116,7 @@ def _markdown(results: Sequence[CellResult]) -> str:
 def _faults(results: Sequence[CellResult]) -> str:
     """Explain the columns."""
     columns = {each.cell.column.name: each.cell.column.title for each in results}
-    return _list(f"`{name}`: {title}" for name, title in columns.items())
+    return "".join(f"- `{name}`: {title}\n" for name, title in columns.items())
 
 
 def _reasons(results: Sequence[CellResult]) -> str:
@@ -169,7 +169,3 @@ def _alternatives(group: Sequence[Row], rows: Sequence[Row]) -> str | None:
         if sum(row.settings[key] in values for row in rows) == len(group):
             return " or ".join(f"`{key}={value}`" for value in values)
     return None
-
-
-def _list(items: Iterable[str]) -> str:
-    return "".join(f"- {item}\n" for item in items)
