@@ -19,7 +19,7 @@ from minikafka.core.base.ids import ZERO_ID, BrokerId, LeaderEpoch, TopicId, Top
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.shares.share_partition import RENEW, AcknowledgementBatch
 from minikafka.core.shares.share_state_records import ShareKey
-from minikafka.core.wire.fetch import NodeEndpoint
+from minikafka.core.wire.endpoints import NodeEndpoint
 from minikafka.core.wire.shapes import Shape, by_topic, optional
 
 MEMBER_ID_MAX = 36

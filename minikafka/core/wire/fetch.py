@@ -17,22 +17,6 @@ from msgspec import Struct
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.endpoints import NodeEndpoint
 
-__all__ = [
-    "FINAL_EPOCH",
-    "HIGH_WATERMARK_UNSUPPORTED",
-    "INITIAL_EPOCH",
-    "FetchPartition",
-    "FetchPartitionResponse",
-    "FetchRequest",
-    "FetchResponse",
-    "FetchTopic",
-    "FetchTopicResponse",
-    "ForgottenTopic",
-    "HasView",
-    "NodeEndpoint",
-    "next_epoch",
-]
-
 # `FetchPartition.high_watermark` of a fetcher that does not send its own (KIP-1166).
 HIGH_WATERMARK_UNSUPPORTED = 2**63 - 1
 
