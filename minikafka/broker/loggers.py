@@ -11,7 +11,7 @@ import logging
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType
 
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import invalid_config, invalid_request
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.controller_commands import ConfigOp, OpType
 
@@ -78,37 +78,22 @@ def _check_node(node_id: BrokerId, name: str) -> None:
     try:
         asked = int(name)
     except ValueError:
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST, f"Node id must be an integer, but it is: {name}"
-        ) from None
+        raise invalid_request(f"Node id must be an integer, but it is: {name}") from None
     if asked != node_id:
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST,
-            f"Unexpected node id. Expected {node_id}, but received {asked}",
-        )
+        raise invalid_request(f"Unexpected node id. Expected {node_id}, but received {asked}")
 
 
 def _check(op: ConfigOp) -> None:
     if op.op in (OpType.APPEND, OpType.SUBTRACT):
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST,
-            f"{OpType(op.op).name} operation is not allowed for {_KIND}",
-        )
+        raise invalid_request(f"{OpType(op.op).name} operation is not allowed for {_KIND}")
     if op.op not in (OpType.SET, OpType.DELETE):
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST,
-            f"Unknown operation type {op.op} is not allowed for {_KIND}",
-        )
+        raise invalid_request(f"Unknown operation type {op.op} is not allowed for {_KIND}")
     if op.name not in levels():
-        raise KafkaError(ErrorCode.INVALID_CONFIG, f"Logger {op.name} does not exist!")
+        raise invalid_config(f"Logger {op.name} does not exist!")
     if op.op == OpType.SET and op.value not in _LEVELS:
-        raise KafkaError(
-            ErrorCode.INVALID_CONFIG,
+        raise invalid_config(
             f"Cannot set the log level of {op.name} to {op.value} as it is not a supported log "
-            f"level. Valid log levels are {', '.join(_LEVELS)}",
+            f"level. Valid log levels are {', '.join(_LEVELS)}"
         )
     if op.op == OpType.DELETE and op.name == _ROOT:
-        raise KafkaError(
-            ErrorCode.INVALID_REQUEST,
-            "Removing the log level of the root logger is not allowed",
-        )
+        raise invalid_request("Removing the log level of the root logger is not allowed")

@@ -21,7 +21,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import Decision, Moment
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, described, invalid_request
 from minikafka.core.base.ids import NO_OFFSET, LeaderEpoch, Offset, TopicId
 from minikafka.core.shares.share_state_records import (
     ShareKey,
@@ -167,7 +167,9 @@ class ShareCoordinator:
         _check_epoch(command.state_epoch, "state")
         share = self._shares.get(key)
         if share is None:
-            raise _invalid("Write operation on uninitialized share partition not allowed.")
+            raise invalid_request(
+                "Write operation on uninitialized share partition not allowed."
+            )
         self._check_leader(key, command.leader_epoch)
         if command.state_epoch < share.state_epoch:
             raise described(ErrorCode.FENCED_STATE_EPOCH)
@@ -218,7 +220,9 @@ class ShareCoordinator:
         _check_epoch(leader_epoch, "leader")
         share = self._shares.get(key)
         if share is None:
-            raise _invalid("Read operation on uninitialized share partition not allowed.")
+            raise invalid_request(
+                "Read operation on uninitialized share partition not allowed."
+            )
         self._check_leader(key, leader_epoch)
         self._check_exists(key)
         if leader_epoch == self._leader_epochs[key]:
@@ -258,13 +262,9 @@ class ShareCoordinator:
 
 def _check_partition(key: ShareKey) -> None:
     if key.partition < 0:
-        raise _invalid("The partition id cannot be a negative number.")
+        raise invalid_request("The partition id cannot be a negative number.")
 
 
 def _check_epoch(epoch: int, kind: str) -> None:
     if epoch < 0:
-        raise _invalid(f"The {kind} epoch cannot be a negative number.")
-
-
-def _invalid(message: str) -> KafkaError:
-    return KafkaError(ErrorCode.INVALID_REQUEST, message)
+        raise invalid_request(f"The {kind} epoch cannot be a negative number.")

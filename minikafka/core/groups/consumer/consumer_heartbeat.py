@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import Decision, Moment
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
 from minikafka.core.groups.assignable_topics import Partitions
 from minikafka.core.groups.consumer.consumer_change import Change, static_member
 from minikafka.core.groups.fencing import expect_session, fence_members, resume
@@ -28,7 +28,7 @@ from minikafka.core.groups.records.group_records import GroupMetadata, GroupReco
 from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
 from minikafka.core.groups.state.group_table import GroupTable
-from minikafka.core.groups.state.modern_group import check_ids, invalid_request
+from minikafka.core.groups.state.modern_group import check_ids
 
 
 def consumer_heartbeat(

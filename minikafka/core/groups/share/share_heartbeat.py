@@ -17,7 +17,7 @@ from collections.abc import Mapping
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import Decision, Moment
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
 from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
@@ -41,7 +41,7 @@ from minikafka.core.groups.records.share_group_records import (
 )
 from minikafka.core.groups.share.share_state import missing_state
 from minikafka.core.groups.state.group_table import GroupTable
-from minikafka.core.groups.state.modern_group import check_ids, invalid_request
+from minikafka.core.groups.state.modern_group import check_ids
 from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
 
 

@@ -12,7 +12,7 @@ from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
 
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_STATIC_EPOCH, Command
 from minikafka.core.groups.records.streams_group_records import (
     AssignedTasks,
@@ -21,7 +21,7 @@ from minikafka.core.groups.records.streams_group_records import (
     TaskId,
     Topology,
 )
-from minikafka.core.groups.state.modern_group import check_ids, invalid_request
+from minikafka.core.groups.state.modern_group import check_ids
 from minikafka.core.groups.state.streams_group import (
     ConfiguredTopology,
     GroupStatus,
