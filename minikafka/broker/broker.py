@@ -63,7 +63,7 @@ if TYPE_CHECKING:
     from minikafka.broker.shares.share_group_state import ShareGroupState
     from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
     from minikafka.core.quotas.quota_manager import QuotaManager
-    from minikafka.core.security.authorization import Authorizer
+    from minikafka.core.security.standard_authorizer import StandardAuthorizer
     from minikafka.core.transactions.transaction_commands import EndTransaction
 
 logger = logging.getLogger(__name__)
@@ -287,7 +287,7 @@ class Broker:
         self.share_state = ShareCoordinatorRegistry(services, replicas)
 
     @cached_property
-    def authorizer(self) -> Authorizer | None:
+    def authorizer(self) -> StandardAuthorizer | None:
         """Decides what users may do; None if every user may do everything."""
         if not self.config.explicit.get("authorizer.class.name"):
             return None

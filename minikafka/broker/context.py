@@ -13,7 +13,8 @@ from minikafka.core.security.session import OPEN_SESSION, Session
 if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
     from minikafka.core.quotas.quota_manager import QuotaManager
-    from minikafka.core.security.authorization import Authorizer, Operation, ResourceType
+    from minikafka.core.security.authorization import Operation, ResourceType
+    from minikafka.core.security.standard_authorizer import StandardAuthorizer
 
 
 class RequestContext(Struct):
@@ -44,7 +45,7 @@ class RequestContext(Struct):
     listener: str = ""
     client_port: int = 0
     session: Session = OPEN_SESSION
-    authorizer: Authorizer | None = None
+    authorizer: StandardAuthorizer | None = None
     quotas: QuotaManager | None = None
 
     @property

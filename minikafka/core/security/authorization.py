@@ -9,10 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from enum import IntEnum
 from types import MappingProxyType
-from typing import Protocol
 
 from minikafka.core.base.errors import ErrorCode, KafkaError, described
-from minikafka.core.base.principal import Principal
 
 CLUSTER_NAME = "kafka-cluster"
 """The name of the only resource with the type CLUSTER."""
@@ -50,30 +48,6 @@ class ResourceType(IntEnum):
     TRANSACTIONAL_ID = 5
     DELEGATION_TOKEN = 6
     USER = 7
-
-
-class Authorizer(Protocol):
-    """The interface that allows or denies the operations of users.
-
-    Counterpart: org.apache.kafka.server.authorizer.Authorizer.
-    """
-
-    def allows(
-        self,
-        principal: Principal,
-        host: str,
-        operation: Operation,
-        resource_type: ResourceType,
-        name: str,
-    ) -> bool:
-        """Return True if the user may do the operation on the resource, from this address."""
-        ...
-
-    def allows_any(
-        self, principal: Principal, host: str, operation: Operation, resource_type: ResourceType
-    ) -> bool:
-        """Return True if the user has the permission for some resource of the type (KIP-679)."""
-        ...
 
 
 _O, _T = Operation, ResourceType

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import pytest
 
@@ -11,9 +11,6 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.security.session import Session
-
-if TYPE_CHECKING:
-    from minikafka.core.security.authorization import Authorizer
 
 ALICE = Principal("alice")
 
@@ -40,7 +37,7 @@ class ReadsOnly:
         return self.allows(principal, host, operation, kind, "")
 
 
-def context_of(authorizer: Authorizer | None) -> RequestContext:
+def context_of(authorizer: Any) -> RequestContext:
     """Return the context of a request from alice."""
     broker = cast("Any", None)
     return RequestContext(
