@@ -123,8 +123,6 @@ def _done_records_are_not_delivered(answer: Answer) -> str | None:
 @check("G12", "answered", ApiKey.SHARE_FETCH)
 def _records_have_one_holder(answer: Answer) -> str | None:
     """One member holds a record until it acknowledges it, or its lock or its session ends."""
-    if answer.api_key != ApiKey.SHARE_FETCH:
-        return None
     if answer.request.group_id not in answer.model.shares.outspoken:
         return None
     now_ms = answer.broker.clock.monotonic_ms()
@@ -155,9 +153,7 @@ def _renewed_locks_last(answer: Answer) -> None:
 
     The workload renews locks in separate requests, which do not wait for the share coordinator.
     """
-    if answer.api_key != ApiKey.SHARE_ACKNOWLEDGE or not getattr(
-        answer.request, "is_renew_ack", False
-    ):
+    if not getattr(answer.request, "is_renew_ack", False):
         return
     now_ms = answer.broker.clock.monotonic_ms()
     lock_ms = answer.response["acquisition_lock_timeout"]
@@ -171,7 +167,7 @@ def _renewed_locks_last(answer: Answer) -> None:
 @check("G12", "answered", *_ABOUT)
 def _ended_sessions_hold_nothing(answer: Answer) -> str | None:
     """The end of a share session releases the records that its member holds."""
-    if answer.api_key not in _ABOUT or answer.request.share_session_epoch != FINAL_EPOCH:
+    if answer.request.share_session_epoch != FINAL_EPOCH:
         return None
     request = answer.request
     if answer.response.get("error_code", ErrorCode.NONE) != ErrorCode.NONE:
@@ -195,8 +191,6 @@ def _ended_sessions_hold_nothing(answer: Answer) -> str | None:
 @check("G13", "answered", ApiKey.SHARE_FETCH)
 def _deliveries_are_counted(answer: Answer) -> str | None:
     """Each delivery has a higher delivery count than the committed one, up to the limit."""
-    if answer.api_key != ApiKey.SHARE_FETCH:
-        return None
     # A group can lower its limit after a delivery, so only a higher limit counts.
     own = answer.broker.image.configs.get((GROUP_RESOURCE, answer.request.group_id), {})
     limit = max(
@@ -220,9 +214,7 @@ def _no_delivery_is_left_uncounted(answer: Answer) -> str | None:
 
     With G13, this limits how often members really receive a record.
     """
-    if answer.api_key not in _ABOUT or answer.model.may_have_lost_group(
-        answer.request.group_id
-    ):
+    if answer.model.may_have_lost_group(answer.request.group_id):
         return None
     member_id = answer.request.member_id
     for key, offset, kind in share_acknowledgements(answer):
@@ -247,9 +239,7 @@ def _no_delivery_is_left_uncounted(answer: Answer) -> str | None:
 @check("G14", "answered", *_ABOUT)
 def _acknowledgements_are_committed(answer: Answer) -> str | None:
     """A confirmed accept or reject is committed, so it survives a change of the leader."""
-    if answer.api_key not in _ABOUT or answer.model.may_have_lost_group(
-        answer.request.group_id
-    ):
+    if answer.model.may_have_lost_group(answer.request.group_id):
         return None
     for key, offset, kind in share_acknowledgements(answer):
         partition = answer.model.find(key.topic_id, key.partition)

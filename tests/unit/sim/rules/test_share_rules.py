@@ -28,7 +28,7 @@ from minikafka.core.shares.state_batches import StateBatch
 from minikafka.core.wire.fetch import FINAL_EPOCH
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
-from minikafka.sim.rules.invariants import REGISTERED, Answer
+from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer
 from minikafka.sim.simulation import Simulation
 
 assert Simulation is not None, "importing it registers the rules"
@@ -145,7 +145,8 @@ class ShareCell:
             cast("Any", self._broker()), self.model, int(key), 1, request, response, False
         )
         for name, rule in REGISTERED["answered"]:
-            if rule.__module__.endswith("share_rules") and rule(event) is not None:
+            applies = rule.__module__.endswith("share_rules") and key in ABOUT[rule]
+            if applies and rule(event) is not None:
                 self.wrong.append(name)
 
     def _broker(self) -> Any:
