@@ -15,7 +15,7 @@ from minikafka.moved_modules import MovedModules
 if TYPE_CHECKING:
     from minikafka.broker.requests.fault_rule import FaultRule
     from minikafka.check.checking import run_check
-    from minikafka.cluster.client import Client, FetchResult, ProduceResult
+    from minikafka.cluster.client.single_requests import Client, FetchResult, ProduceResult
     from minikafka.cluster.cluster import AsyncCluster
     from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
     from minikafka.cluster.restoring import ClusterSnapshot
@@ -51,17 +51,17 @@ sys.meta_path.append(MovedModules())
 
 _HOMES = {
     "AsyncCluster": "minikafka.cluster.cluster",
-    "Client": "minikafka.cluster.client",
+    "Client": "minikafka.cluster.client.single_requests",
     "Cluster": "minikafka.cluster.sync",
     "ClusterSnapshot": "minikafka.cluster.restoring",
     "ConfigError": "minikafka.core.base.config",
     "ConfigWarning": "minikafka.core.base.config_keys",
     "ErrorCode": "minikafka.core.base.errors",
     "FaultRule": "minikafka.broker.requests.fault_rule",
-    "FetchResult": "minikafka.cluster.client",
+    "FetchResult": "minikafka.cluster.client.single_requests",
     "KafkaError": "minikafka.core.base.errors",
     "PartitionState": "minikafka.cluster.partition_state",
-    "ProduceResult": "minikafka.cluster.client",
+    "ProduceResult": "minikafka.cluster.client.single_requests",
     "Record": "minikafka.cluster.partition_state",
     "ReplicaState": "minikafka.cluster.partition_state",
     "SyncClient": "minikafka.cluster.sync_client",

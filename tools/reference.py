@@ -11,7 +11,7 @@ from minikafka import faults, sim
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
-from minikafka.cluster.client import (
+from minikafka.cluster.client.single_requests import (
     Client,
     FetchResult,
     ListOffsetsResult,

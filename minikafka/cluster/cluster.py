@@ -52,7 +52,7 @@ from minikafka.faults import Fault
 
 if TYPE_CHECKING:
     from minikafka.broker.requests.request_log import RequestLog
-    from minikafka.cluster.client import Client
+    from minikafka.cluster.client.single_requests import Client
     from minikafka.cluster.client.values import Headers
     from minikafka.cluster.overview import Overview
     from minikafka.cluster.partition_state import Record
@@ -471,7 +471,7 @@ class AsyncCluster:
         Raises:
             RuntimeError: the cluster is not started.
         """
-        from minikafka.cluster.client import Client
+        from minikafka.cluster.client.single_requests import Client
 
         return Client(self._view, self._brokers.hosting.clock, client_id)
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from random import Random
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.client import Client, ProducerIdResult
+from minikafka.cluster.client.single_requests import Client, ProducerIdResult
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
