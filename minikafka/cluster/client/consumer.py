@@ -31,9 +31,7 @@ from minikafka.cluster.fetched_records import (
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.wire.fetch import (
-    FetchPartitionResponse,
-)
+from minikafka.core.wire.fetch import FetchPartitionResponse
 
 _MAX_WAIT_MS = 500
 _FETCH_BYTES_MAX = 50 << 20

@@ -346,24 +346,18 @@ class Client:
         Raises:
             KafkaError: for example UNKNOWN_TOPIC_OR_PARTITION or NOT_LEADER_OR_FOLLOWER.
         """
+        asked = {
+            "partition_index": partition,
+            "current_leader_epoch": -1,
+            "timestamp": timestamp,
+        }
         shape: Shape = {
             "replica_id": -1,
             "isolation_level": ISOLATION_LEVELS[read_isolation(isolation)],
-            "topics": [
-                {
-                    "name": topic,
-                    "partitions": [
-                        {
-                            "partition_index": partition,
-                            "current_leader_epoch": -1,
-                            "timestamp": timestamp,
-                        }
-                    ],
-                }
-            ],
+            "topics": [{"name": topic, "partitions": [asked]}],
         }
         leader = await self._leader(topic, partition)
-        answer = await self._call(leader, ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
+        answer = await self.call(leader, ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
         result = answer.topics[0].partitions[0]
         check(result.error_code)
         return ListOffsetsResult(result.offset, int(result.timestamp), result.leader_epoch)
@@ -382,7 +376,7 @@ class Client:
             "producer_epoch": -1,
         }
         broker = self._any_broker()
-        answer = await self._call(
+        answer = await self.call(
             broker, ApiKey.INIT_PRODUCER_ID, _INIT_PRODUCER_ID_VERSION, shape
         )
         check(answer.error_code)
@@ -399,9 +393,6 @@ class Client:
             f"offset {offset} is not in {place}, whose offsets are "
             f"{log.log_start_offset} to {log.high_watermark}"
         )
-
-    async def _call(self, broker_id: int, key: ApiKey, version: int, shape: Shape) -> Any:
-        return await self.call(broker_id, key, version, build_request(key, version, shape))
 
     def _any_broker(self) -> int:
         if not self._view.nodes:
