@@ -12,6 +12,7 @@ from collections import OrderedDict, deque
 from collections.abc import Mapping
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from minikafka.broker.requests.client_metric import PushedMetrics
 from minikafka.core.base.config_client_metrics import match_patterns, resolve_client_metrics
@@ -172,15 +173,7 @@ class ClientTelemetry:
             payload = bytes(decompress(codec, metrics.payload, limit))
         except KafkaError as error:
             raise KafkaError(ErrorCode.INVALID_RECORD) from error
-        kept = PushedMetrics(
-            metrics.broker,
-            metrics.client_id,
-            metrics.client_instance_id,
-            metrics.received_ms,
-            metrics.terminating,
-            payload,
-        )
-        self.pushed.append(kept)
+        self.pushed.append(replace(metrics, payload=payload))
         self._pushed_bytes += len(payload)
         while len(self.pushed) > PUSHES_MAX or self._pushed_bytes > PUSHED_BYTES_MAX:
             self._pushed_bytes -= len(self.pushed.popleft().payload)
