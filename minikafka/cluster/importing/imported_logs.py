@@ -29,7 +29,7 @@ from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.opening import loaded_segments
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import AppendOrigin
-from minikafka.core.log.recovery import LostPart, write_compacted, write_log_start
+from minikafka.core.log.recovery import write_compacted, write_log_start
 from minikafka.core.log.segment import segment_name
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
@@ -124,10 +124,6 @@ def _check(found: PartitionDirectory, segments: Segments, storage: Storage) -> N
     if len(segments.lost) > 1 or not part.is_torn:
         message = f"{file} is damaged at byte {part.position}. Copy the directory again"
         raise ImportRefused(message)
-    _note_torn(file, part)
-
-
-def _note_torn(file: object, part: LostPart) -> None:
     logger.warning(
         "%s has an incomplete end: the last %d bytes, from offset %d on, are left out",
         file,

@@ -353,7 +353,9 @@ class ExistingCluster:
         self._remove_members(group, group.coordinator)
         shape: Shape = {"groups_names": [group.name]}
         (result,) = self._reader.ask(group.coordinator, ApiKey.DELETE_GROUPS, shape).results
-        _check_gone(result.error_code, group.name)
+        if result.error_code not in (ErrorCode.NONE, ErrorCode.GROUP_ID_NOT_FOUND):
+            message = f"group {group.name!r} of the test cannot be deleted"
+            raise KafkaError(result.error_code, message)
 
     def _remove_members(self, group: Group, coordinator: int) -> None:
         """Remove members that the test has left behind, which would keep the group alive."""
@@ -377,8 +379,3 @@ _HEARTBEATS: Mapping[str, ApiKey] = {
     "share": ApiKey.SHARE_GROUP_HEARTBEAT,
     "streams": ApiKey.STREAMS_GROUP_HEARTBEAT,
 }
-
-
-def _check_gone(code: int, name: str) -> None:
-    if code not in (ErrorCode.NONE, ErrorCode.GROUP_ID_NOT_FOUND):
-        raise KafkaError(code, f"group {name!r} of the test cannot be deleted")

@@ -137,11 +137,19 @@ class ClusterClock:
             await self._settle()
 
     def _until_due_ms(self) -> int:
-        """Return the time to the next deadline, or a very long time."""
-        deadline_ms = next_deadline_ms([node.broker for node in self._nodes.values()])
-        if deadline_ms is None:
+        """Return the time to the next session or rebalance timeout of a group, or a very long time.
+
+        Other timeouts do not cause new ones.
+        """
+        deadlines_ms = [
+            deadline_ms
+            for node in self._nodes.values()
+            for each in node.broker.groups.all()
+            if (deadline_ms := each.coordinator.next_deadline_ms()) is not None
+        ]
+        if not deadlines_ms:
             return DAYS_MAX * 86_400_000
-        return deadline_ms - self._hosting.clock.monotonic_ms()
+        return min(deadlines_ms) - self._hosting.clock.monotonic_ms()
 
     async def _settle(self) -> None:
         """Wait until the brokers have finished their work, or `SETTLE_S` is used up."""
@@ -160,19 +168,6 @@ class ClusterClock:
 def _coordinators(broker: Broker) -> Iterator[CoordinatorRunner[Any]]:
     yield from broker.groups.all()
     yield from broker.transactions.all()
-
-
-def next_deadline_ms(brokers: Collection[Broker]) -> int | None:
-    """Return when the next session or rebalance timeout of a group ends, or None.
-
-    Other timeouts do not cause new ones.
-    """
-    found = (
-        each.coordinator.next_deadline_ms()
-        for broker in brokers
-        for each in broker.groups.all()
-    )
-    return min((deadline_ms for deadline_ms in found if deadline_ms is not None), default=None)
 
 
 async def check_now(broker: Broker) -> None:
