@@ -39,10 +39,8 @@ class _Managed:
 
     def __init__(self, cluster: AsyncCluster) -> None:
         self._cluster = cluster
-        self.brokers, self.listeners = cluster.brokers, cluster.listeners
-
-    brokers: Sequence[int]
-    listeners: Collection[str]
+        self.brokers: Sequence[int] = cluster.brokers
+        self.listeners: Collection[str] = cluster.listeners
 
     def addresses(self, listener: str, /) -> str:
         return self._cluster.addresses(listener)
