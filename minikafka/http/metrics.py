@@ -14,44 +14,29 @@ from minikafka.cluster.partition_state import PartitionState
 if TYPE_CHECKING:
     from minikafka.core.quotas.quota_manager import ClientRate
 
-METRICS: Mapping[str, tuple[str, str]] = {
-    "minikafka_controller": ("gauge", "Broker that is the controller; -1 if there is none."),
-    "minikafka_metadata_offset": ("gauge", "Offset of the newest applied metadata record."),
-    "minikafka_broker_up": ("gauge", "1 if the broker is running, even if it is paused."),
-    "minikafka_broker_paused": ("gauge", "1 if the broker is paused."),
-    "minikafka_broker_fenced": ("gauge", "1 if the controller has fenced the broker."),
-    "minikafka_partition_leader": (
-        "gauge",
-        "Broker that leads the partition; -1 if there is none.",
-    ),
-    "minikafka_partition_leader_epoch": ("gauge", "Leader epoch of the partition."),
-    "minikafka_partition_replicas": ("gauge", "Number of replicas of the partition."),
-    "minikafka_partition_in_sync_replicas": (
-        "gauge",
-        "Number of in-sync replicas of the partition.",
-    ),
-    "minikafka_log_start_offset": ("gauge", "First offset of a replica's log."),
-    "minikafka_log_end_offset": ("gauge", "Offset after the last record of a replica's log."),
-    "minikafka_high_watermark": ("gauge", "High watermark of a replica."),
-    "minikafka_last_stable_offset": ("gauge", "Last stable offset of a replica."),
-    "minikafka_log_size_bytes": ("gauge", "Size of a replica's log in bytes."),
-    "minikafka_group_committed_offset": ("gauge", "Committed offset of a group."),
-    "minikafka_group_lag": ("gauge", "High watermark minus committed offset of a group."),
-    "minikafka_produce_byte_rate": (
-        "gauge",
-        "Bytes per second of Produce requests, for clients with a quota.",
-    ),
-    "minikafka_fetch_byte_rate": (
-        "gauge",
-        "Bytes per second of Fetch responses, for clients with a quota.",
-    ),
-    "minikafka_request_time": (
-        "gauge",
-        "Percent of a thread's time that requests take, for clients with a quota.",
-    ),
-    "minikafka_http_requests_total": ("counter", "Answered requests, by route and status."),
+METRICS: Mapping[str, str] = {
+    "minikafka_controller": "Broker that is the controller; -1 if there is none.",
+    "minikafka_metadata_offset": "Offset of the newest applied metadata record.",
+    "minikafka_broker_up": "1 if the broker is running, even if it is paused.",
+    "minikafka_broker_paused": "1 if the broker is paused.",
+    "minikafka_broker_fenced": "1 if the controller has fenced the broker.",
+    "minikafka_partition_leader": "Broker that leads the partition; -1 if there is none.",
+    "minikafka_partition_leader_epoch": "Leader epoch of the partition.",
+    "minikafka_partition_replicas": "Number of replicas of the partition.",
+    "minikafka_partition_in_sync_replicas": "Number of in-sync replicas of the partition.",
+    "minikafka_log_start_offset": "First offset of a replica's log.",
+    "minikafka_log_end_offset": "Offset after the last record of a replica's log.",
+    "minikafka_high_watermark": "High watermark of a replica.",
+    "minikafka_last_stable_offset": "Last stable offset of a replica.",
+    "minikafka_log_size_bytes": "Size of a replica's log in bytes.",
+    "minikafka_group_committed_offset": "Committed offset of a group.",
+    "minikafka_group_lag": "High watermark minus committed offset of a group.",
+    "minikafka_produce_byte_rate": "Bytes per second of Produce requests, for clients with a quota.",
+    "minikafka_fetch_byte_rate": "Bytes per second of Fetch responses, for clients with a quota.",
+    "minikafka_request_time": "Percent of a thread's time that requests take, for clients with a quota.",
+    "minikafka_http_requests_total": "Answered requests, by route and status.",
 }
-"""Type and help text of every metric, by name."""
+"""The help text of every metric, by name. Only the names of counters end in `_total`."""
 
 _LINES_AT_ONCE = 2_000
 """The number of lines that one step formats, which takes about a millisecond."""
@@ -114,7 +99,8 @@ class Metrics:
 
         Each part frees its lines, because freeing all lines at once would take 20 milliseconds.
         """
-        for name, (kind, about) in METRICS.items():
+        for name, about in METRICS.items():
+            kind = "counter" if name.endswith("_total") else "gauge"
             yield f"# HELP {name} {about}\n# TYPE {name} {kind}\n".encode()
             lines = self._lines[name]
             while lines:
