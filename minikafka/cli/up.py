@@ -18,13 +18,14 @@ from msgspec.structs import replace
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.net.network import Transport
 from minikafka.cli.failures import CommandFailed, UsageFailed
-from minikafka.cli.output import printable
+from minikafka.cli.output import printable, show_note
 from minikafka.cli.parsing import TopicSpec, parse_pairs, parse_topic
 from minikafka.cli.running import collect_after_restart, collect_rarely, run_until_signal
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.hosting import DataDirectoryRefused
 from minikafka.cluster.importing.segment_files import ImportRefused
+from minikafka.cluster.waiting import cancel_and_wait
 from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
 from minikafka.core.base.config_keys import ConfigWarning
@@ -112,8 +113,7 @@ def serving(
         ]
         for option, host in hosts:
             check_host(option, host)
-        image = _image(options, has_client=has_client) if options.from_env else None
-        config = _config(options, image)
+        image, config = _settings(options, has_client=has_client)
         cluster = _cluster(options, config, image)
         server = _http_server(cluster, options)
         specs += _topics_of(image, specs, len(cluster.brokers)) if image else []
@@ -130,6 +130,8 @@ def serving(
 
     async def serve() -> int:
         await _start(cluster, options, config.get("listeners"))
+        if image and image.cluster_id not in (None, stored := cluster._brokers.cluster_id):
+            show_note(f"{options.command}: the cluster in {options.data} keeps its id {stored}")
         async with contextlib.AsyncExitStack() as stack:
             stack.push_async_callback(cluster.close)
             if server is not None:
@@ -148,28 +150,14 @@ def serving(
     return serve()
 
 
-def _image(options: UpOptions, *, has_client: bool) -> ImageSettings:
-    """Return the settings of `--from-env`, with addresses that work where this process runs."""
-    from minikafka.cli.broker_settings import read_image
-    from minikafka.cli.without_docker import on_this_machine
-
-    image = read_image(options.command)
-    if options.in_container or (options.host, options.port) != (None, None):
-        return image
-    return on_this_machine(image, options.command, has_client=has_client)
-
-
 def _topics_of(
     image: ImageSettings, given: Sequence[TopicSpec], brokers: int
 ) -> list[TopicSpec]:
     """Return the topics of `KAFKA_CREATE_TOPICS` that no `--topic` replaces."""
-    found = {
-        spec.name: spec
-        for spec in (parse_topic(each, "KAFKA_CREATE_TOPICS") for each in image.topics)
-    }
+    found = [parse_topic(each, "KAFKA_CREATE_TOPICS") for each in image.topics]
     return [
         replace(spec, replication_factor=min(spec.replication_factor or brokers, brokers))
-        for name, spec in found.items()
+        for name, spec in {each.name: each for each in found}.items()
         if all(name != each.name for each in given)
     ]
 
@@ -186,7 +174,7 @@ def _cluster(
         registry = REGISTRY_PORT
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always", ConfigWarning)
-        # `_config` has listed the unknown configs.
+        # `_settings` has listed the unknown configs.
         warnings.filterwarnings("ignore", "Kafka does not know", ConfigWarning)
         cluster = AsyncCluster(
             options.brokers or _broker_count(options, image),
@@ -212,7 +200,7 @@ def _cluster(
     cluster._registry.token = os.environ.get(TOKEN_VARIABLE) or None
     cluster._registry.listen = partial(_listen, options)
     for each in caught:
-        sys.stderr.write(f"{options.command}: {printable(str(each.message))}\n")
+        show_note(f"{options.command}: {printable(str(each.message))}")
     if image and image.cluster_id:
         cluster._brokers.cluster_id = image.cluster_id
     return cluster
@@ -237,15 +225,18 @@ def _broker_count(options: UpOptions, image: ImageSettings | None) -> int:
     )
 
 
-def _config(options: UpOptions, image: ImageSettings | None = None) -> dict[str, str]:
-    """Return the configs of the file, the variables and the options; list those without effect."""
+def _settings(
+    options: UpOptions, *, has_client: bool
+) -> tuple[ImageSettings | None, dict[str, str]]:
+    """Return the settings of `--from-env`, and all configs; list those without effect."""
     typed = parse_pairs("--config", options.config)
     plain = all(name in BROKER_KEYS and name not in LISTENER_CONFIGS for name in typed)
-    is_given = options.properties or image or "KAFKA_OPTS" in os.environ
+    is_given = options.properties or options.from_env or "KAFKA_OPTS" in os.environ
     if plain and not is_given and not unused_configs(typed):
-        return typed
-    from minikafka.cli.broker_settings import broker_properties, note_without_effect
+        return None, typed
+    from minikafka.cli.broker_settings import broker_properties, note_without_effect, read_image
 
+    image = read_image(options.command) if options.from_env else None
     config = broker_properties(
         options.properties,
         typed,
@@ -261,7 +252,11 @@ def _config(options: UpOptions, image: ImageSettings | None = None) -> dict[str,
     note_without_effect(
         options.command, config, [*ignored, *(image.without_effect if image else ())]
     )
-    return config
+    if image and not options.in_container:
+        from minikafka.cli.without_docker import on_this_machine
+
+        on_this_machine(config, options, has_client=has_client)
+    return image, config
 
 
 async def _serve(
@@ -273,15 +268,13 @@ async def _serve(
     cluster.on_fault.append(collect_after_restart)
     has_registry = options.schema_registry or options.schema_registry_port is not None
     registry_url = cluster.schema_registry_url if has_registry else None
-    loading = asyncio.create_task(_preload_all(server))
+    loading = asyncio.create_task(_preload(server))
     try:
         await work(
             StartedCluster(cluster, None if server is None else server.url, registry_url)
         )
     finally:
-        loading.cancel()
-        with contextlib.suppress(asyncio.CancelledError):
-            await loading
+        await cancel_and_wait(loading)
 
 
 async def _announce(started: StartedCluster) -> None:
@@ -372,23 +365,19 @@ async def _listen(options: UpOptions, server: HttpServer | SchemaRegistryServer)
         raise CommandFailed(options.command, message) from error
 
 
-async def _preload_all(server: HttpServer | None) -> None:
+async def _preload(server: HttpServer | None) -> None:
+    """Load the handlers and schemas of the first requests; let other tasks run in between."""
     # Without free file descriptors, modules are loaded when a client needs them.
     with contextlib.suppress(OSError):
-        await _preload()
+        for key in (ApiKey.PRODUCE, *_FIRST_ASKED):
+            REGISTERED[key]
+            await asyncio.sleep(0)
+        for key, versions in _FIRST_ASKED.items():
+            for version in versions:
+                preload([(key, version)])
+                await asyncio.sleep(0)
         if server is not None:
             await server.preload()
-
-
-async def _preload() -> None:
-    """Load the handlers and schemas of the first requests; let other tasks run in between."""
-    for key in (ApiKey.PRODUCE, *_FIRST_ASKED):
-        REGISTERED[key]
-        await asyncio.sleep(0)
-    for key, versions in _FIRST_ASKED.items():
-        for version in versions:
-            preload([(key, version)])
-            await asyncio.sleep(0)
 
 
 def _listen_failure(

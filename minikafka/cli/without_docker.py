@@ -10,15 +10,14 @@ from collections.abc import AsyncIterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import cache, partial
 
-from msgspec.structs import replace
-
 from minikafka.broker.net.balanced_port import BalancedPort
 from minikafka.broker.net.socket_server import Server
 from minikafka.cli.broker_settings import show_warnings
 from minikafka.cli.failures import CommandFailed
-from minikafka.cli.image_variables import ImageSettings
+from minikafka.cli.up_options import UpOptions
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.addresses import EVERY_INTERFACE, address_text
+from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_listeners import client_listeners
 
 _LOOPBACK = "127.0.0.1"
@@ -35,27 +34,35 @@ def is_this_machine(host: str) -> bool:
     return True
 
 
-def on_this_machine(image: ImageSettings, command: str, *, has_client: bool) -> ImageSettings:
-    """Return the settings with listeners that can be bound here.
+def on_this_machine(config: dict[str, str], options: UpOptions, *, has_client: bool) -> None:
+    """Change the listeners in a cluster's config to those that can be bound here.
 
     Args:
         has_client: a client on this machine needs an address, so one is advertised if none is.
     """
-    config = dict(image.config)
-    listeners = client_listeners(config) if "listeners" in config else ()
+    if "listeners" not in config or any("listeners=" in each for each in options.config):
+        return
+    try:
+        listeners = client_listeners(config, options.advertised_host)
+    except ConfigError:
+        return  # the cluster reports it, unless a config provider completes the config
     for each in listeners:
         if each.host not in EVERY_INTERFACE and not is_this_machine(each.host):
             _replace_host(config, "listeners", each.host)
     shown = [each.advertised_host for each in listeners if each.is_advertised]
-    if shown and not any(host is None or is_this_machine(host) for host in shown):
+    if (
+        shown
+        and not options.advertised_host
+        and not any(host is None or is_this_machine(host) for host in shown)
+    ):
         problem = f"the advertised host {shown[0]} is not this machine"
         fix = ": for clients on this machine, add --advertised-host localhost"
         show_warnings(
-            command, [problem + (f", so clients get {_LOOPBACK}" if has_client else fix)]
+            options.command,
+            [problem + (f", so clients get {_LOOPBACK}" if has_client else fix)],
         )
         for host in shown if has_client else ():
             _replace_host(config, "advertised.listeners", str(host))
-    return replace(image, config=config)
 
 
 def _replace_host(config: dict[str, str], name: str, host: str) -> None:
