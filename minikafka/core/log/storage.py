@@ -15,7 +15,7 @@ from typing import Protocol, TypeAlias
 
 from minikafka.core.base.errors import BrokerBug
 
-__all__ = ["Buffer", "MemoryStorage", "Storage"]
+__all__ = ["Buffer", "MemoryStorage", "Storage", "copy_bytes"]
 
 Buffer: TypeAlias = bytes | bytearray | memoryview
 _PART_BYTES = 4 << 20
