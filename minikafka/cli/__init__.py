@@ -1,7 +1,25 @@
 """The command line: `main`, which prints every failure as one line.
 
-`command_line.py` declares the commands. Their modules are imported on use, so that `minikafka up`
-starts quickly.
+The commands are declared with typer in `command_line.py`. Their modules are imported on use, so
+that one command does not pay for the imports of the others. Loading typer itself takes longer
+than starting a broker, so `main` first tries a small parser for `up` and `broker`. That parser
+accepts only valid command lines, and leaves help and mistakes to typer.
+
+Commands reach a cluster in three ways. `up` and `run` start one in this process. `topics`,
+`produce` and `consume` use Kafka's protocol, so they work with any Kafka cluster. `status` and
+the fault commands call the HTTP API of a running `minikafka up`. The fault commands are derived
+from `minikafka/faults.py`, as the routes are, so that both offer the same faults.
+
+A command reports an expected failure by raising `CommandFailed`, or `UsageFailed` for invalid
+usage, and `main` turns it into a line on stderr and an exit code. `output.py` draws tables on a
+terminal and writes plain lines to a pipe. It also escapes control characters, because clients
+choose many of the names that are printed.
+
+This package parses options and prints results. The work of `check`, `bench` and `trial` is in
+the packages below it, and none of those packages imports the command line.
+
+Start with `main` below and with `command_line.py`. Then read `up.py`, a typical command, and
+`running.py`, which ends a command cleanly after a signal or a closed pipe.
 """
 
 from __future__ import annotations

@@ -1,1 +1,23 @@
-"""The HTTP API of a running cluster, and the web console that uses it."""
+"""The HTTP API of a running cluster, and the web console that uses it.
+
+Each route is one `Route` value with its parameters, body and response. Routing, validation and
+the OpenAPI document are all derived from these values, so they cannot disagree. The routes for
+broker and link faults are in turn derived from `minikafka/faults.py`. Handlers act through
+`AsyncCluster` and its client, and `internals.py` reads what its public methods do not offer.
+
+The event feed polls the cluster and reports the differences between two overviews. Brokers
+therefore need no hook for each kind of event, but the feed misses a change that is reverted
+between two polls. Handlers share the event loop with the brokers, so long reads are split into
+steps. aiohttp is imported only when it is needed, because that takes longer than starting a
+cluster.
+
+Any web page can make a browser send requests to a local port. The server therefore checks the
+Host and Origin headers, and by default it refuses to listen beyond loopback without a token.
+The schema registry shares the header checks, which are in `minikafka/broker/net/http/`.
+
+The console in `console/` consists of plain HTML, CSS and JavaScript modules. It has no
+framework and no build step, works without internet access, and uses only the public routes.
+
+Start with `routes.py`, which defines a route, and `route_table.py`, which lists all of them.
+Then read `app.py`, which takes a request to its handler, and `feed.py`.
+"""

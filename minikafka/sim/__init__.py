@@ -6,10 +6,23 @@
     async def test_no_order_is_lost(s: sim.Simulation):
         ...
 
-The names below are public, and each is imported on first use. The folders: `engine` runs
-coroutines in virtual time and is independent of Kafka; `chaos` has the kinds of random
-faults; `rules` compares the brokers with `model`, which records what really happened; `runner`
-runs many seeds.
+A replicated log fails on rare orders of events, which real processes meet by luck and cannot
+repeat. So `engine/` provides an asyncio event loop with simulated hosts, links and disks, and
+the ordinary brokers and unmodified aiokafka clients run on it. The clock advances only when no
+callback is ready. Each host runs its callbacks in order, as asyncio guarantees, and the seed
+decides which host runs next. The engine imports no Kafka code.
+
+During a run, clients read virtual time and seeded random numbers, and starting a thread or
+opening a real socket raises `Leak`. `model/` records what really happened, and `rules/`
+compares the brokers with it. `runner/` gives each seed its own process, so that a seed behaves
+the same alone as among others. `reduction/` shrinks a failing run and writes it as a test.
+
+Computation takes no virtual time, so a simulation cannot find slow code. Clients with their own
+threads and sockets, such as librdkafka, cannot run in it.
+
+Start with `scenario.py`, which runs one seed, and `simulation.py`, the object that a test
+receives. Then read `engine/loop.py` and `rules/invariants.py`. The names below are public, and
+each is imported on first use.
 """
 
 from __future__ import annotations
