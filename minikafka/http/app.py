@@ -4,7 +4,7 @@ Only this module turns errors into responses. The headers of a response forbid b
 it, to guess its type and to load anything from it. `broker/apis/dispatch.py` is the counterpart for
 Kafka's protocol.
 
-Serves the files of the web console, and those of the picture that it shares with simulated runs.
+It also serves the files of the web console, and of the picture that simulated runs share with it.
 
 The server reads them once into a table, so a request path never reaches the file system. They
 hold no data of the cluster and need no token.

@@ -1,4 +1,4 @@
-"""The only reads of private members of the cluster: its public ones lack these, or take one step."""
+"""Reads of private members of the cluster: its public ones lack these, or take one step."""
 
 from __future__ import annotations
 

@@ -2,8 +2,7 @@
 
 The seed determines the whole trial. The profile sets the ranges to draw from (`profiles`).
 
-The user of a trial, who gives up damaged records that no replica has.
-
+A trial also plays the user who gives up damaged records that no replica has.
 A broker keeps such a hole until a user deletes the damaged bytes. The model decides whether a good
 copy exists, so a broker that overlooks one breaks L12.
 """

@@ -3,7 +3,7 @@
 Handlers may respond in any order and at any time; the responses leave in the order of the
 requests (W1). All responses that are ready leave in one write. Counterpart: SocketServer.
 
-Memory for large frames, which the log keeps.
+This module also provides the memory for large frames, which the log keeps.
 
 A new page costs more than the copy of its bytes from the socket, if the kernel maps the pages one
 by one. So this module maps all pages of a large frame at once, if the system supports that.

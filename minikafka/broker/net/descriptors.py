@@ -1,6 +1,6 @@
 """The file descriptors of servers: their limit, and keeping them out of forked processes.
 
-Keeps the sockets of servers out of forked processes.
+This module also keeps the sockets of servers out of forked processes.
 
 A forked worker inherits every descriptor. It would keep the port of a crashed broker open, and the
 connections of that broker, too.

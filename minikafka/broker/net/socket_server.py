@@ -1,6 +1,6 @@
 """The listener of one broker. Counterpart: kafka.network.SocketServer's acceptor.
 
-Lets connects to a listener get no answer.
+As a fault, a listener can leave new connections unanswered.
 
 Linux drops a SYN while the queue of connections that wait for `accept` is full. The client sends
 its SYN again after a second or more, as it does if a network loses packets.

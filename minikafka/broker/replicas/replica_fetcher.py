@@ -8,7 +8,7 @@ Rules of this file
     latest-fetch-counts: Only the response to the last fetch of a partition counts.
     truncate-before-watermark: A follower truncates its log before it adopts a high watermark.
 
-Which replica fetcher follows which partition. Counterpart: ReplicaFetcherManager.
+`FetcherManager` assigns each partition to a fetcher. Counterpart: ReplicaFetcherManager.
 """
 
 from __future__ import annotations

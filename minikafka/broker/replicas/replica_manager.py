@@ -7,7 +7,7 @@ Rules of this file
     followers-unknown-at-start: A new leader treats the offsets of its followers as unknown.
     files-belong-to-topic-id: A log is served only under the topic id that it was written for.
 
-Limits the replication traffic of one broker according to its dynamic configs.
+`Throttles` limits the replication traffic of one broker according to its dynamic configs.
 
 The rates are configs of brokers, and the throttled replicas are configs of topics. Both can
 change at any time. Counterpart: TopicConfigHandler and BrokerConfigHandler, for the leader and

@@ -10,8 +10,7 @@ Rules of this file
     restart-commits-nothing: Restarting a broker never commits records.
     damage-keeps-offsets: Damage changes neither the log end offset nor the leader epochs.
 
-Hooks that observe changes of a log, for invariant checks and tools that draw its history.
-
+`LogObserver` has hooks for invariant checks, and for tools that draw the history of a log.
 They cost nothing if a log has no observer.
 """
 

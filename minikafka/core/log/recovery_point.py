@@ -7,8 +7,6 @@ leader epochs. Apache Kafka reads and writes the same files, but has the offset 
 
 Logs in memory have no recovery points.
 
-Converts the producers of a log to the entries of a producer snapshot, and back.
-
 Kafka stores the last batch of each producer, and this broker needs the last five. So a producer can
 have several entries. The last one is Kafka's, and Kafka uses only that one. Those before it have one
 batch each, or the last marker, with an offset delta of -1. Counterpart: ProducerStateManager.

@@ -9,7 +9,7 @@ Rules of this file
     isr-leave-after-lag: A follower at the leader's log end is in sync, and one behind it stays
         in sync for replica.lag.time.max.ms.
 
-The state of one follower, as the partition leader tracks it.
+This module also has the state of one follower, as the partition leader tracks it.
 
 Counterpart: kafka.cluster.Replica and its ReplicaState.
 """

@@ -1,6 +1,6 @@
 """Planted bugs of group coordinators and of their log.
 
-`consumer_group_mutations` has those of the consumer protocol, such as M80: a partition is
+`consumer_group` has those of the consumer protocol, such as M80: a partition is
 assigned before its previous owner has given it up. The coordinator of the classic protocol does
 not track what members give up, so `late-member-stays` is its counterpart here.
 """

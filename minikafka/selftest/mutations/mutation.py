@@ -1,7 +1,7 @@
 """The description of a planted bug: what it replaces, its origin, and the trials that expose
 it.
 
-The bugs are in the files `*_mutations.py`; `all_mutations` has them all by id.
+The bugs are in the other files of this folder; `all_mutations` has them all by id.
 """
 
 from __future__ import annotations
