@@ -122,6 +122,10 @@ class SystemThread:
             finally:
                 self._ended.set()
 
+        if has_greenlets():
+            # Create this thread's hub first. Two threads that create theirs at the same moment
+            # import the same modules, and wait for each other in gevent's import locks.
+            time.sleep(_TURN_S)  # noqa: TID251
         if has_greenlets() or _patch_may_follow.get():
             unpatched("_thread", "start_new_thread")(run, ())
         else:

@@ -116,3 +116,17 @@ def test_freezegun_imports_no_broker() -> None:
         "print(*(name for name in sys.modules if name.startswith('minikafka.cluster')))"
     )
     assert subprocess.check_output([sys.executable, "-c", code], text=True).split() == []
+
+
+@pytest.mark.long
+def test_caller_has_its_hub_before_a_thread_starts() -> None:
+    """Two threads that create their first hub of gevent at the same moment block each other."""
+    code = """
+from gevent import monkey; monkey.patch_all()
+from gevent.hub import _get_hub
+from minikafka.cluster.system_threads import SystemThread
+assert _get_hub() is None
+SystemThread(lambda: None, "test")
+assert _get_hub() is not None
+"""
+    subprocess.run([sys.executable, "-c", code], check=True)
