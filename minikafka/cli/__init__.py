@@ -58,7 +58,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         sys.stdout.flush()
         return code
     except CommandFailed as error:
-        from minikafka.cli.output import printable
+        from minikafka.core.base.words import printable
 
         message = printable(" ".join(str(error).split()))
         sys.stderr.write(f"{error.command}: {message}\n")

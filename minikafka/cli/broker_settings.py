@@ -12,13 +12,13 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from minikafka.cli.output import printable
 from minikafka.cluster.cluster_config import provided_config
 from minikafka.core.base.addresses import LISTENER_CONFIGS
 from minikafka.core.base.config_listeners import has_secured_listener
 from minikafka.core.base.config_names import unknown_configs
 from minikafka.core.base.config_unused import unused_configs
 from minikafka.core.base.properties import parse_properties
+from minikafka.core.base.words import printable
 
 if TYPE_CHECKING:
     from minikafka.cli.image_variables import ImageSettings

@@ -25,13 +25,7 @@ import msgspec
 from msgspec import Struct
 
 from minikafka.cli.failures import CommandFailed, failures_of
-from minikafka.cli.output import (
-    numbers_text,
-    on_terminal,
-    printable,
-    show_lines,
-    show_table,
-)
+from minikafka.cli.output import numbers_text, on_terminal, show_lines, show_table
 from minikafka.cli.parsing import one_of, parse_pairs
 from minikafka.cli.running import run_until_signal
 from minikafka.cluster.client.consumer import RemoteConsumer
@@ -40,6 +34,7 @@ from minikafka.cluster.client.remote_cluster import RemoteCluster, RemoteTopic, 
 from minikafka.cluster.client.values import Outgoing
 from minikafka.cluster.fetched_records import ISOLATION_LEVELS, Isolation
 from minikafka.cluster.partition_state import Record
+from minikafka.core.base.words import printable
 from minikafka.core.records.compressors import Codec
 from minikafka.http.media import bytes_in_json
 

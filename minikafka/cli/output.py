@@ -6,11 +6,12 @@ for terminals import rich.
 
 from __future__ import annotations
 
-import re
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, TypeVar
+
+from minikafka.core.base.words import printable
 
 if TYPE_CHECKING:
     from rich.progress import Progress
@@ -19,23 +20,11 @@ T = TypeVar("T")
 
 # All control characters except the tab, those that change the direction of the text after them, and
 # surrogates, which cannot be encoded.
-_CONTROL = "[\x00-\x08\x0a-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]"
 
 
 def on_terminal() -> bool:
     """Return True if stdout is a terminal."""
     return sys.stdout.isatty()
-
-
-def printable(text: str) -> str:
-    r"""Escape control characters, which could change the terminal or split a line.
-
-    >>> printable("a\n")
-    'a\\n'
-    """
-    if text.isprintable():
-        return text
-    return re.sub(_CONTROL, lambda found: ascii(found[0])[1:-1], text)
 
 
 def printable_lines(text: str) -> str:

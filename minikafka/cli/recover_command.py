@@ -9,11 +9,10 @@ from pathlib import Path
 
 from minikafka.cli.client_commands import FORMATS, print_lines
 from minikafka.cli.failures import failures_of
-from minikafka.cli.output import printable
 from minikafka.cluster.fetched_records import consumer_records
 from minikafka.cluster.importing.segment_files import file_content
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import counted
+from minikafka.core.base.words import counted, printable
 from minikafka.core.log.damage.damage_scan import valid_batches
 from minikafka.core.log.damage.own_files import is_own_file
 from minikafka.core.log.set_aside import set_aside_ms

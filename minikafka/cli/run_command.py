@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.cli.broker_settings import access_lines
 from minikafka.cli.failures import UsageFailed
-from minikafka.cli.output import printable, show_note
+from minikafka.cli.output import show_note
 from minikafka.cli.parsing import parse_pairs
 from minikafka.cli.running import run_until_signal
 from minikafka.cli.up import StartedCluster, serving
@@ -23,6 +23,7 @@ from minikafka.cli.up_options import UpOptions
 from minikafka.cli.without_docker import is_this_machine
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.placeholders import address_values, check_placeholders, filled, is_used
+from minikafka.core.base.words import printable
 from minikafka.system import ProcessFamily, forward_signals
 
 COMMAND = "minikafka run"

@@ -20,7 +20,8 @@ from typing import Any
 from minikafka.broker.net.descriptors import report_lack_of_descriptors
 
 # Imported now, because the first message may report that no more files can be opened.
-from minikafka.cli.output import printable, printable_lines
+from minikafka.cli.output import printable_lines
+from minikafka.core.base.words import printable
 from minikafka.faults import Fault, Restart
 from minikafka.system import drop_output, interrupting_signals, is_closed_pipe, on_signals
 

@@ -18,7 +18,7 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from minikafka.cli.output import on_terminal, printable
+from minikafka.cli.output import on_terminal
 from minikafka.cli.running import run_until_signal
 from minikafka.cli.running_cluster import (
     ApiClient,
@@ -27,6 +27,7 @@ from minikafka.cli.running_cluster import (
     take_snapshot,
     total_lag,
 )
+from minikafka.core.base.words import printable
 
 GROUPS_MAX = 8
 PIPE_WIDTH = 160

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.net.network import Transport
 from minikafka.cli.failures import CommandFailed, UsageFailed
-from minikafka.cli.output import printable, show_note
+from minikafka.cli.output import show_note
 from minikafka.cli.parsing import TopicSpec, parse_pairs, parse_topic
 from minikafka.cli.running import collect_after_restart, collect_rarely, run_until_signal
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
@@ -30,6 +30,7 @@ from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
 from minikafka.core.base.config_keys import ConfigWarning
 from minikafka.core.base.config_unused import unused_configs
+from minikafka.core.base.words import printable
 from minikafka.core.wire.codec import preload
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.server import HttpServer

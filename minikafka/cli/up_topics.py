@@ -7,10 +7,11 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from minikafka.cli.failures import CommandFailed
-from minikafka.cli.output import printable, show_note
+from minikafka.cli.output import show_note
 from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.words import printable
 
 if TYPE_CHECKING:
     from minikafka.cli.up_input import StartInput

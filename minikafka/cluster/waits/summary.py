@@ -14,7 +14,7 @@ from minikafka.cluster.partition_state import PartitionState
 from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.waits.group_view import Group
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.words import counted
+from minikafka.core.base.words import counted, printable
 
 LINES_MAX = 36
 """Lines of a summary. A message has a few more, and stays below 40."""
@@ -50,7 +50,7 @@ def summary(state: Overview, groups: Iterable[Group], count: CountRecords) -> st
     lines += [
         line for topic in state.topics.values() if topic.internal for line in _internal(topic)
     ]
-    return "\n".join(shortened(lines, LINES_MAX))
+    return "\n".join(map(printable, shortened(lines, LINES_MAX)))
 
 
 def shortened(lines: Sequence[str], lines_max: int) -> list[str]:
@@ -161,11 +161,11 @@ def failure_report(cluster: Reported) -> str:
     if failed:
         failed.insert(0, "last requests that failed:")
     try:
-        state = cluster.summary().splitlines()
+        state = cluster.summary().split("\n")
     except KafkaError as error:
         state = [f"topics and groups are unknown: {error}"]
     room = _LINES_MAX - len(faults) - len(failed)
-    return "\n".join([*faults, *shortened(state, room), *failed])
+    return "\n".join(map(printable, [*faults, *shortened(state, room), *failed]))
 
 
 def _faults(cluster: Reported) -> Iterator[str]:

@@ -1,8 +1,11 @@
-"""Numbers and lists in the sentences of messages and reports."""
+"""Numbers, lists and the text of users in the sentences of messages and reports."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
+
+_CONTROL = "[\x00-\x08\x0a-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]"
 
 
 def counted(count: int, noun: str) -> str:
@@ -14,3 +17,14 @@ def listed(items: Iterable[object], conjunction: str = "and") -> str:
     """Return `a, b and c`; an empty text if there are no items."""
     *others, last = [str(item) for item in items] or [""]
     return f"{', '.join(others)} {conjunction} {last}" if others else last
+
+
+def printable(text: str) -> str:
+    r"""Escape control characters, which could change the terminal or split a line.
+
+    >>> printable("a\n")
+    'a\\n'
+    """
+    if text.isprintable():
+        return text
+    return re.sub(_CONTROL, lambda found: ascii(found[0])[1:-1], text)

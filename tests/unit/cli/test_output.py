@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.cli.output import printable, show_lines, show_note, show_text
+from minikafka.cli.output import show_lines, show_note, show_text
+from minikafka.core.base.words import printable
 
 
 @pytest.mark.parametrize(

@@ -65,3 +65,13 @@ def test_groups_are_shown_with_who_reads_what() -> None:
     lines = text(groups=(Group("billing", "Stable", members),)).splitlines()
     assert lines[2:4] == ["group billing: Stable, 9 members, lag 0", "  app reads nothing"]
     assert lines[-1] == "  3 more members"
+
+
+def test_names_of_users_stay_text() -> None:
+    """They neither add a line nor reach the terminal as an escape sequence."""
+    member = GroupMember("m", None, "a\x1b[2J", "", ())
+    lines = text(groups=(Group("g\n1 passed", "Stable", (member,)),)).splitlines()
+    assert lines[2:] == [
+        r"group g\n1 passed: Stable, 1 member, lag 0",
+        r"  a\x1b[2J reads nothing",
+    ]
