@@ -10,9 +10,11 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import cycle, islice
+from pathlib import Path
 from typing import Any
 
-from msgspec import Struct
+import msgspec
+from msgspec import Raw, Struct
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, TOPIC, CheckOptions
@@ -25,8 +27,17 @@ RECORDS = 50
 SPARE_RECORDS = 60
 TEMPLATE = '{"id": "{id}", "number": {n}}'
 
-_CONSUMED = {"topic", "partition", "offset", "key", "value"}
-"""Fields by which a line of `minikafka consume --format json` is recognized."""
+_PLACE = {"topic", "partition", "offset"}
+"""Fields of each record in the dumps of `minikafka consume --format json`, kcat and rpk."""
+_OF_RPK = {*_PLACE, "timestamp", "key", "value", "value_size", "headers"}
+_NOT_WHOLE = ("value_size", "key_error", "payload_error")
+
+# Numbers stay text: a float would change their digits.
+_DECODER = json.JSONDecoder(parse_float=Raw, parse_constant=Raw)
+_SPACES, _COMMA = re.compile(r"\s*"), re.compile(r"\s*,?\s*")
+_LAYOUT = re.compile(r'("(?:[^"\\]|\\.)*+")|([,:])|\s+')
+_DOCUMENT = re.compile(r'(?:\s*(?:```|//|/\*|#).*\n)*+\s*(?:\[\s*\{\s*"|[\[{] *\n|\[.*, *\n)')
+"""The start of a file that is meant as a JSON document, also after a fence or a comment."""
 
 
 class InputRecord(Struct, frozen=True):
@@ -77,7 +88,7 @@ class InputSource(Struct, frozen=True):
 
     Args:
         topic: None for every input topic.
-        lines: the values of a file, or its lines of `minikafka consume --format json`.
+        lines: the values of a file, or the records of a dump.
     """
 
     topic: str | None
@@ -137,7 +148,7 @@ def input_sources(options: CheckOptions) -> list[InputSource]:
             found.append(InputSource(topic, rest))
             continue
         path = options.path(rest[1:])
-        values = _values(read_text(path, "--input"))
+        values = _values(read_text(path, "--input"), path)
         if not values:
             raise CheckImpossible(f"--input: {path} has no records: write one value a line")
         if len(values) > RECORDS_MAX and options.records is None:
@@ -149,39 +160,73 @@ def input_sources(options: CheckOptions) -> list[InputSource]:
     return found
 
 
-def _values(text: str) -> list[str]:
-    """Return the lines of a file, or the elements of a JSON document that has several lines."""
-    lines = [line for line in text.split("\n") if line.strip()]
+def _values(text: str, path: Path) -> list[str]:
+    """Return the lines of a file, or its JSON values, if one of them has several lines."""
+    lines = [line for line in text.split("\n" if "\n" in text else "\r") if line.strip()]
+    found: list[str] = []
     try:
-        document = json.loads(text)
-    except (ValueError, RecursionError):
+        for each in _json_values(text, _SPACES):
+            found.append(each)  # noqa: PERF402 - the values before an error count
+    except (ValueError, RecursionError) as error:
+        if any("\n" in each for each in found) or (not found and _DOCUMENT.match(text)):
+            message = f"--input: {path} is not valid JSON: {error}; repair it, or write one value a line"
+            raise CheckImpossible(message) from error
         return lines
-    if len(lines) == 1 and not (
-        isinstance(document, list) and all(isinstance(each, dict) for each in document)
-    ):
+    if len(found) == 1 and found[0].startswith("["):
+        found = [*_json_values(found[0][1:-1], _COMMA)]
+        if len(lines) == 1 and not all(each.startswith("{") for each in found):
+            return lines
+    elif not any("\n" in each for each in found):
         return lines
-    elements = document if isinstance(document, list) else [document]
-    return [json.dumps(each, ensure_ascii=False) for each in elements]
+    return [_one_line(each) for each in found]
+
+
+def _json_values(text: str, between: re.Pattern[str]) -> Iterator[str]:
+    """Yield the text of JSON values that follow each other."""
+    end = 0
+    while (gap := between.match(text, end)) and gap.end() < len(text):
+        _, end = _DECODER.raw_decode(text, gap.end())
+        yield text[gap.end() : end]
+
+
+def _one_line(text: str) -> str:
+    """Return JSON with the spaces of `json.dumps`; its numbers and strings do not change."""
+    return _LAYOUT.sub(lambda found: found[1] or (f"{found[2]} " if found[2] else ""), text)
 
 
 def _line(text: str, where: str) -> str | InputRecord:
-    """Return the record of a line that `minikafka consume --format json` printed, or the line."""
+    """Return the record that `minikafka consume`, kcat or rpk printed as JSON, or the line."""
     try:
-        found = json.loads(text) if '"offset"' in text else None
+        found = _DECODER.decode(text) if '"offset"' in text else None
     except (ValueError, RecursionError):
         return text
-    if not isinstance(found, dict) or not found.keys() >= _CONSUMED:
+    if not isinstance(found, dict) or not found.keys() >= _PLACE:
         return text
+    is_rpk = "timestamp" in found and found.keys() <= _OF_RPK  # it leaves out empty fields
+    is_kcat = {"key", "payload", "broker"} <= found.keys() or {
+        "payload",
+        "tstype",
+    } <= found.keys()
+    if not (is_rpk or is_kcat or {"key", "value"} <= found.keys()):
+        return text
+    # Go writes this escape only for bytes that are not UTF-8.
+    if any(name in found for name in _NOT_WHOLE) or (
+        is_rpk and re.search(r"(?<!\\)\\ufffd", text)
+    ):
+        raise CheckImpossible(
+            f"--input: {where} lacks bytes of its key or value: dump the topic with "
+            "`minikafka consume --format json`"
+        )
+    time = "ts" if is_kcat else "timestamp" if is_rpk else "timestamp_ms"
     try:
-        headers = tuple((str(name), _bytes(value)) for name, value in found.get("headers", ()))
         return InputRecord(
             "",
             str(found["topic"]),
             int(found["partition"]),
-            _bytes(found["key"]),
-            _bytes(found["value"]),
-            headers,
-            int(found.get("timestamp_ms", -1)),
+            _bytes(found.get("key")),
+            _bytes(found.get("payload" if is_kcat else "value")),
+            tuple(_headers(found.get("headers") or [], is_flat=is_kcat)),
+            int(found.get(time, -1)),
         )
     except (TypeError, ValueError, binascii.Error) as error:
         raise CheckImpossible(
@@ -189,12 +234,24 @@ def _line(text: str, where: str) -> str | InputRecord:
         ) from error
 
 
+def _headers(given: object, *, is_flat: bool) -> Iterator[tuple[str, bytes | None]]:
+    if not isinstance(given, list):
+        raise TypeError("its headers are not a list")
+    for each in zip(given[::2], given[1::2], strict=True) if is_flat else given:
+        match each:
+            case [str() as name, value] | {"key": str() as name, "value": value}:
+                yield name, _bytes(value)
+            case _:
+                raise TypeError(f"the header {each!r} is not a name with a value")
+
+
 def _bytes(value: object) -> bytes | None:
     if value is None:
         return None
     if isinstance(value, dict) and value.keys() == {"base64"}:
         return base64.b64decode(value["base64"], validate=True)
-    return (value if isinstance(value, str) else json.dumps(value)).encode()
+    text = value if isinstance(value, str) else _one_line(msgspec.json.encode(value).decode())
+    return text.encode()
 
 
 def _by_topic(

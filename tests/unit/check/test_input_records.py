@@ -110,3 +110,68 @@ def test_uuid_belongs_to_its_record() -> None:
     assert one == other
     uuids = {UUID((each.value or b"").decode()) for each in one}
     assert (len(uuids), {each.version for each in uuids}) == (50, {4})
+
+
+@pytest.mark.parametrize(
+    ("text", "values"),
+    [
+        (
+            '[\n {"a":19.90, "a": 1e400},\n "x, y:\\"  "\n]',
+            ['{"a": 19.90, "a": 1e400}', '"x, y:\\"  "'],
+        ),
+        ('[{"a":12345678901234567.89}]', ['{"a": 12345678901234567.89}']),
+        (
+            '{}\n{\n  "id": [\n 1,\n NaN]\n}\n{\n  "id": 2\n}\n',
+            ["{}", '{"id": [1, NaN]}', '{"id": 2}'],
+        ),
+        ("[1,2]\n", ["[1,2]"]),
+        ("[1,2]\n[3, 4]\n", ["[1,2]", "[3, 4]"]),
+        ('{"broken\n{"a":1.0}\n[\n', ['{"broken', '{"a":1.0}', "["]),
+        ("[INFO] started\n[2] b\n", ["[INFO] started", "[2] b"]),
+        ("a\rb\r", ["a", "b"]),
+    ],
+)
+def test_values_keep_their_text(tmp_path: Path, text: str, values: list[str]) -> None:
+    """Only the layout of a JSON document changes, and a line need not be JSON."""
+    (tmp_path / "in").write_bytes(text.encode())
+    found = records(folder=tmp_path, input="@in")
+    assert [each.value for each in found] == [each.encode() for each in values]
+
+
+PLACE = '"topic": "orders", "partition": 1, "offset": 7'
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ('[\n {"a": 1},\n]\n', "not valid JSON.* line [23]"),
+        ('[{"a": 1},]', "not valid JSON"),
+        ("[1,\n2,\n", "not valid JSON"),
+        ('// orders\n[\n {"a": 1}\n]\n', "not valid JSON"),
+        ('```json\n[{"a": 1}]\n```\n', "not valid JSON"),
+        ('{\n "a": 1\n}\n{\n "a":', "not valid JSON"),
+        ("{" + PLACE + ', "timestamp": 5, "value_size": 3}', "lacks bytes"),
+        ("{" + PLACE + ', "timestamp": 5, "value": "\\ufffd"}', "lacks bytes"),
+        ("{" + PLACE + ', "key": null, "value": "", "headers": ["ab"]}', "the header 'ab'"),
+    ],
+)
+def test_damaged_input_is_refused(tmp_path: Path, text: str, message: str) -> None:
+    """A broken document is not read as lines, nor a dump that has lost bytes as records."""
+    (tmp_path / "in").write_text(text)
+    with pytest.raises(CheckImpossible, match=message):
+        records(folder=tmp_path, input="@in")
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        '"timestamp": 5,\n"value": "{\\"a\\": 1.10}",\n"headers": [{"key": "h", "value": "x"}]',
+        '"tstype": "create", "ts": 5, "headers": ["h", "x"], "key": null, "payload": {"a":1.10}',
+    ],
+    ids=["rpk", "kcat"],
+)
+def test_dumps_of_other_tools_are_records(tmp_path: Path, fields: str) -> None:
+    """Each has its own names for the value, the headers and the time."""
+    (tmp_path / "in").write_text(f"{{{PLACE}, {fields}}}\n" * 2)
+    first, _ = records(folder=tmp_path, input="@in")
+    assert first == InputRecord("order-1", "orders", 1, None, b'{"a": 1.10}', (("h", b"x"),), 5)
