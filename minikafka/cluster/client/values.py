@@ -63,8 +63,11 @@ def outgoing_records(
 
 
 def _are_several(values: object) -> bool:
-    # A model of pydantic iterates over its fields.
-    is_one = isinstance(values, (*_BYTES, str, Mapping)) or hasattr(values, "model_dump")
+    # Named tuples, models of pydantic and some dataclasses iterate over their fields.
+    has_fields = any(
+        hasattr(values, each) for each in ("_fields", "model_dump", "__dataclass_fields__")
+    )
+    is_one = has_fields or isinstance(values, (*_BYTES, str, Mapping))
     return isinstance(values, Iterable) and not is_one
 
 
@@ -73,6 +76,12 @@ def _outgoing(name: str, given: object, for_all: Outgoing) -> Outgoing:
     if isinstance(given, Record):
         key, value, timestamp_ms = given.key, given.value, given.timestamp_ms
         headers = _encoded_headers(given.headers) + headers
+    elif (
+        isinstance(given, tuple)
+        and hasattr(given, "_fields")
+        and given._fields != ("key", "value")
+    ):
+        value = dict(zip(given._fields, given, strict=True))
     elif isinstance(given, tuple):
         if len(given) != 2:
             raise TypeError(

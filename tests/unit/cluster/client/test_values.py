@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from datetime import date
 from types import MappingProxyType
-from typing import Any
+from typing import Any, NamedTuple
 from uuid import UUID
 
 import pytest
@@ -139,3 +139,22 @@ def test_mistake_is_named(values: Any, key: Any, headers: Any, message: str) -> 
     """The error names the argument, and the record."""
     with pytest.raises(TypeError, match=f"^{re.escape(message)}"):
         outgoing_records("values", values, key, headers)
+
+
+def test_named_tuple_is_one_record() -> None:
+    """Alone or in a list; only the fields `key` and `value` make it a pair."""
+
+    class Order(NamedTuple):
+        id: int
+        item: str
+
+    class Pair(NamedTuple):
+        key: str
+        value: str
+
+    for given, record in {
+        Order(1, "tea"): Outgoing(None, b'{"id":1,"item":"tea"}'),
+        Pair("c7", "tea"): Outgoing(b"c7", b"tea"),
+    }.items():
+        assert outgoing_records("values", given, None, None) == [record]
+        assert outgoing_records("values", [given], None, None) == [record]
