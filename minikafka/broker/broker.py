@@ -14,6 +14,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, Protocol
 
 from minikafka.broker.background_work import BackgroundWork
+from minikafka.broker.connected_clients import ConnectedClients
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
 from minikafka.broker.coordinators.group_runner import GroupObserver
 from minikafka.broker.coordinators.share_registry import ShareCoordinatorRegistry
@@ -287,6 +288,11 @@ class Broker:
         self.share_state = ShareCoordinatorRegistry(services, replicas)
 
     @cached_property
+    def clients(self) -> ConnectedClients:
+        """What the broker has seen of the client on each connection."""
+        return ConnectedClients(self.clock)
+
+    @cached_property
     def authorizer(self) -> StandardAuthorizer | None:
         """Decides what users may do; None if every user may do everything."""
         if not self.config.explicit.get("authorizer.class.name"):
@@ -296,11 +302,6 @@ class Broker:
 
         no_acls = AclIndex()
         return configured_authorizer(self.config.explicit, lambda: self.image.acls or no_acls)
-
-    @cached_property
-    def client_software(self) -> dict[int, tuple[str, str]]:
-        """Name and version of the client on each connection."""
-        return {}
 
     @cached_property
     def telemetry(self) -> ClientTelemetry:
@@ -361,7 +362,7 @@ class Broker:
     def on_disconnect(self, connection_id: int) -> None:
         """Forget the client of a closed connection, and release its share records."""
         self.groups.connected.on_disconnect(connection_id)
-        self.client_software.pop(connection_id, None)
+        self.clients.on_disconnect(connection_id)
         if "telemetry" in vars(self):
             self.telemetry.on_disconnect(connection_id)
         if "shares" in vars(self):

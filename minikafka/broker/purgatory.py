@@ -193,6 +193,13 @@ class Purgatory:
         self.watch(alarm, (), deadline_ms)
         return alarm
 
+    def expire_all(self, kind: type[Delayed]) -> None:
+        """End the waiting requests of one kind, as if their deadlines had come."""
+        for operation in [entry[2] for entry in self._heap]:
+            if isinstance(operation, kind) and not operation.done:
+                operation.finish()
+                operation.expire()
+
     def close(self) -> None:
         """Stop the timer and drop all waiting requests without a response."""
         if self._timer is not None:

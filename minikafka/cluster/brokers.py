@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import socket
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -12,7 +11,7 @@ from msgspec.structs import replace
 from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.network import Network, Transport
 from minikafka.broker.requests.client_traffic import ClientTraffic
-from minikafka.cluster.hosting import Hosting
+from minikafka.cluster.hosting import Hosting, Place
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.local_hosting import LocalHosting
 from minikafka.cluster.node import Node
@@ -186,13 +185,16 @@ class Brokers:
     def _are_connected(self, a: int, b: int) -> bool:
         return self._hosting is None or self._hosting.are_connected(a, b)
 
-    async def start_node(
-        self, broker: int, sockets: Sequence[socket.socket | None] = ()
-    ) -> Node:
-        """Start a process of a broker; `sockets` are those of `Node`."""
-        node = self._make_node(broker, sockets)
+    async def start_node(self, broker: int, former: Node | None = None) -> Node:
+        """Start a process of a broker, in a new node or in one after its `kill_broker`."""
+        config, seeds = self.configs[broker], self.next_seeds(broker)
+        self.starts[broker] = self.starts.get(broker, 0) + 1
+        place = self.hosting.place(broker, self.listeners)
+        node = former or self._make_node(broker, seeds, place)
         try:
-            await node.within(node.start())
+            await node.within(
+                node.start_again(config, seeds, place) if former else node.start()
+            )
         except BaseException as error:
             # The node's listener may be open already.
             await node.within(node.stop(leave=False))
@@ -222,10 +224,7 @@ class Brokers:
         given = self.given if rack is None else {**self.given, "broker.rack": rack}
         return BrokerConfig.parse(broker, given, self.release)
 
-    def _make_node(self, broker: int, sockets: Sequence[socket.socket | None]) -> Node:
-        seeds = self.next_seeds(broker)
-        self.starts[broker] = self.starts.get(broker, 0) + 1
-        place = self.hosting.place(broker, self.listeners)
+    def _make_node(self, broker: int, seeds: Seeds, place: Place) -> Node:
         listeners = self.hosting.open_ports(self.bound_listeners.get(broker, place.listeners))
         return self.new_node(
             broker,
@@ -234,7 +233,6 @@ class Brokers:
             voters=self.first_voters,
             seeds=seeds,
             place=replace(place, listeners=listeners),
-            sockets=sockets,
             traffic=self.traffic,
             connections=self.connections,
         )

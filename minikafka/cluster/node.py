@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Mapping
 from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from minikafka.broker.apis.dispatch import Dispatcher
 from minikafka.broker.broker import Broker
+from minikafka.broker.fetch.fetch_sessions import ParkedFetch
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.net.connection import Connection, FrameHandler, Slot
 from minikafka.broker.net.connection_log import ConnectionLog
@@ -86,8 +87,6 @@ class Node:
     Args:
         voters: the first voters of the metadata quorum.
         place: where the broker runs.
-        sockets: takes over the sockets on which the broker's last process listened for clients,
-            in order of the listeners; see `sockets`.
         traffic: shared by all brokers of the cluster.
         connections: the same.
 
@@ -106,7 +105,6 @@ class Node:
         voters: VoterSet,
         seeds: Seeds,
         place: Place,
-        sockets: Sequence[socket.socket | None] = (),
         traffic: ClientTraffic | None = None,
         connections: ConnectionLog | None = None,
     ) -> None:
@@ -115,7 +113,6 @@ class Node:
         self.listeners = place.listeners
         self.time = place.network.time
         self._place = place
-        self._taken_over = sockets or [None] * len(place.listeners)
         self._cluster_id = cluster_id
         self._voters = voters
         self._seeds = seeds
@@ -267,10 +264,6 @@ class Node:
         while self._resumed is not None:
             await self._resumed.wait()
 
-    def sockets(self) -> list[socket.socket | None]:
-        """Return the sockets for clients, for a node that takes them over; see `Server.listener`."""
-        return [server.listener() for server in self.client_servers]
-
     def _note_end(self, reason: str) -> None:
         if self._connections is not None:
             self._connections.end_all(self.node_id, reason)
@@ -290,13 +283,9 @@ class Node:
         """
         place = self._place
         # As in Kafka, clients may connect once the broker is unfenced: it has no metadata before.
-        for listener, server, taken_over in zip(
-            self.listeners, self.client_servers, self._taken_over, strict=True
-        ):
+        for listener, server in zip(self.listeners, self.client_servers, strict=True):
             try:
-                await server.start(
-                    listener.host, listener.port, accept_now=False, listener=taken_over
-                )
+                await server.start(listener.host, listener.port, accept_now=False)
             except (socket.gaierror, UnicodeError) as error:
                 message = f"cannot listen on {listener.host!r}: this host name has no address"
                 raise OSError(message) from error
@@ -304,13 +293,16 @@ class Node:
             replace(listener, port=server.port)
             for listener, server in zip(self.listeners, self.client_servers, strict=True)
         )
+        if self._broker_server is not None:
+            host = self.listeners[0].host if place.broker_host is None else place.broker_host
+            await self._broker_server.start(host, place.broker_port)
+        await self._start_broker()
+
+    async def _start_broker(self) -> None:
+        place, former = self._place, self._broker
         configured = self.config.explicit.get("listeners", "")
         self.config = self.config.with_overrides(listener_configs(self.listeners, configured))
-        own_host, reached_at = self.listeners[0].host, self.port
-        if self._broker_server is not None:
-            host = own_host if place.broker_host is None else place.broker_host
-            await self._broker_server.start(host, place.broker_port)
-            reached_at = self._broker_server.port
+        reached_at = self.port if self._broker_server is None else self._broker_server.port
         address = place.advertised_to_brokers
         self._broker = Broker(
             self.node_id,
@@ -332,10 +324,13 @@ class Node:
             log_memory_max_bytes=self._log_memory_max_bytes(),
             capacity_bytes=place.capacity_bytes,
         )
+        if former is not None:
+            self._broker.clients = former.clients
+            self._broker.groups.connected = former.groups.connected
         self._dispatcher = Dispatcher(self._broker, self._traffic, place.network.links)
         self._client_dispatcher = self._dispatcher
         self._broker.on_quotas = self._apply_quotas
-        reached_host = reachable_host(own_host)
+        reached_host = reachable_host(self.listeners[0].host)
         for secure in self._secure_listeners:
             secure.check()
         place.network.register(self.node_id, self._dispatcher, reached_host, reached_at)
@@ -474,6 +469,29 @@ class Node:
         self._note_end("the broker was killed")
         await self.unplug()
         await self.broker.stop(clean=False)
+
+    async def kill_broker(self) -> None:
+        """End the broker as `kill` does, but keep the listeners for `start_again`.
+
+        The connections of clients stay open and wait for `Server.release`, unless a request
+        cannot be answered any more.
+        """
+        for server in self.client_servers:
+            server.hold()
+        self.broker.purgatory.expire_all(ParkedFetch)
+        self._place.network.unregister(self.node_id)
+        self.hang_up()
+        self._dispatcher = self._gate = None
+        for server in self._servers():
+            for connection in server.connections:
+                if server is self._broker_server or not connection.is_at_rest:
+                    connection.abort("the broker was killed")
+        await self.broker.stop(clean=False)
+
+    async def start_again(self, config: BrokerConfig, seeds: Seeds, place: Place) -> None:
+        """Start a new broker after `kill_broker`."""
+        self.config, self._seeds, self._place = config, seeds, place
+        await self._start_broker()
 
     async def lose_power(self) -> None:
         """End as a machine without power: peers notice by timeouts, or after `unplug`."""

@@ -1,34 +1,40 @@
 """Takes snapshots of a whole cluster in memory, and restores them.
 
 A snapshot copies all disks and the applied metadata in one turn of the event loop. `restore` ends
-all brokers as killed processes, puts the disks back, and starts the brokers again on the same
-ports.
+all brokers as killed processes, puts the disks back, and starts the brokers again behind the same
+listeners.
 
 Rules of this file
     acknowledged-stays: A snapshot has every record that was acknowledged before it.
     numbers-rise: After a restore, no leader epoch, broker epoch or producer id repeats or goes
         back; see `restored_metadata`.
+    running-clients-continue: A consumer that is still running keeps its group and its offsets,
+        and a producer keeps its transactional id; see `restored_logs`.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Container, Mapping
-from itertools import chain
+import warnings
+from collections.abc import Collection, Mapping
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
 from minikafka.broker.broker import incarnation_id
+from minikafka.broker.connected_clients import ConnectedClients
 from minikafka.broker.purgatory import settled
 from minikafka.broker.quorum.quorum_driver import open_quorum_machine
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.local_hosting import Disks, LocalHosting
 from minikafka.cluster.node import Node
 from minikafka.cluster.request_faults import RequestFaults
+from minikafka.cluster.timing.cluster_clock import TURNS, pause
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.base.errors import KafkaError
 from minikafka.core.log.saved_log import SavedLog
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.machine import QuorumMachine
@@ -37,9 +43,13 @@ from minikafka.faults import Heal
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
+    from minikafka.cluster.restored_logs import ContinuedLogs
 
 RESTORE_TIMEOUT_S = 30.0
 """Time for the brokers to register before `restore` fails."""
+
+_Member = tuple[str, str]
+"""A group id and a member id."""
 
 
 class ClusterSnapshot(Struct, frozen=True, eq=False):
@@ -58,6 +68,8 @@ class ClusterSnapshot(Struct, frozen=True, eq=False):
     _voters: VoterSet
     _given: Mapping[str, ConfigInput]
     _configs: Mapping[int, BrokerConfig]
+    _members: Mapping[_Member, int]  # with the partition of the coordinator
+    _clients: Collection[ConnectedClients]  # not copied: they outlive a broker that crashes
 
     __repr__ = object.__repr__
 
@@ -70,6 +82,7 @@ class Snapshots:
         self._waits = waits
         self._faults = faults
         self._restoring = asyncio.Lock()
+        self._guests: set[_Member] = set()
 
     async def snapshot(self) -> ClusterSnapshot:
         """Return the state of the cluster, for `restore`.
@@ -108,6 +121,8 @@ class Snapshots:
             _voters=voters,
             _given=self._brokers.given,
             _configs=dict(self._brokers.configs),
+            _members=self._members(),
+            _clients=[node.broker.clients for node in nodes.values()],
         )
 
     async def restore(self, snapshot: ClusterSnapshot) -> None:
@@ -115,9 +130,12 @@ class Snapshots:
 
         Everything that happened since then is undone: records, topics, configs, groups, and
         brokers that were added or stopped. All faults end, `clock.advance` is undone,
-        and `requests` and `connections` are empty. `bootstrap_servers` stays the same.
-        Connections of clients are closed, and the clients connect again by themselves. A member
-        of a group that has left since the snapshot does not return.
+        and `requests` is empty. `bootstrap_servers` stays the same, and the connections of
+        clients stay open. A member of a group that has left since the snapshot does not return.
+
+        Clients that are still running continue without skipping or repeating a record. Their
+        groups and transactional ids keep their state, and the partitions that they read do not
+        use the offsets of undone records again.
 
         Raises:
             ValueError: the snapshot is of another cluster.
@@ -133,33 +151,90 @@ class Snapshots:
             await self._restore(hosting, snapshot)
 
     async def _restore(self, hosting: LocalHosting, snapshot: ClusterSnapshot) -> None:
+        from minikafka.cluster.restored_logs import ContinuedLogs
+
+        brokers = self._brokers
         self._faults.clear()
-        self._brokers.rotated_keys.clear()
-        await self._brokers.end_faults()
+        await brokers.end_faults()
         hosting.change_links(Heal())
-        members = {
-            member
+        for _ in range(TURNS):  # the brokers notice which clients have closed their connections
+            await pause(hosting.time, 0)
+        members = self._running_members(snapshot)
+        groups, problems = self._running_groups(snapshot, members)
+        clients = [
+            *snapshot._clients,
+            *(node.broker.clients for node in brokers.nodes.values()),
+        ]
+        down = [hosting.storage(broker) for broker in self._down()]
+        continued = ContinuedLogs(snapshot._image, groups, clients)
+        continued.find(brokers.view, down, snapshot._disks, snapshot._registered)
+        machines = [node.broker.quorum.machine for node in brokers.nodes.values()]
+        machines += [self._stored_machine(hosting, broker) for broker in self._down()]
+        reused = {
+            broker: node
+            for broker, node in brokers.nodes.items()
+            if broker in snapshot._running and broker not in brokers.rotated_keys
+        }
+        servers = [server for node in reused.values() for server in node.client_servers]
+        for server in servers:
+            server.hold()
+        try:
+            for broker in sorted(brokers.nodes):
+                node = brokers.nodes.pop(broker)
+                await (node.kill_broker() if broker in reused else node.kill())
+            brokers.rotated_keys.clear()
+            self._put_back(hosting, snapshot, machines, continued)
+            for broker in snapshot._running:
+                await brokers.start_node(broker, reused.pop(broker, None))
+            brokers.traffic.journal.clear()
+            brokers.connections.forget_closed()
+            await self._wait_until_ready(snapshot)
+            await self._keep_members(snapshot, members)
+        finally:
+            for node in reused.values():
+                await node.unplug()
+            for server in servers:
+                server.release()
+        for problem in problems:
+            warnings.warn(problem, stacklevel=1)
+
+    def _members(self) -> dict[_Member, int]:
+        return {
+            member: runner.partition.topic_partition.partition
             for runner in self._group_runners()
             for member in runner.coordinator.members()
         }
-        machines = [node.broker.quorum.machine for node in self._brokers.nodes.values()]
-        machines += [self._stored_machine(hosting, broker) for broker in self._down()]
-        # Clients that connect meanwhile wait until the new process accepts them.
-        sockets = {broker: node.sockets() for broker, node in self._brokers.nodes.items()}
-        try:
-            for broker in sorted(self._brokers.nodes):
-                await self._brokers.nodes.pop(broker).kill()
-            self._brokers.traffic.journal.clear()
-            self._brokers.connections.forget_closed()
-            self._put_back(hosting, snapshot, machines)
-            for broker in snapshot._running:
-                await self._brokers.start_node(broker, sockets.pop(broker, ()))
-        finally:
-            for unused in chain.from_iterable(sockets.values()):
-                if unused is not None:
-                    unused.close()
-        await self._wait_until_ready(snapshot)
-        await self._remove_members_except(members)
+
+    def _running_members(self, snapshot: ClusterSnapshot) -> set[_Member]:
+        """Return the members of the snapshot that have not left, and new ones with a client."""
+        loaded = [each for each in self._group_runners() if not each.loading]
+        known = {each.partition.topic_partition.partition for each in loaded}
+        connected = [node.broker.groups.connected for node in self._brokers.nodes.values()]
+        return {member for member, at in snapshot._members.items() if at not in known} | {
+            member
+            for member in self._members()
+            if member in snapshot._members or any(member in each for each in connected)
+        }
+
+    def _running_groups(
+        self, snapshot: ClusterSnapshot, members: Collection[_Member]
+    ) -> tuple[set[str], list[str]]:
+        """Return the groups that can continue, and a warning for each one that loses a topic."""
+        groups, problems = {name for name, _ in members}, []
+        for name in sorted(groups):
+            with suppress(KafkaError):  # its coordinator is down
+                group = self._waits.group(name)
+                read = {each.topic for member in group.members for each in member.partitions}
+                lost = sorted(read - snapshot._image.topics.keys())
+                if lost or group.kind == "share":  # the brokers have a share group's positions
+                    groups.remove(name)
+                if lost:
+                    problems.append(
+                        f"a consumer of the group {name!r} is still running, and the reset deletes "
+                        f"its topic {lost[0]!r}, so it may skip records: close it, or create the "
+                        "topic before the test or the snapshot"
+                    )
+        return groups, problems
 
     def _local_hosting(self) -> LocalHosting:
         hosting = self._brokers.hosting
@@ -185,7 +260,11 @@ class Snapshots:
         )
 
     def _put_back(
-        self, hosting: LocalHosting, snapshot: ClusterSnapshot, machines: list[QuorumMachine]
+        self,
+        hosting: LocalHosting,
+        snapshot: ClusterSnapshot,
+        machines: list[QuorumMachine],
+        continued: ContinuedLogs,
     ) -> None:
         """Replace all disks by those of the snapshot, with metadata that continues the log."""
         from minikafka.cluster.restored_metadata import (
@@ -200,13 +279,14 @@ class Snapshots:
         offset = max(snapshot._image.offset, *ends) + len(snapshot._brokers) + 1
         epoch = max(snapshot._image.epoch, *(machine.epoch for machine in machines))
         image = raised_image(
-            fenced_except(snapshot._image, snapshot._registered),
+            fenced_except(continued.image, snapshot._registered),
             offset,
             {
                 broker: incarnation_id(self._brokers.next_seeds(broker))
                 for broker in snapshot._registered
             },
         )
+        continued.write(hosting.storage, image)
         checkpoint = metadata_checkpoint(
             image, epoch, snapshot._voters, hosting.clock.wall_ms()
         )
@@ -226,12 +306,23 @@ class Snapshots:
             node = self._brokers.nodes[broker]
             await node.within(node.ready(deadline))
 
-    async def _remove_members_except(self, present: Container[tuple[str, ...]]) -> None:
-        """Remove members that have left since the snapshot; other members would wait for them."""
+    async def _keep_members(self, snapshot: ClusterSnapshot, members: set[_Member]) -> None:
+        """Remove the other members, because a rebalance would wait for them.
+
+        A group that began after the snapshot may belong to an application that was slow to start,
+        or to a consumer that a test has left open and that would never rejoin. So its members are
+        guests, which give way to the next client of the group.
+        """
+        earlier = {name for name, _ in snapshot._members}
+        self._guests = {
+            each for each in members if each[0] not in earlier or each in self._guests
+        }
         runners = self._group_runners()
         await self._waits.wait_until(lambda: not any(runner.loading for runner in runners))
         for runner in runners:
-            await settled(runner.end_sessions(present))
+            await settled(runner.end_sessions({*members}))
+            if self._guests:
+                runner.end_on_newcomer({*self._guests})
 
     def _group_runners(self) -> list[GroupCoordinatorRunner]:
         return [

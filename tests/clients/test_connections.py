@@ -118,7 +118,7 @@ def test_failed_login_of_a_real_client():
 
 
 async def test_only_closed_connections_are_bounded():
-    """An old connection that is open stays, and a restore empties the list."""
+    """An old connection that is open stays, and a restore forgets only the closed ones."""
     async with AsyncCluster(1) as cluster:
         snapshot, old = await cluster.snapshot(), await connected(cluster, "old")
         for _ in range(connection_log.CLOSED_MAX + 2):
@@ -132,7 +132,7 @@ async def test_only_closed_connections_are_bounded():
             *range(4, connection_log.CLOSED_MAX + 4),
         ]
         await cluster.restore(snapshot)
-        assert cluster.connections == []
+        assert [(each.id, each.state) for each in cluster.connections] == [(1, "open")]
         old[1].close()
 
 

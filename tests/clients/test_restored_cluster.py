@@ -171,11 +171,7 @@ each_app = pytest.mark.parametrize(
 def test_client_goes_on_after_a_restore(
     kafka: Cluster, application: Callable[[str], App]
 ) -> None:
-    """Its producer works, and it gets new records.
-
-    aiokafka and kafka-python do not detect that records are undone. They start from the beginning
-    if their offset is beyond the end (`auto.offset.reset`).
-    """
+    """It keeps its connections, and gets exactly the new records, at offsets that are new."""
     with closing(application(kafka.bootstrap_servers)) as app:
         app.write(FIRST)
         assert app.read(FIRST[-1]) == FIRST
@@ -183,9 +179,11 @@ def test_client_goes_on_after_a_restore(
         app.write(UNDONE)
         assert app.read(UNDONE[-1]) == UNDONE
         kafka.restore(snapshot)
+        assert "open" in {each.state for each in kafka.connections}
         app.write(LAST)
-        assert app.read(LAST[-1])[-2:] == LAST
-    assert [record.value for record in kafka.records("orders")] == FIRST + LAST
+        assert app.read(LAST[-1]) == LAST
+    found = {record.offset: record.value for record in kafka.records("orders")}
+    assert found == dict(zip([0, 1, 5, 6], FIRST + LAST, strict=True))
 
 
 @each_app
@@ -202,3 +200,30 @@ def test_new_client_does_not_wait_for_members_of_the_snapshot(
     kafka.restore(snapshot)
     with closing(application(servers)) as app:
         assert app.read(FIRST[1]) == FIRST[1:]
+
+
+def test_consumer_that_a_test_has_left_open_blocks_no_other(kafka: Cluster) -> None:
+    """It does not poll, so the next rebalance would wait five minutes for it."""
+    snapshot = kafka.snapshot()
+    with closing(Confluent(kafka.bootstrap_servers)) as left:
+        left.write(UNDONE)
+        assert left.read(UNDONE[-1]) == UNDONE
+        kafka.restore(snapshot)
+        (guest,) = kafka.group("app").assignment
+        with closing(Confluent(kafka.bootstrap_servers)) as app:
+            kafka.wait_until(lambda: guest not in kafka.group("app").assignment, PATIENCE_S / 2)
+            app.write(LAST)
+            assert app.read(LAST[-1]) == LAST
+
+
+def test_running_consumer_that_loses_its_topic_causes_a_warning(kafka: Cluster) -> None:
+    """The topic of the next test would begin at offset 0."""
+    kafka.delete_topic("orders")
+    snapshot = kafka.snapshot()
+    kafka.create_topic("orders")
+    with closing(Confluent(kafka.bootstrap_servers)) as app:
+        app.write(FIRST)
+        assert app.read(FIRST[-1]) == FIRST
+        with pytest.warns(UserWarning, match="'app' is still running.* topic 'orders'"):
+            kafka.restore(snapshot)
+        assert "orders" not in kafka.overview().topics

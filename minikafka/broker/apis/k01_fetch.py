@@ -121,6 +121,9 @@ def _fetch(
             # The follower has registered again, so its progress is new for all partitions.
             session.replica_epoch = request.replica_epoch
             _note_progress(request, context, session.targets)
+    elif context.connection_id:
+        places = asked if session is None else session.targets
+        broker.clients.note_fetch(context.connection_id, context.client_id, places)
     operation = FetchOperation(
         request,
         asked,

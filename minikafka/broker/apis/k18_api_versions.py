@@ -50,7 +50,7 @@ def api_versions(request: Any, context: RequestContext) -> Any:
     _check_reached(request, context)
     if context.api_version >= 3 and context.connection_id:
         # Client metrics subscriptions can match it (KIP-714).
-        context.broker.client_software[context.connection_id] = (
+        context.broker.clients.software[context.connection_id] = (
             request.client_software_name,
             request.client_software_version,
         )

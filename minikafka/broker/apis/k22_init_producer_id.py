@@ -71,6 +71,7 @@ async def init_producer_id(request: Any, context: RequestContext) -> Shape:
         None if known_id == NO_PRODUCER_ID else expected,
     )
     check_form(command, context.broker.config.transaction_max_timeout_ms)
+    context.broker.clients.transactional_ids[context.connection_id] = command.transactional_id
     answer = await context.broker.transactions.write_with_id(
         command.transactional_id,
         lambda machine, new_id, now: machine.init_producer_id(command, new_id, now),

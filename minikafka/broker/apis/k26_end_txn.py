@@ -47,6 +47,7 @@ async def end_txn(request: Any, context: RequestContext) -> Shape:
         request.committed,
         V2 if context.api_version >= _V2_FROM else 0,
     )
+    context.broker.clients.transactional_ids[context.connection_id] = command.transactional_id
     identity = await context.broker.transactions.write_with_id(
         command.transactional_id,
         lambda machine, new_id, now: machine.end_transaction(command, new_id, now),

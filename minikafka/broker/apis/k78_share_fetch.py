@@ -165,7 +165,10 @@ async def _fetch(
     else:
         deadline_ms = context.received_ms + to_ms(request.max_wait)
         broker.purgatory.watch(fetch, fetch.waits_for(), deadline_ms)
-    return [*await settled(fetch.answer), *unknown]
+    found = await settled(fetch.answer)
+    if context.connection_id:  # by now the partitions have their start offsets
+        broker.clients.note_fetch(context.connection_id, context.client_id, session.places)
+    return [*found, *unknown]
 
 
 def _target(group_id: str, place: Place, context: RequestContext) -> ShareFetchTarget:

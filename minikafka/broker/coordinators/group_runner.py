@@ -18,6 +18,7 @@ from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.records.group_records import (
     GroupRecord,
     OffsetCommitted,
+    OffsetRecord,
     PendingOffset,
     TransactionEnded,
     decode_record,
@@ -63,9 +64,12 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
 
     Args:
         observer: follows the work, for checks.
+
+    Attributes:
+        changed_ms: by group id, the steady time of the last change of its members or assignment.
     """
 
-    __slots__ = ("_observer",)
+    __slots__ = ("_observer", "changed_ms")
 
     def __init__(
         self,
@@ -77,6 +81,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         observer: GroupObserver | None = None,
     ) -> None:
         self._observer = observer
+        self.changed_ms: dict[str, int] = {}
         if observer is not None:
             coordinator.on_command = partial(observer.commanded, self)
         super().__init__(
@@ -97,9 +102,27 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         self.tick()
         return self.read_stable(lambda coordinator: None)
 
+    def end_on_newcomer(self, guests: Container[tuple[str, ...]]) -> None:
+        """Remove these members from a group as soon as another client uses the group."""
+        coordinator = self.coordinator
+
+        def check(command: MemberCommand, now: Moment) -> None:
+            group = command.group_id
+            if (group, getattr(command, "member_id", "")) not in guests:
+                members = coordinator.members()
+                staying = {each for each in members if each[0] != group or each not in guests}
+                coordinator.end_sessions(staying, now)
+
+        coordinator.on_command = check
+
     def _coordinated(
         self, decision: Decision[Any] | None, answer: Deferred[Any] | None
     ) -> None:
+        for record in decision.records if decision is not None else ():
+            if not isinstance(record, OffsetRecord):
+                self.changed_ms[record.group_id] = self._clock.steady_ms()
+                if not self.coordinator.table.is_known(record.group_id):
+                    del self.changed_ms[record.group_id]
         if self._observer is not None:
             self._observer.coordinated(self, decision, answer)
 

@@ -205,6 +205,11 @@ class Connection(asyncio.BufferedProtocol):
         # The simulated network names its faults.
         return str(self._transport.get_extra_info("fault") or "")
 
+    @property
+    def is_at_rest(self) -> bool:
+        """True if the connection works, and each of its requests has a response."""
+        return not (self.reason or self._mutes) and all(slot.done for slot in self._slots)
+
     # called by asyncio
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:

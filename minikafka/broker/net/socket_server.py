@@ -11,7 +11,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import socket
-from asyncio.proactor_events import BaseProactorEventLoop
 from asyncio.selector_events import BaseSelectorEventLoop
 from asyncio.tasks import sleep  # tests often replace `asyncio.sleep`
 from collections.abc import Callable, Iterator
@@ -138,7 +137,6 @@ class Server:
         self._backlog: FullBacklog | None = None
         self._unanswered: list[Connection] = []  # if the backlog cannot be filled
         self._mistakes: set[tuple[str, str]] = set()  # reported already
-        self._is_handed_over = False
         self.port = 0
         self.on_refused: OnRefused | None = None
         self.on_accepted: Callable[[Connection], None] | None = None
@@ -153,33 +151,21 @@ class Server:
         """The open connections."""
         return tuple(self._connections)
 
-    async def start(
-        self,
-        host: str,
-        port: int,
-        *,
-        accept_now: bool = True,
-        listener: socket.socket | None = None,
-    ) -> None:
+    async def start(self, host: str, port: int, *, accept_now: bool = True) -> None:
         """Bind the address.
 
         Args:
             host: "" and "::" stand for all interfaces, IPv4 and IPv6.
             accept_now: if False, connections are refused until `open`.
-            listener: a socket that is bound already, from `listener` of an earlier server. If it
-                listens, connections wait until `open`.
 
         Raises:
             OSError: the address cannot be bound.
         """
         loop = asyncio.get_running_loop()
-
-        if listener is None and host in ("", "::"):
-            listener = all_interfaces(port)
-        if listener is None:
-            create = partial(loop.create_server, self.accept, host, port)
+        if host in ("", "::"):
+            create = partial(loop.create_server, self.accept, sock=all_interfaces(port))
         else:
-            create = partial(loop.create_server, self.accept, sock=listener)
+            create = partial(loop.create_server, self.accept, host, port)
         self._server = await create(backlog=BACKLOG, start_serving=accept_now)
         self.port = self._server.sockets[0].getsockname()[1]
         keep_from_forks(self._server)
@@ -211,18 +197,6 @@ class Server:
         if self._held or self._drops_connects:
             connection.hold()
         return connection if self._protection is None else self._protection.protect(connection)
-
-    def listener(self) -> socket.socket | None:
-        """Return a second reference to the listening socket, which stays open after `stop`.
-
-        None if the host has several addresses, each with a socket of its own. None on the default
-        loop of Windows, too: a socket and its copies can join a completion port only once.
-        """
-        if self._server is None or isinstance(self._server.get_loop(), BaseProactorEventLoop):
-            return None
-        sockets = self._server.sockets
-        self._is_handed_over = len(sockets) == 1
-        return sockets[0].dup() if self._is_handed_over else None
 
     async def open(self) -> None:
         """Accept connections from now on. Further calls do nothing, or raise the same error.
@@ -310,7 +284,7 @@ class Server:
         with ExitStack() as copies:
             with suppress(OSError):  # no descriptor is left
                 for each in server.sockets:
-                    if each.fileno() >= 0 and not self._is_handed_over:
+                    if each.fileno() >= 0:
                         copies.callback(_shut_down, each.dup())
             server.close()
 

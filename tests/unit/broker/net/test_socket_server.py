@@ -296,18 +296,6 @@ async def test_stop_needs_neither_readers_nor_socket_options(
     writer.close()
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="Windows binds the port again instead")
-async def test_listener_is_copied_as_a_socket(monkeypatch: pytest.MonkeyPatch) -> None:
-    """On Windows a socket is no file descriptor. The copy still listens after `stop`."""
-    monkeypatch.setattr("os.dup", Mock(side_effect=OSError(errno.EBADF, "")))
-    server = await listening(Echo())
-    copy = server.listener()
-    assert copy is not None
-    await server.stop()
-    with copy, socket.create_connection((HOST, server.port)) as client:
-        assert client.getpeername() == copy.getsockname()
-
-
 async def test_stop_ends_although_a_connection_was_never_set_up(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
