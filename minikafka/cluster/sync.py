@@ -189,11 +189,12 @@ class Cluster(Blocking):
         client = self._thread.call(self._cluster.client, client_id=client_id)
         return SyncClient(client, self._thread)
 
-    def wait_until(self, predicate: Callable[[], object], timeout: float = 10.0) -> None:
+    def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`.
 
         It is called in the caller's thread, so it may use this cluster or a client.
         """
+        timeout = self._cluster._waits.seconds(timeout)
         countdown = self._thread.call(self._cluster._waits.countdown, timeout)
         attempts = Attempts(holds(predicate), timeout, countdown.passed, self.summary)
         try:

@@ -14,10 +14,14 @@ from typing import Any, TypeAlias
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.clock import TimeSource
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.words import printable
 
 # A predicate may depend on something that no broker reports, such as a client's state. It is
 # therefore called this often at least.
 _RECHECK_S = 0.005
+
+KAFKA_SESSION_MS = 9_000
+"""Kafka's default of `broker.session.timeout.ms`."""
 
 _IN_LOOP = (
     "This wait blocked the event loop that runs in this thread, so the loop's own tasks stood "
@@ -27,6 +31,11 @@ _IN_LOOP = (
 
 Look: TypeAlias = Callable[[], str | None]
 """Checks a condition once: returns None if it holds, else a text about what is missing."""
+
+
+def default_timeout_s(session_ms: int = KAFKA_SESSION_MS) -> float:
+    """Return the timeout of a wait, given the brokers' `broker.session.timeout.ms`."""
+    return max(10, 5 * session_ms / 1000)
 
 
 class Changes:
@@ -96,13 +105,17 @@ class Attempts:
     """
 
     def __init__(
-        self, look: Look, timeout_s: float, now: Callable[[], float], status: Callable[[], str]
+        self,
+        look: Look,
+        timeout_s: float | None,
+        now: Callable[[], float],
+        status: Callable[[], str],
     ) -> None:
         self._look = look
-        self._timeout_s = timeout_s
+        self._timeout_s = default_timeout_s() if timeout_s is None else timeout_s
         self._now = now
         self._status = status
-        self._deadline = now() + timeout_s
+        self._deadline = now() + self._timeout_s
 
     def succeeded(self) -> bool:
         """Check the condition once more; return True if the wait is over.
@@ -121,7 +134,7 @@ class Attempts:
         if self.left_s <= 0:
             # Without the last error as context: the message names it.
             raise TimeoutError(
-                f"timed out after {self._timeout_s:g} s: {missing}\n{self._status()}"
+                f"timed out after {self._timeout_s:g} s: {printable(missing)}\n{self._status()}"
             ) from None
         return False
 

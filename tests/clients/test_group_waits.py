@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from typing import Any
 
 import pytest
 
-from minikafka import Cluster
+from minikafka import Cluster, FaultRule
 from tests.support.patience import PATIENCE_S
 
 pytestmark = [
@@ -78,3 +78,21 @@ def test_members_of_a_share_group_are_waited_for(kafka: Cluster) -> None:
         assert kafka.group("billing").kind == "share"
         with pytest.raises(ValueError, match="share group"):
             kafka.wait_consumed("billing")
+
+
+def test_wait_ends_when_the_members_have_their_positions(kafka: Cluster) -> None:
+    """The fetches of another group with the same client id do not count."""
+    from confluent_kafka import Consumer
+
+    with polling(Consumer(config(kafka, **{"group.id": "audit"}))):
+        kafka.wait_for_group("audit", timeout=PATIENCE_S)
+        late = Consumer(config(kafka, **{"auto.commit.interval.ms": 50}))
+        with ExitStack() as running:
+            with kafka.faults.add(FaultRule(api="ListOffsets", error="LEADER_NOT_AVAILABLE")):
+                running.enter_context(polling(late))
+                kafka.wait_until(lambda: kafka.group("billing").is_stable, PATIENCE_S)
+                with pytest.raises(TimeoutError, match="not begun to fetch orders-0, orders-1"):
+                    kafka.wait_for_group("billing", timeout=0.6)
+            kafka.wait_for_group("billing", timeout=PATIENCE_S)
+            kafka.produce("orders", "input")
+            kafka.wait_until(lambda: kafka.group("billing").committed, PATIENCE_S)

@@ -139,3 +139,12 @@ async def test_blocking_wait_in_an_event_loop_says_so() -> None:
         ):
             with pytest.raises(TimeoutError, match="blocked the event loop"):
                 wait()
+
+
+@pytest.mark.parametrize(("defaults", "seconds"), [(None, 10), ("kafka", 45)])
+def test_default_timeout_is_long_enough_for_a_failover(
+    defaults: str | None, seconds: int
+) -> None:
+    """With Kafka's defaults, the failover of a leader that is the controller takes 11 s."""
+    waits = AsyncCluster(defaults=defaults)._waits
+    assert (waits.seconds(None), waits.seconds(0)) == (seconds, 0)

@@ -59,13 +59,27 @@ def holds(predicate: Callable[[], object]) -> Look:
     return look
 
 
-def group_has_members(cluster: Observed, name: str, members: int) -> Look:
-    """Return a `Look` for a group with this many members and a stable assignment."""
+def group_has_members(
+    cluster: Observed,
+    name: str,
+    members: int,
+    unread: Callable[[Group], list[str]] | None = None,
+) -> Look:
+    """Return a `Look` for a group with this many members and a stable assignment.
+
+    Args:
+        unread: returns the partitions in which a member has no position yet.
+    """
 
     def look() -> str | None:
         group = cluster.group(name)
         if group.is_stable and len(group.members) == members:
-            return None
+            if unread is None or not (left := unread(group)):
+                return None
+            return (
+                f"group {name!r} is Stable, but has not begun to fetch {_listed(left)}; if it is "
+                f"paused or does not poll, wait until group({name!r}).is_stable instead"
+            )
         if group.state == "Dead":
             return f"there is no group {name!r}"
         wanted = counted(members, "member")

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from types import CoroutineType
 from typing import Any
@@ -50,6 +51,36 @@ class ObservedCluster:
             each for broker in brokers for each in groups_at(source, broker, members=members)
         ]
         return sorted(found, key=lambda group: group.name)
+
+    def unread(self, group: Group) -> list[str]:
+        """Return the partitions of a group in which their member has no position yet.
+
+        A fetch names no group, only a client id. If connected members of several groups share
+        that id, each of them must have fetched the partition on a connection of its own.
+        """
+        if group.kind == "streams":
+            return []  # a task pauses its partitions while it restores its state
+        nodes, image = self._view.nodes, self._view.image()
+        times = defaultdict(list)
+        for node in nodes.values():
+            for client_id, partition, at_ms in node.broker.clients.fetches(image):
+                times[client_id, partition].append(at_ms)
+        readers = Counter(
+            (member.client_id, partition)
+            for each in self.groups(None, members=True)
+            for member in each.members
+            if (each.name, member.member_id) in nodes[each.coordinator].broker.groups.connected
+            for partition in member.partitions
+        )
+        runner = nodes[group.coordinator].broker.groups.of(group.name)
+        changed_ms, committed = runner.changed_ms.get(group.name, -1), group.committed
+        own = [(each.client_id, place) for each in group.members for place in each.partitions]
+        return [
+            str(key[1])
+            for key in own
+            if key[1] not in committed
+            and (len(times[key]) < readers[key] or max(times[key], default=-1) <= changed_ms)
+        ]
 
     def summary(self, state: Overview) -> str:
         """Return the topics and groups as text."""

@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.waiting import Countdown, Look
+from minikafka.cluster.waiting import Countdown, Look, default_timeout_s
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
@@ -78,7 +78,9 @@ class Waits:
         blocked = None if watch is None else watch.blocked()
         return state if blocked is None else f"{blocked}\n{state}"
 
-    async def wait_until(self, predicate: Callable[[], object], timeout: float = 10.0) -> None:
+    async def wait_until(
+        self, predicate: Callable[[], object], timeout: float | None = None
+    ) -> None:
         """Wait until `predicate()` returns true. It is called after every change of the cluster.
 
         A `KafkaError` of the predicate that a client would retry counts as false: no leader, an
@@ -86,34 +88,42 @@ class Waits:
 
         Args:
             predicate: must not block; in `Cluster` it runs in the caller's thread and may block.
-            timeout: seconds to wait.
+            timeout: seconds to wait. The default is 10, or five times `broker.session.timeout.ms`
+                if that is longer: 45 with defaults="kafka".
 
         Raises:
             TimeoutError: `predicate()` was still false; the message shows topics and groups.
         """
         await self._wait_for(holds(predicate), timeout)
 
-    async def wait_for_group(self, name: str, members: int = 1, timeout: float = 10.0) -> None:
-        """Wait until a group has this many members and a stable assignment.
+    async def wait_for_group(
+        self, name: str, members: int = 1, timeout: float | None = None
+    ) -> None:
+        """Wait until a group has this many members, and each of them has its positions.
 
-        The group may be a consumer group of either protocol or a share group.
+        A record that is written next reaches the group, even with `auto.offset.reset=latest`.
+        A member has its position in a partition if it has fetched from it since the last
+        rebalance, or if the group has committed an offset there. The group may be a consumer
+        group of either protocol or a share group. Of a streams group, only a stable assignment
+        is expected.
 
         Args:
             name: the group id.
             members: the exact number of members.
-            timeout: seconds to wait.
+            timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
             TimeoutError: the message has the group's state.
         """
-        await self._wait_for(group_has_members(self._observed, name, members), timeout)
+        look = group_has_members(self._observed, name, members, self._observed.unread)
+        await self._wait_for(look, timeout)
 
-    async def wait_consumed(self, name: str, timeout: float = 10.0) -> None:
+    async def wait_consumed(self, name: str, timeout: float | None = None) -> None:
         """Wait until a group has committed everything: no record of its topics is left.
 
         Args:
             name: the group id.
-            timeout: seconds to wait.
+            timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
             TimeoutError: the message names the partitions that are left.
@@ -122,14 +132,14 @@ class Waits:
         await self._wait_for(group_has_consumed(self._observed, name), timeout)
 
     async def wait_for_records(
-        self, topic: str, count: int, timeout: float = 10.0
+        self, topic: str, count: int, timeout: float | None = None
     ) -> list[Record]:
         """Wait until a topic has at least `count` committed records, and return its records.
 
         Args:
             topic: name of the topic. It need not exist yet.
             count: number of records in all partitions together.
-            timeout: seconds to wait.
+            timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
             TimeoutError: there are fewer records; the message has their number.
@@ -137,12 +147,14 @@ class Waits:
         await self._wait_for(topic_has_records(self._observed, topic, count), timeout)
         return self._view.records(topic)
 
-    async def wait_in_sync(self, topic: str | None = None, timeout: float = 10.0) -> None:
+    async def wait_in_sync(
+        self, topic: str | None = None, timeout: float | None = None
+    ) -> None:
         """Wait until every partition has a leader and all its replicas in the ISR.
 
         Args:
             topic: name of a topic; the default is all topics, including internal ones.
-            timeout: seconds to wait.
+            timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
             TimeoutError: the message names the partitions that are not in sync.
@@ -157,7 +169,14 @@ class Waits:
         """Start the countdown of a wait in another thread."""
         return Countdown(self._brokers.hosting.time, seconds)
 
-    async def _wait_for(self, look: Look, timeout_s: float) -> None:
+    def seconds(self, timeout: float | None) -> float:
+        """Return the timeout of a wait; the default is long enough for a failover."""
+        if timeout is not None:
+            return timeout
+        config = next(iter(self._brokers.configs.values()))
+        return default_timeout_s(config.whole("broker.session.timeout.ms"))
+
+    async def _wait_for(self, look: Look, timeout: float | None) -> None:
         await self._changes.wait_until(
-            look, timeout_s, self.summary, self._brokers.hosting.time
+            look, self.seconds(timeout), self.summary, self._brokers.hosting.time
         )
