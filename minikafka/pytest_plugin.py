@@ -41,10 +41,10 @@ __all__ = [
     "kafka_session",
     "kafka_session_options",
     "pytest_addoption",
-    "pytest_collection_modifyitems",
     "pytest_configure",
     "pytest_load_initial_conftests",
     "pytest_pyfunc_call",
+    "pytest_report_header",
     "pytest_runtest_makereport",
 ]
 
@@ -62,6 +62,8 @@ _MARKER_HELP = (
     "or {name: {'partitions': 3, 'cleanup.policy': 'compact'}}"
 )
 _INVALID = "invalid pytest.mark.kafka: "
+_COMPARED = ("brokers", "config", "security", "defaults", "transport")
+"""The options that an existing cluster may fulfil."""
 _LOOP_SCOPES = ("function", "class", "module", "package", "session")
 
 
@@ -89,9 +91,20 @@ def pytest_configure(config: pytest.Config) -> None:
     has_settings = config.getoption("kafka_command_config") is not None
     if has_settings and not config.getoption("kafka_bootstrap"):
         raise pytest.UsageError("--kafka-command-config needs --kafka-bootstrap HOST:PORT")
+    if config.getoption("kafka_bootstrap") and getattr(config.option, "tx", None):
+        config.option.dist, config.option.tx = "no", []  # pytest-xdist reads them later
     _add_asyncio_fixtures(config)
     if _is_exporting(config):
         _exported(config)  # if a conftest.py has loaded this plugin
+
+
+def pytest_report_header(config: pytest.Config) -> list[str]:
+    """Say why pytest-xdist starts no workers."""
+    if config.getoption("kafka_bootstrap") and getattr(config.option, "numprocesses", None):
+        return [
+            "--kafka-bootstrap: the tests run in one process, because they share topic names"
+        ]
+    return []
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -297,18 +310,25 @@ def _made(kind: Callable[..., T], options: Mapping[str, Any]) -> T:
 
 def _create_topics(cluster: Any, topics: _Topics) -> None:
     for name, arguments in topics.items():
-        with _creating(name):
+        with _creating(cluster, name):
             cluster.create_topic(name, **arguments)
 
 
 @contextmanager
-def _creating(topic: str) -> Iterator[None]:
+def _creating(cluster: object, topic: str) -> Iterator[None]:
     """Let a test fail without a traceback if the cluster refuses a topic of its marker."""
-    from minikafka.core.base.errors import KafkaError
+    from minikafka.core.base.errors import ErrorCode, KafkaError
 
     try:
         yield
     except (KafkaError, TypeError, ValueError) as error:
+        if (
+            _is_existing(cluster)
+            and getattr(error, "code", 0) == ErrorCode.TOPIC_ALREADY_EXISTS
+        ):
+            pytest.skip(
+                f"the test needs a new topic {topic!r}, and the cluster has one: delete it"
+            )
         raise _invalid(f"cannot create the topic {topic!r}: {error}") from None
 
 
@@ -330,25 +350,22 @@ def _existing(config: pytest.Config, options: Mapping[str, Any]) -> Any:
         pytest.skip(f"`{name}` needs a cluster of minikafka, and this is {servers}")
 
     with ExistingCluster(servers, refuse, settings) as found:
-        brokers = len(found.brokers)
-        if options.get("brokers", 1) > brokers:
-            pytest.skip(
-                f"the test needs {options['brokers']} brokers, and {servers} has {brokers}"
-            )
-        if options.get("racks") is not None:
-            pytest.skip(f"the test sets the racks of brokers, and this is {servers}")
-        if options.get("import_from") is not None:
-            pytest.skip(f"the test imports topics, and this is {servers}")
-        difference = found.config_difference(options.get("config") or {})
-        if difference is not None:
-            pytest.skip(f"the test needs {difference}")
+        difference = found.difference(options)
+    others = [name for name, value in options.items() if value and name not in _COMPARED]
+    if difference or others:
+        need = difference or f"the option `{others[0]}`, which only a cluster of minikafka has"
+        pytest.skip(f"the test needs {need}")
     return ExistingCluster(servers, refuse, settings)
+
+
+def _is_existing(cluster: object) -> bool:
+    return hasattr(type(cluster), "cleaned")
 
 
 @contextmanager
 def _cleaned(cluster: Any, was_used: Callable[[], object] | None = None) -> Iterator[None]:
     """Undo the changes of a test: on an existing cluster always, otherwise if `was_used()`."""
-    if hasattr(type(cluster), "cleaned"):
+    if _is_existing(cluster):
         with cluster.cleaned():
             yield
         return
@@ -419,7 +436,7 @@ def _new_async_kafka() -> Callable[[pytest.FixtureRequest], AsyncIterator[AsyncC
         async with _made(AsyncCluster, options) as cluster:
             with _reported(request.node, cluster):
                 for name, arguments in topics.items():
-                    with _creating(name):
+                    with _creating(cluster, name):
                         await cluster.create_topic(name, **arguments)
                 yield cluster
 
@@ -496,6 +513,8 @@ def kafka_session(
     """
     if not _is_exporting(request.config):
         with _session_cluster(request.config, kafka_session_options) as cluster:
+            # Set if a running test has asked for this fixture by its name.
+            getattr(request.config, "_minikafka_isolate", lambda cluster: None)(cluster)
             yield cluster
     elif kafka_session_options:
         message = "with kafka_env, move kafka_session_options to the setting kafka_options"
@@ -509,25 +528,48 @@ def _session_cluster(config: pytest.Config, given: Mapping[str, Any]) -> Iterato
     options = {**_configured_options(config), **given}
     topics = _topics(options.pop("topics", None))
     _check_names(options)
-    made = _existing(config, options) or _made(_cluster_class(), options)
-    with made as cluster, _cleaned(cluster):
+    # `--kafka-bootstrap` replaces the cluster that the other options describe.
+    needed = {name: options.get(name) for name in ("brokers", "config", "racks", "import_from")}
+    made = _existing(config, needed) or _made(_cluster_class(), options)
+    with made as cluster, _cleaned(cluster), pytest.MonkeyPatch.context() as patch:
         _create_topics(cluster, topics)
+        patch.setattr(config, "_minikafka_cluster", cluster, raising=False)
         yield cluster
 
 
-@pytest.fixture
+@pytest.fixture(autouse=True)
 def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Restore the cluster of the session after a test."""
-    names = request.fixturenames
-    if _is_exporting(request.config):
-        cluster = _exported(request.config)
-    else:
+    """Restore the cluster of the session after a test, which may ask for it at any time.
+
+    pytest runs this after the fixtures of the session and the module, before those of the test.
+    """
+    config, names = request.config, request.fixturenames
+    cluster = getattr(config, "_minikafka_cluster", None)
+    if "kafka_session" in names and not _is_exporting(config):
         cluster = request.getfixturevalue("kafka_session")
-    if not any(each.__module__.startswith("minikafka.") for each in type(cluster).__mro__):
-        yield  # the project has a fixture of its own with this name
-        return
+    with ExitStack() as stack:
+
+        def isolate(cluster: Cluster) -> None:
+            stack.enter_context(_isolated(request, cluster))
+
+        if cluster is None:
+            vars(config)["_minikafka_isolate"] = isolate
+            stack.callback(vars(config).pop, "_minikafka_isolate")
+        # The project may have a fixture of its own with this name.
+        elif any(each.__module__.startswith("minikafka.") for each in type(cluster).__mro__):
+            isolate(cluster)
+        yield
+
+
+@contextmanager
+def _isolated(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[None]:
+    """Create the topics of a test's marker, and undo the changes of the test."""
+    names, is_exporting = request.fixturenames, _is_exporting(request.config)
+    ours = {"kafka_session", "kafka"} if is_exporting else {"kafka_session"}
     options, topics = _marked(request.node)
-    if "kafka_session" not in names and (options or "async_kafka" in names):
+    if "kafka_session" not in names and (
+        options or ({"kafka", "async_kafka"} - ours) & {*names}
+    ):
         topics = {}  # the marker is for another cluster
     elif options and "kafka" not in names:
         raise _invalid(
@@ -535,32 +577,20 @@ def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
             "fixture kafka_session_options, or use the setting kafka_options"
         )
 
-    def was_used() -> object:
-        # With `kafka_env`, most tests of a project have nothing to do with Kafka.
-        has_fixture = {"kafka", "kafka_session"}.intersection(request.fixturenames)
-        return has_fixture or topics or len(cluster.requests)
+    def offset() -> int:
+        return cluster.overview(with_topics=False).metadata_offset
 
-    with _cleaned(cluster, was_used), _reported(request.node, cluster):
+    def was_used() -> object:
+        # Most tests of a project have nothing to do with Kafka.
+        has_fixture = ours.intersection(request.fixturenames)
+        if has_fixture or before is None:
+            return has_fixture or is_exporting
+        return len(cluster.requests) or offset() != before
+
+    before = None if _is_existing(cluster) else offset()
+    with _cleaned(cluster, was_used), _reported(request.node, cluster, was_used):
         _create_topics(cluster, topics)
         yield
-
-
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Restore the cluster of the session after each test that uses it, even indirectly."""
-    for item in items:
-        names: list[str] = getattr(item, "fixturenames", [])
-        is_user = "kafka_session" in names or _is_exporting(config)
-        if is_user and hasattr(item, "_fixtureinfo") and "_kafka_session_state" not in names:
-            # After the fixtures of the session and the module, before those of the test.
-            names.insert(_first_of_test(item), "_kafka_session_state")
-
-
-def _first_of_test(item: Any) -> int:
-    known = item._fixtureinfo.name2fixturedefs
-    for position, name in enumerate(item.fixturenames):
-        if name in known and known[name][-1].scope == "function":
-            return position
-    return len(item.fixturenames)
 
 
 # --- the address in the environment ----------------------------------------------------------
@@ -597,7 +627,6 @@ def _exported(config: pytest.Config) -> Cluster:
         for name, text in variables.items():
             patch.setenv(name, _filled(text, cluster))
         config.add_cleanup(stack.pop_all().close)
-    vars(config)["_minikafka_cluster"] = cluster
     return cluster
 
 
@@ -659,14 +688,16 @@ def _filled(text: str, cluster: Cluster) -> str:
 
 
 @contextmanager
-def _reported(node: pytest.Item, cluster: Any) -> Iterator[None]:
+def _reported(
+    node: pytest.Item, cluster: Any, was_used: Callable[[], object] = lambda: True
+) -> Iterator[None]:
     """Include the cluster in the report if the test fails meanwhile."""
     clusters = vars(node).setdefault("_minikafka_clusters", [])
-    clusters.append(cluster)
+    clusters.append((cluster, was_used))
     try:
         yield
     finally:
-        clusters.remove(cluster)
+        clusters.remove((cluster, was_used))
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -674,15 +705,15 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     """Add the state of the test's cluster to the report of a failure."""
     outcome = yield
     if outcome.excinfo is None and outcome.get_result().failed:
-        for cluster in getattr(item, "_minikafka_clusters", ()):
-            outcome.get_result().sections.append(("Kafka cluster", _described(cluster)))
+        for cluster, was_used in getattr(item, "_minikafka_clusters", ()):
+            if was_used():
+                outcome.get_result().sections.append(("Kafka cluster", _described(cluster)))
 
 
 def _described(cluster: Any) -> str:
     from minikafka.cluster.waits.summary import failure_report
 
     try:
-        is_existing = hasattr(type(cluster), "cleaned")
-        return str(cluster.summary()) if is_existing else failure_report(cluster)
+        return str(cluster.summary()) if _is_existing(cluster) else failure_report(cluster)
     except Exception as error:  # noqa: BLE001 - the failure of the test must be shown anyway
         return f"the state of the cluster is unknown: {error}"

@@ -38,6 +38,35 @@ def test_same_tests_pass_here_and_there(pytester: pytest.Pytester) -> None:
         assert cluster.groups() == []
 
 
+MARKED = """
+import pytest
+
+@pytest.mark.parametrize("turn", range(4))
+@pytest.mark.kafka(topics=["orders"])
+def test_own_topic(kafka, worker_id, turn):
+    assert (worker_id, len(kafka.produce("orders", "tea") + kafka.records("orders"))) == ("master", 2)
+
+OPTIONS = [{"version": "3.9"}, {"security": "ssl"}, {"defaults": "kafka"}, {"topics": ["before"]}]
+
+@pytest.mark.parametrize("n", [pytest.param(0, marks=pytest.mark.kafka(**each)) for each in OPTIONS])
+def test_unmet(kafka, n):
+    raise AssertionError
+"""
+
+
+def test_workers_and_markers_that_the_cluster_cannot_serve(pytester: pytest.Pytester) -> None:
+    """Workers would share topics, so there are none. A marker is fulfilled, or its test skipped."""
+    pytester.makepyfile(MARKED)
+    with Cluster(brokers=1) as cluster:
+        cluster.create_topic("before")
+        servers = f"--kafka-bootstrap={cluster.bootstrap_servers}"
+        result = pytester.runpytest_inprocess(*OPTIONS, "-n2", servers)
+    result.assert_outcomes(passed=4, skipped=4)
+    needs = ["the option `version`", "security=ssl", "broker.session", "a new topic 'before'"]
+    result.stdout.fnmatch_lines_random([f"SKIPPED * the test needs {each}*" for each in needs])
+    result.stdout.fnmatch_lines(["--kafka-bootstrap: the tests run in one process*"])
+
+
 SECURED = """
 import aiokafka
 import pytest
@@ -51,9 +80,9 @@ async def test_with_a_password(async_kafka):
     assert len(await async_kafka.wait_for_records("orders", 1)) == 1
 
 
-@pytest.mark.kafka(security="sasl_ssl", users={"app": "secret", "audit": "other"})
-def test_other_user(kafka):
-    assert kafka.client_settings("java", user="audit")
+@pytest.mark.kafka(security="sasl_ssl")
+def test_named_user(kafka):
+    assert kafka.client_settings("java", user="app")
 """
 
 
@@ -70,7 +99,7 @@ def test_secured_cluster(pytester: pytest.Pytester) -> None:
         result = pytester.runpytest_inprocess(*OPTIONS, servers, file)
         result.assert_outcomes(passed=1, skipped=1)
         result.stdout.fnmatch_lines(
-            ["SKIPPED * `client_settings(user='audit')` needs a cluster*"]
+            ["SKIPPED * `client_settings(user='app')` needs a cluster*"]
         )
         result = pytester.runpytest_inprocess(*OPTIONS, servers)
         result.assert_outcomes(errors=2)

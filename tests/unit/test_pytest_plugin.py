@@ -563,3 +563,35 @@ def test_exported_address_may_be_that_of_an_existing_cluster(project: pytest.Pyt
         )
         options = ("-okafka_env=SERVERS={address}", f"--kafka-bootstrap={servers}")
         project.runpytest_inprocess(*options).assert_outcomes(passed=1)
+
+
+def test_session_cluster_is_clean_if_it_is_asked_for_by_name(project: pytest.Pytester) -> None:
+    """By a test, by a doctest, and by a fixture of the module, whose changes stay."""
+    project.makepyfile(
+        """
+        import pytest
+
+        @pytest.fixture(scope="session")
+        def kafka_session_options():
+            return {"brokers": 1}
+
+        @pytest.fixture(scope="module")
+        def backend(request):
+            cluster = request.getfixturevalue("kafka_session")
+            cluster.create_topic("shared")
+            return cluster
+
+        @pytest.mark.kafka(topics=["orders"])
+        @pytest.mark.parametrize("turn", [1, 2])
+        def test_by_name(request, turn):
+            request.getfixturevalue("kafka_session").produce("orders", "tea")
+
+        @pytest.mark.parametrize("turn", [1, 2, 3])
+        def test_through_the_module(backend, turn):
+            backend.create_topic("orders")
+            assert sorted(backend.overview().topics) == ["orders", "shared"]
+        """
+    )
+    doctest = '>>> getfixture("kafka_session").create_topic("orders")'
+    project.maketxtfile(test_x=doctest, test_y=doctest)
+    project.runpytest_inprocess().assert_outcomes(passed=7)

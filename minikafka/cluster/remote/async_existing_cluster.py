@@ -42,11 +42,13 @@ class AsyncExistingCluster:
         value = getattr(self._cluster, name)
         return _awaited(value) if name in _AWAITED else value
 
-    def client(self) -> _AwaitedClient:
+    def client(self, *, client_id: str | None = None) -> _AwaitedClient:
         """Return a client that sends one request for each call and never retries."""
-        return _AwaitedClient(self._cluster.client())
+        return _AwaitedClient(self._cluster.client(client_id=client_id))
 
-    async def wait_until(self, predicate: Callable[[], object], timeout: float = 10.0) -> None:
+    async def wait_until(
+        self, predicate: Callable[[], object], timeout: float | None = None
+    ) -> None:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`."""
         now = asyncio.get_running_loop().time
         attempts = Attempts(holds(predicate), timeout, now, self._cluster.summary)

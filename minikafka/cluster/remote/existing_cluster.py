@@ -27,7 +27,7 @@ from minikafka.cluster.security.client_settings import (
 from minikafka.cluster.sync import Cluster
 from minikafka.cluster.sync_client import SyncClient
 from minikafka.cluster.timing.seed_and_clock import wall_ms
-from minikafka.cluster.waiting import Attempts, Look, waited_in_loop
+from minikafka.cluster.waiting import KAFKA_SESSION_MS, Attempts, Look, waited_in_loop
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
@@ -75,6 +75,7 @@ class ExistingCluster:
     ) -> None:
         self.bootstrap_servers = bootstrap_servers
         self._refuse = refuse
+        self._protocol = (settings or {}).get("security.protocol", "plaintext").lower()
         self._security: ClientSecurity | None = None
         if settings is not None:
             from minikafka.cluster.client.client_security import ClientSecurity
@@ -221,8 +222,10 @@ class ExistingCluster:
         self._named.add(topic)
         return self._reader.records(topic, partition, isolation)
 
-    def client(self) -> SyncClient:
+    def client(self, *, client_id: str | None = None) -> SyncClient:
         """Return a client that sends one request for each call and never retries."""
+        if client_id is not None:
+            self._refuse(f"client(client_id={client_id!r})")
         return SyncClient(self._client, self._thread)
 
     def produce(
@@ -260,31 +263,33 @@ class ExistingCluster:
     def _new_groups(self) -> list[Group]:
         return [each for each in self._reader.groups() if each.name not in self._groups_before]
 
-    def wait_until(self, predicate: Callable[[], object], timeout: float = 10.0) -> None:
+    def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true."""
         self._wait(holds(predicate), timeout)
 
-    def wait_for_group(self, name: str, members: int = 1, timeout: float = 10.0) -> None:
+    def wait_for_group(self, name: str, members: int = 1, timeout: float | None = None) -> None:
         """Wait until a group has this many members and a stable assignment."""
         self._named.add(name)
         self._wait(group_has_members(self._reader, name, members), timeout)
 
-    def wait_consumed(self, name: str, timeout: float = 10.0) -> None:
+    def wait_consumed(self, name: str, timeout: float | None = None) -> None:
         """Wait until a group has committed everything."""
         self._named.add(name)
         self._wait(group_has_consumed(self._reader, name), timeout)
 
-    def wait_for_records(self, topic: str, count: int, timeout: float = 10.0) -> list[Record]:
+    def wait_for_records(
+        self, topic: str, count: int, timeout: float | None = None
+    ) -> list[Record]:
         """Wait until a topic has at least `count` committed records, and return its records."""
         self._named.add(topic)
         self._wait(topic_has_records(self._reader, topic, count), timeout)
         return self.records(topic)
 
-    def wait_in_sync(self, topic: str | None = None, timeout: float = 10.0) -> None:
+    def wait_in_sync(self, topic: str | None = None, timeout: float | None = None) -> None:
         """Wait until every partition has a leader and all its replicas in the ISR."""
         self._wait(all_in_sync(self._reader, topic), timeout)
 
-    def _wait(self, look: Look, timeout_s: float) -> None:
+    def _wait(self, look: Look, timeout_s: float | None) -> None:
         now = self._thread.call(asyncio.get_running_loop).time
         attempts = Attempts(look, timeout_s, now, self.summary)
         try:
@@ -295,8 +300,15 @@ class ExistingCluster:
 
     # --- the end of a test -------------------------------------------------------------------
 
-    def config_difference(self, config: Mapping[str, ConfigInput]) -> str | None:
-        """Return the first broker config that differs from `config`, or None."""
+    def difference(self, options: Mapping[str, Any]) -> str | None:
+        """Return the first of some options of `Cluster` that this cluster does not fulfil."""
+        if (options.get("brokers") or 1) > len(self.brokers):
+            return f"{options['brokers']} brokers, and the cluster has {len(self.brokers)}"
+        if (options.get("security") or self._protocol) != self._protocol:
+            return f"security={options['security']}, and the cluster has {self._protocol}"
+        config = options.get("config") or {}
+        if options.get("defaults") == "kafka":
+            config = {"broker.session.timeout.ms": KAFKA_SESSION_MS, **config}
         broker = self.brokers[0]
         resource: Shape = {
             "resource_type": _BROKER_RESOURCE,
