@@ -424,6 +424,11 @@ def processor_waits(numbers: Iterable[int]) -> dict[str, float]:
     return waits
 
 
+def tcp_connections(process: psutil.Process) -> Any:
+    """Return the TCP sockets of a process; psutil 6 has renamed the method."""
+    return (getattr(process, "net_connections", None) or process.connections)("tcp")
+
+
 def written_files(process: psutil.Process) -> list[str]:
     """Return the files that a process has open for writing. Only Linux reports the mode."""
     return [file.path for file in process.open_files() if file.mode != "r"] if IS_LINUX else []

@@ -20,6 +20,8 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[1]
 HOME = ROOT / "build" / "versions"
 UV = (sys.executable, "-m", "uv", "--quiet")
+WITH_LOWEST = ("click>=8.1.7,<8.2", "googleapis-common-protos>=1.66")
+"""Indirect dependencies whose newest releases do not work with the lowest typer and protobuf."""
 
 
 def combinations(project: Mapping[str, Any]) -> dict[str, tuple[str, str]]:
@@ -55,6 +57,8 @@ def run(name: str, version: str, resolution: str, arguments: Sequence[str]) -> s
     venv = HOME / name
     python = str(venv / "bin" / "python")
     install = [*UV, "pip", "install", "--python", python, "--resolution", resolution]
+    if resolution == "lowest-direct":
+        install += WITH_LOWEST
     try:
         subprocess.run(
             [*UV, "venv", "--clear", "--python", find_python(version), venv], check=True

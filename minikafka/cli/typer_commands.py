@@ -32,6 +32,7 @@ def group_commands(root: Any, groups: Mapping[str, Sequence[str]]) -> None:
         for name in names:
             root.commands[name] = root.commands.pop(name)
             root.commands[name].rich_help_panel = title
+    root.list_commands = lambda context: list(root.commands)  # typer 0.12 would sort them
 
 
 def with_options_of(

@@ -10,7 +10,7 @@ import psutil
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.harness.child_process import ChildProcess
-from minikafka.system import ProcessFamily, is_alive, written_files
+from minikafka.system import ProcessFamily, is_alive, tcp_connections, written_files
 
 _NO_SINK = re.compile(r"^/(dev|proc|sys)/|hsperfdata|\.(log|lock|pid)$|/logs?/")
 
@@ -32,7 +32,7 @@ class ProcessTree(ChildProcess):
         found: dict[int, psutil.Process] = {}
         for process in processes:
             with ProcessFamily.gone():
-                peers = (each.raddr for each in process.net_connections("tcp"))
+                peers = (each.raddr for each in tcp_connections(process))
                 if not any(peer and peer.port in ports for peer in peers):
                     continue
                 with ProcessFamily.gone():
@@ -102,7 +102,7 @@ class ProcessTree(ChildProcess):
         """
         for process in self._program():
             with ProcessFamily.gone():
-                connections = process.net_connections("tcp")
+                connections = tcp_connections(process)
                 own = {*ports, *(each.laddr.port for each in connections if each.laddr)}
                 for each in connections:
                     if each.status == psutil.CONN_ESTABLISHED and each.raddr.port not in own:
@@ -111,9 +111,7 @@ class ProcessTree(ChildProcess):
     def has_had_clients(self) -> bool:
         """Return True if the system still lists a connection to a port at which the program listens."""
         with ProcessFamily.gone():
-            own = (
-                each for process in self._program() for each in process.net_connections("tcp")
-            )
+            own = (each for process in self._program() for each in tcp_connections(process))
             ports = {each.laddr.port for each in own if each.status == psutil.CONN_LISTEN}
             return bool(ports) and any(
                 each.laddr and each.raddr and ports & {each.laddr.port, each.raddr.port}
