@@ -63,8 +63,10 @@ def wall_ms() -> int:
     elif "time_machine" in sys.modules:
         # It replaces the C function of all instances of the module.
         try:
-            return int(sys.modules["time_machine"].escape_hatch.time.time_ns()) // 1_000_000
-        except (AttributeError, ValueError):  # it is being imported, or does not travel
+            hatch = sys.modules["time_machine"].escape_hatch
+            if hatch.is_travelling():  # otherwise its release 2.16 crashes the process
+                return int(hatch.time.time_ns()) // 1_000_000
+        except (AttributeError, ValueError):  # it is being imported, or has just returned
             pass
     return time_ns() // 1_000_000
 
