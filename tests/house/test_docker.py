@@ -54,7 +54,7 @@ def option(command: list[str], name: str) -> str:
 def listens_on(command: list[str]) -> list[str]:
     """Return the ports of the brokers and of the HTTP API that a command starts."""
     assert not {"--port", "--brokers", "--http-port"} & set(command)
-    return [*(str(up.PORT + i) for i in range(up.BROKERS)), up.HTTP_PORT]
+    return [*(str(up.PORT + i) for i in range(up.BROKERS)), str(up.HTTP_PORT)]
 
 
 @pytest.fixture

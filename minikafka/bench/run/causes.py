@@ -253,7 +253,8 @@ class Observations:
         """Return why the log differs from the records that the run gave to the client in order."""
         plan = self._experiment.producers[producer]
         if of == "reordered" and any(
-            fault.client == plan.name and fault.do in ("crash", "stop") for fault in self._faults
+            fault.client == plan.name and fault.do in ("crash", "stop")
+            for fault in self._faults
         ):
             evidence = "Idempotence cannot order the batches of a producer that was restarted."
             return OutcomeCause(of, "retry", _RETRIES[of], evidence)

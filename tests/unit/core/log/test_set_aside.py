@@ -110,5 +110,7 @@ def test_old_files_and_the_oldest_beyond_the_size_are_deleted(storage, monkeypat
 
     assert left_at(set_aside.KEPT_MS + 1) == [1, 2, 3, None]
     assert left_at(set_aside.KEPT_MS + 2) == [2, 3, None]
-    monkeypatch.setattr(set_aside, "KEPT_BYTES_MAX", 15)
+    monkeypatch.setattr(
+        storage, "size", lambda name: 6 << 30
+    )  # as if each file were that large
     assert left_at(4) == [3, None]
