@@ -142,7 +142,7 @@ def test_consumer_reads_to_the_watermark_and_a_follower_to_the_end(cell: Cell) -
     follower = read(cell, target(replica=2), from_replica=True)
     assert (consumer.error_code, consumer.size, consumer.high_watermark) == (0, 0, 0)
     assert (len(follower.batches), follower.high_watermark) == (1, 0)
-    assert follower.size == follower.batches[0].view.nbytes
+    assert follower.size == len(follower.batches[0].view)
 
 
 def test_consumer_between_watermark_and_end_waits_without_an_error(cell: Cell) -> None:

@@ -7,8 +7,16 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.records.batch import HEADER_BYTES, Batch, check_crc, split_batches, stamp
-from minikafka.core.records.record_parser import decode_records
+from minikafka.core.records.batch import (
+    HEADER_BYTES,
+    SMALL_BYTES_MAX,
+    Batch,
+    check_crc,
+    split_batches,
+    stamp,
+)
+from minikafka.core.records.batch_builder import build_batch
+from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from tests.support.builders import batch_of
 
 
@@ -115,3 +123,13 @@ def test_damaged_batches_raise_nothing_but_kafka_errors(data: st.DataObject) -> 
             decode_records(batch)
     except KafkaError:
         pass
+
+
+@pytest.mark.parametrize("size", [100, SMALL_BYTES_MAX])
+def test_seal_copies_only_a_small_batch(size: int) -> None:
+    """A large batch keeps the memory of its request."""
+    batch = build_batch([DecodedRecord(0, 0, None, bytes(size))])
+    before = batch.view
+    batch.seal()
+    assert batch.view == before
+    assert (batch.view is before) == (size == SMALL_BYTES_MAX)

@@ -155,9 +155,12 @@ def test_replicas_that_differ_break_r21() -> None:
 
     async def scenario(s: Simulation) -> Any:
         log = hosted(s, 2).log
-        log.segments[0].batches[0].view[-1] ^= 1
+        batches = log.segments[0].batches
+        sound, changed = batches[0], bytearray(batches[0].view)
+        changed[-1] ^= 1
+        batches[0] = type(sound)(memoryview(changed))
         bytes_differ = name(wrong_replicas(s))
-        log.segments[0].batches[0].view[-1] ^= 1
+        batches[0] = sound
         log.epochs.clear()
         log.epochs.assign(5, 0)
         return bytes_differ, name(wrong_replicas(s))

@@ -328,7 +328,7 @@ def test_rotten_batch_taken_over_breaks_s2() -> None:
     world = World()
     sound, rotten = batch(0), batch(1)
     old = world.log(1, sound, rotten)
-    rotten.view[-1] ^= 1
+    rotten.view = bytes(rotten.view[:-1]) + bytes([rotten.view[-1] ^ 1])
     assert wrong("opened", opened(world, 1, old)) == ["S2"]
 
 
