@@ -1,24 +1,24 @@
 """The offset index and the time index of one segment.
 
 Both are sparse, as in Kafka: one entry for each `index.interval.bytes`. They are kept as the bytes
-of their files, which `files/segment_indexes.py` describes. Counterparts: OffsetIndex, TimeIndex,
-LogSegment.append.
+of their files. In Kafka, the files of an active segment have their full size, and end with zeros.
+Counterparts: OffsetIndex, TimeIndex, LogSegment.append. KIP-33.
+
+Layout (big endian): in `.index` the offset i32, relative to the base offset, and the position
+i32; in `.timeindex` the timestamp i64 and the relative offset i32.
 """
 
 from __future__ import annotations
 
+import struct
 from bisect import bisect_left, bisect_right
 from typing import NamedTuple
 
 from minikafka.core.base.ids import NO_TIMESTAMP, Offset
-from minikafka.core.log.files.segment_indexes import (
-    OFFSET_ENTRY,
-    OFFSET_ENTRY_BYTES,
-    TIME_ENTRY,
-    TIME_ENTRY_BYTES,
-)
 from minikafka.core.records.batch import Batch
 
+OFFSET_ENTRY = struct.Struct(">ii")
+TIME_ENTRY = struct.Struct(">qi")
 _RELATIVE_MAX = 2**31 - 1
 
 
@@ -63,8 +63,8 @@ class SegmentIndex:
     ) -> None:
         self._base_offset = base_offset
         self._interval_bytes = interval_bytes
-        self.offsets = _without_zeros(offsets, OFFSET_ENTRY_BYTES)
-        self.times = _without_zeros(times, TIME_ENTRY_BYTES)
+        self.offsets = _without_zeros(offsets, OFFSET_ENTRY.size)
+        self.times = _without_zeros(times, TIME_ENTRY.size)
         self._since_entry = 0
         self.latest_ms = NO_TIMESTAMP
         self._latest_offset: Offset = -1
@@ -96,10 +96,8 @@ class SegmentIndex:
 
     def before(self, offset: Offset) -> IndexEntry | None:
         """Return the last entry up to `offset`; None for the start of the file."""
-        places, relative = (
-            range(len(self.offsets) // OFFSET_ENTRY_BYTES),
-            offset - self._base_offset,
-        )
+        places = range(len(self.offsets) // OFFSET_ENTRY.size)
+        relative = offset - self._base_offset
         index = bisect_right(places, relative, key=lambda place: self._place(place)[0]) - 1
         return self._entry(index) if index >= 0 else None
 
@@ -109,19 +107,19 @@ class SegmentIndex:
         No earlier batch has a record at or after `timestamp_ms`. None means the start of the
         file.
         """
-        places = range(len(self.times) // TIME_ENTRY_BYTES)
+        places = range(len(self.times) // TIME_ENTRY.size)
         index = bisect_right(places, timestamp_ms, key=lambda place: self._time(place)[0]) - 1
         return self._base_offset + self._time(index)[1] if index >= 0 else None
 
     def cut(self, position: int) -> IndexEntry | None:
         """Remove the entries of batches from `position` on; return the last one that is left."""
-        places = range(len(self.offsets) // OFFSET_ENTRY_BYTES)
+        places = range(len(self.offsets) // OFFSET_ENTRY.size)
         count = bisect_left(places, position, key=lambda place: self._place(place)[1])
-        del self.offsets[count * OFFSET_ENTRY_BYTES :]
+        del self.offsets[count * OFFSET_ENTRY.size :]
         last = self._place(-1)[0] if count else -1
-        places = range(len(self.times) // TIME_ENTRY_BYTES)
+        places = range(len(self.times) // TIME_ENTRY.size)
         times = bisect_right(places, last, key=lambda place: self._time(place)[1])
-        del self.times[times * TIME_ENTRY_BYTES :]
+        del self.times[times * TIME_ENTRY.size :]
         self.latest_ms, self._latest_offset = NO_TIMESTAMP, -1
         if times:
             self.latest_ms, relative = self._time(-1)
@@ -131,13 +129,13 @@ class SegmentIndex:
 
     def _place(self, index: int) -> tuple[int, int]:
         """Return relative offset and position of an entry."""
-        at = index * OFFSET_ENTRY_BYTES % len(self.offsets)
+        at = index * OFFSET_ENTRY.size % len(self.offsets)
         found: tuple[int, int] = OFFSET_ENTRY.unpack_from(self.offsets, at)
         return found
 
     def _time(self, index: int) -> tuple[int, int]:
         """Return timestamp and relative offset of an entry."""
-        at = index * TIME_ENTRY_BYTES % len(self.times)
+        at = index * TIME_ENTRY.size % len(self.times)
         found: tuple[int, int] = TIME_ENTRY.unpack_from(self.times, at)
         return found
 

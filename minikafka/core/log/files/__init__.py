@@ -18,15 +18,10 @@ Each partition has a directory, such as `orders-0`:
 |---|---|
 | `partition.metadata` | `decode_partition_metadata`, `encode_partition_metadata` |
 | `leader-epoch-checkpoint` | `decode_epoch_checkpoint`, `encode_epoch_checkpoint` |
-| `<base offset>.index` | `decode_offset_index`, `encode_offset_index` |
-| `<base offset>.timeindex` | `decode_time_index`, `encode_time_index` |
 | `<base offset>.txnindex` | `decode_aborted_transactions`, `encode_aborted_transactions` |
 | `<offset>.snapshot` | `decode_producer_snapshot`, `encode_producer_snapshot` |
 
-The functions of the indexes work on any number of entries. To append to an index, encode only the new
-entries:
-
-    storage.append(name, encode_offset_index([IndexedOffset(offset, position)], base_offset))
+`segment_index.py` reads and writes `<base offset>.index` and `<base offset>.timeindex`.
 
 A content that Kafka cannot have written raises `UnreadableFile`. The caller handles it: indexes
 and snapshots can be made again from the `.log` files, and the other files cannot.

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from itertools import pairwise
 
 import pytest
 
@@ -25,12 +26,7 @@ from minikafka.core.log.files.producer_snapshot import (
     decode_producer_snapshot,
     encode_producer_snapshot,
 )
-from minikafka.core.log.files.segment_indexes import (
-    decode_offset_index,
-    decode_time_index,
-    encode_offset_index,
-    encode_time_index,
-)
+from minikafka.core.log.segment_index import OFFSET_ENTRY, TIME_ENTRY, SegmentIndex
 from tests.support.kafka_data import CLEAN, RUNNING, kafka_files
 
 
@@ -38,14 +34,20 @@ def _base_offset(name: str) -> int:
     return int(name.rpartition("/")[2].partition(".")[0])
 
 
+def _rise(entries: Iterable[tuple[int, ...]]) -> bool:
+    return all(a < c and b < d for (a, b), (c, d) in pairwise([(-1, -1), *entries]))
+
+
 def _offset_index(data: bytes, name: str) -> bytes:
-    base_offset = _base_offset(name)
-    return encode_offset_index(decode_offset_index(data, base_offset, name), base_offset)
+    entries = bytes(SegmentIndex(_base_offset(name), 4096, offsets=data).offsets)
+    assert _rise(OFFSET_ENTRY.iter_unpack(entries)), name
+    return entries
 
 
 def _time_index(data: bytes, name: str) -> bytes:
-    base_offset = _base_offset(name)
-    return encode_time_index(decode_time_index(data, base_offset, name), base_offset)
+    entries = bytes(SegmentIndex(_base_offset(name), 4096, times=data).times)
+    assert _rise(TIME_ENTRY.iter_unpack(entries)), name
+    return entries
 
 
 CODECS: dict[str, Callable[[bytes, str], bytes]] = {
