@@ -7,7 +7,6 @@ A log directory has files for all partitions:
 
 | file | functions |
 |---|---|
-| `meta.properties` | `decode_meta_properties`, `encode_meta_properties` |
 | `replication-offset-checkpoint` | `decode_offset_checkpoint`, `encode_offset_checkpoint` |
 | `recovery-point-offset-checkpoint` | the same |
 | `log-start-offset-checkpoint` | the same |

@@ -12,7 +12,6 @@ from minikafka.core.log.files.aborted_transactions import (
     encode_aborted_transactions,
 )
 from minikafka.core.log.files.directory_labels import (
-    decode_meta_properties,
     decode_partition_metadata,
     encode_partition_metadata,
 )
@@ -87,12 +86,3 @@ def test_files_are_read_and_written_as_kafka_does(copy: str, ending: str) -> Non
         assert written + padding == data, name
         assert not any(padding), name
         assert not padding or (copy == RUNNING and ending.endswith("index")), name
-
-
-def test_meta_properties_are_read() -> None:
-    """Kafka adds comments and writes the properties in any order."""
-    text = kafka_files()[f"{CLEAN}/meta.properties"].decode()
-    found = decode_meta_properties(text, "meta.properties")
-    assert f"cluster.id={found.cluster_id}\n" in text
-    assert found.node_id == 1
-    assert found.directory_id is not None
