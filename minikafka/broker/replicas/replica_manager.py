@@ -107,8 +107,8 @@ class ReplicaManager:
         log_memory: bounds the records in memory; None keeps all of them there.
 
     Attributes:
-        selector: chooses the replica that a consumer reads from; None always chooses the
-            leader.
+        selector: the class that chooses the replica that a consumer reads from; None always
+            chooses the leader.
         roles_changed: wakes requests that wait for metadata which this broker has not applied
             yet.
     """
@@ -211,12 +211,11 @@ class ReplicaManager:
         self, partition: Partition, rack: str, fetch_offset: Offset
     ) -> BrokerId | None:
         """Return the follower that a consumer in `rack` should read from; None for this broker."""
-        leader, selector, image = partition.leader, self.selector, self._image
-        if leader is None or selector is None or image is None:
+        leader, image = partition.leader, self._image
+        if leader is None or self.selector is None or image is None:
             return None
         racks = {broker.broker_id: broker.rack for broker in image.alive_brokers()}
-        now_ms = self.clock.steady_ms()
-        return preferred_replica(leader, selector, rack, fetch_offset, racks, now_ms)
+        return preferred_replica(leader, rack, fetch_offset, racks)
 
     def leader(
         self, topic_partition: TopicPartition, current_leader_epoch: int = -1

@@ -16,9 +16,7 @@ def chosen(
     leader: PartitionLeader, rack: str, offset: int = 0, racks: dict[int, str] = RACKS
 ) -> int | None:
     """Return what Kafka's rack aware selector chooses."""
-    selector = selector_of(RACK_AWARE)
-    assert selector is not None
-    return preferred_replica(leader, selector, rack, offset, racks, 0)
+    return preferred_replica(leader, rack, offset, racks)
 
 
 def replicated(isr: tuple[int, ...] = (1, 2, 3)) -> PartitionLeader:
@@ -73,5 +71,6 @@ def test_dead_broker_is_not_chosen() -> None:
 def test_unknown_selector_is_refused() -> None:
     """As a class that Kafka cannot load; none is no selector."""
     assert selector_of(None) is None
+    assert selector_of(RACK_AWARE) == RACK_AWARE
     with pytest.raises(ConfigError, match=r"RackAwareReplicaSelector, not com\.example\.Mine"):
         selector_of("com.example.Mine")
