@@ -44,10 +44,15 @@ def write_checkpoint(storage: Storage, name: str, content: str | bytes) -> None:
     storage.rename(temporary, name)
 
 
+def file_content(storage: Storage, name: str) -> bytes:
+    """Return all bytes of a file; a missing file has none."""
+    return b"".join(storage.read(name, 0, storage.size(name)))
+
+
 def read_checkpoint(storage: Storage, name: str) -> str | None:
     """Return the content of file `name`, or None if it is missing or empty.
 
     Bytes that are not UTF-8 are replaced, so that the reader can refuse the text.
     """
-    data = b"".join(storage.read(name, 0, storage.size(name)))
+    data = file_content(storage, name)
     return data.decode(errors="replace") if data else None

@@ -19,7 +19,7 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from minikafka.core.base.ids import LeaderEpoch, Offset
-from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
+from minikafka.core.log.checkpoint import file_content, read_checkpoint, write_checkpoint
 from minikafka.core.log.files.aborted_transactions import AbortedTransaction
 from minikafka.core.log.files.offset_checkpoints import (
     decode_epoch_checkpoint,
@@ -32,6 +32,7 @@ from minikafka.core.log.files.producer_snapshot import (
 )
 from minikafka.core.log.files.unreadable_file import UnreadableFile
 from minikafka.core.log.producer_state import ProducerEntry, ProducerStates
+from minikafka.core.log.segment import segment_name
 from minikafka.core.log.storage import Storage
 from minikafka.core.log.stored_aborts import read_aborted
 
@@ -127,7 +128,7 @@ def latest_point(
             if str(error) != reported:
                 reported = str(error)
                 logger.warning("%s. This broker builds it again from the log.", reported)
-            storage.delete(_name(log_name, offset, _SNAPSHOT))
+            storage.delete(segment_name(log_name, offset, _SNAPSHOT))
     return None
 
 
@@ -144,7 +145,7 @@ def write_point(
     if text != read_checkpoint(storage, name):
         write_checkpoint(storage, name, text)
     data = encode_producer_snapshot(list(snapshot_entries(producers)))
-    write_checkpoint(storage, _name(log_name, offset, _SNAPSHOT), data)
+    write_checkpoint(storage, segment_name(log_name, offset, _SNAPSHOT), data)
 
 
 def delete_points(
@@ -153,7 +154,7 @@ def delete_points(
     """Delete the recovery points from one offset on, up to another one, inclusive."""
     for offset in offsets_of(storage.list(f"{log_name}/"), _SNAPSHOT):
         if from_offset <= offset and (to_offset is None or offset <= to_offset):
-            storage.delete(_name(log_name, offset, _SNAPSHOT))
+            storage.delete(segment_name(log_name, offset, _SNAPSHOT))
 
 
 def delete_orphans(storage: Storage, log_name: str, base_offsets: Collection[Offset]) -> None:
@@ -162,12 +163,12 @@ def delete_orphans(storage: Storage, log_name: str, base_offsets: Collection[Off
     for suffix in (".index", ".timeindex", _ABORTED):
         for offset in offsets_of(names, suffix):
             if offset not in base_offsets:
-                storage.delete(_name(log_name, offset, suffix))
+                storage.delete(segment_name(log_name, offset, suffix))
 
 
 def _read(storage: Storage, log_name: str, offset: Offset, names: list[str]) -> RecoveryPoint:
-    name = _name(log_name, offset, _SNAPSHOT)
-    entries = decode_producer_snapshot(_data(storage, name), name)
+    name = segment_name(log_name, offset, _SNAPSHOT)
+    entries = decode_producer_snapshot(file_content(storage, name), name)
     aborted = read_aborted(storage, log_name, list(offsets_of(names, ".log")), offset)
     name = f"{log_name}/{_EPOCHS}"
     epochs = decode_epoch_checkpoint(read_checkpoint(storage, name) or "", name)
@@ -176,14 +177,6 @@ def _read(storage: Storage, log_name: str, offset: Offset, names: list[str]) -> 
         [(epoch, start) for epoch, start in epochs if start < offset],
         restored_producers(entries, aborted),
     )
-
-
-def _data(storage: Storage, name: str) -> bytes:
-    return b"".join(storage.read(name, 0, storage.size(name)))
-
-
-def _name(log_name: str, offset: Offset, suffix: str) -> str:
-    return f"{log_name}/{offset:020d}{suffix}"
 
 
 def offsets_of(names: Iterable[str], suffix: str) -> Iterator[Offset]:

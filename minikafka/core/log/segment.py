@@ -45,9 +45,9 @@ class Slice(NamedTuple):
     size: int
 
 
-def segment_name(log_name: str, base_offset: Offset) -> str:
-    """Return the file name of a segment, as in Kafka."""
-    return f"{log_name}/{base_offset:020d}{_SUFFIX}"
+def segment_name(log_name: str, base_offset: Offset, suffix: str = _SUFFIX) -> str:
+    """Return the name of a segment's file, or of another file with an offset, as in Kafka."""
+    return f"{log_name}/{base_offset:020d}{suffix}"
 
 
 def segment_base_offset(name: str) -> Offset | None:

@@ -11,13 +11,14 @@ import re
 from collections.abc import Sequence
 
 from minikafka.core.base.ids import Offset
-from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
+from minikafka.core.log.checkpoint import file_content, read_checkpoint, write_checkpoint
 from minikafka.core.log.files.aborted_transactions import (
     AbortedTransaction,
     decode_aborted_transactions,
     encode_aborted_transactions,
 )
 from minikafka.core.log.files.unreadable_file import UnreadableFile
+from minikafka.core.log.segment import segment_name
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import crc32c
 
@@ -41,8 +42,8 @@ def read_aborted(
     aborted: list[AbortedTransaction] = []
     for base_offset in sorted({*base_offsets, *checksums}):
         if first <= base_offset < end:
-            name = _name(log_name, base_offset)
-            data = _data(storage, name)
+            name = segment_name(log_name, base_offset, ".txnindex")
+            data = file_content(storage, name)
             if _checksum(data) != checksums.get(base_offset):
                 raise UnreadableFile(name, f"does not match its checksum in {_CHECKSUMS}")
             aborted += decode_aborted_transactions(data, name)
@@ -61,8 +62,9 @@ def write_aborted(
     Args:
         base_offsets: of the log's segments.
     """
-    name, data = _name(log_name, base_offset), encode_aborted_transactions(aborted)
-    if data != _data(storage, name):
+    name = segment_name(log_name, base_offset, ".txnindex")
+    data = encode_aborted_transactions(aborted)
+    if data != file_content(storage, name):
         write_checkpoint(storage, name, data)
     stored = _checksums(storage, log_name)
     wanted = {each: stored[each] for each in base_offsets if each in stored} if stored else {}
@@ -85,11 +87,3 @@ def _checksums(storage: Storage, log_name: str) -> dict[Offset, int] | None:
 
 def _checksum(data: bytes) -> int | None:
     return crc32c(memoryview(data)) if data else None
-
-
-def _data(storage: Storage, name: str) -> bytes:
-    return b"".join(storage.read(name, 0, storage.size(name)))
-
-
-def _name(log_name: str, base_offset: Offset) -> str:
-    return f"{log_name}/{base_offset:020d}.txnindex"
