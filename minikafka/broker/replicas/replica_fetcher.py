@@ -143,9 +143,7 @@ def _forgotten_topics(forgotten: Mapping[tuple[TopicId, int], str]) -> list[Forg
     """
     by_topic: dict[TopicId, ForgottenTopic] = {}
     for (topic_id, index), name in forgotten.items():
-        topic = by_topic.get(topic_id)
-        if topic is None:
-            topic = by_topic[topic_id] = ForgottenTopic(name, topic_id, [])
+        topic = by_topic.setdefault(topic_id, ForgottenTopic(name, topic_id, []))
         topic.partitions.append(index)
     return list(by_topic.values())
 

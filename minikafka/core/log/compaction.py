@@ -99,9 +99,8 @@ class Compaction:
         self._active_since_ms = now_timestamp_ms - producer_expiry_ms
         self._newest: dict[bytes, Offset] = {}
         self._last_of: dict[ProducerId, Offset] = {}
-        self._unended: dict[
-            ProducerId, None
-        ] = {}  # with records of a transaction left in the log
+        # The producers with records of a transaction left in the log.
+        self._unended: dict[ProducerId, None] = {}
 
     def steps(self) -> Iterator[int]:
         """Run the pass; yield the bytes read since the last step, so that the caller can pause.

@@ -20,7 +20,7 @@ import logging
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from itertools import chain, islice, takewhile
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from typing import Protocol, TypeVar
 
 from minikafka.core.base.config import LogConfig
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
@@ -52,9 +52,6 @@ from minikafka.core.log.segment import AppendInfo, Segment, Slice, segment_name
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import Batch, stamp
-
-if TYPE_CHECKING:
-    from minikafka.core.log.segment import Segment
 
 __all__ = ["AppendInfo", "LogObserver", "PartitionLog", "Slice"]
 
@@ -691,11 +688,8 @@ class PartitionLog(ReadableLog):
 
         If its first batch has no timestamp, the clock gives its age (LogSegment.timeWaitedForRoll).
         """
-        segment, now_ms, max_ms = (
-            self._segments.active,
-            self._wall_ms(),
-            self.config.max_segment_ms,
-        )
+        segment = self._segments.active
+        now_ms, max_ms = self._wall_ms(), self.config.max_segment_ms
         is_young = segment.first_timestamp_ms < 0 and now_ms - self._active_since_ms <= max_ms
         if not is_young or segment.size + batch.size > self._segment_bytes:
             self.roll()

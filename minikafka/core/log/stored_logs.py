@@ -95,9 +95,8 @@ class StoredLogs:
 
         if is_foreign(storage, name, None if known is None else known.topic_id):
             if known is None:
-                return (
-                    True  # perhaps a user's copy, which stays unless a partition needs its name
-                )
+                # Perhaps a user's copy, which stays unless a partition needs its name.
+                return True
             set_directory_aside(storage, name, self._now_ms)
         start = MendedStart(storage, name, memory, known)
         segments = self._segments[name] = start.segments

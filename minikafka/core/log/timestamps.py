@@ -81,12 +81,8 @@ def _find_max_timestamp(segments: Iterable[Segment]) -> TimestampOffset | None:
     Raises:
         KafkaError: CORRUPT_MESSAGE if the records of that batch cannot be decoded.
     """
-    latest: Segment | None = None
-    for segment in segments:
-        if segment.size and (
-            latest is None or segment.max_timestamp_ms > latest.max_timestamp_ms
-        ):
-            latest = segment
+    filled = (segment for segment in segments if segment.size)
+    latest = max(filled, key=lambda segment: segment.max_timestamp_ms, default=None)
     if latest is None:
         return None
     batch = next(iter(latest.batches_since(latest.max_timestamp_ms)), None)

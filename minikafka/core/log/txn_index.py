@@ -133,9 +133,8 @@ class TransactionIndex:
         """Return True if a producer's transactional record at `offset` was aborted."""
         for each in self.aborted[bisect_left(self._last_offsets, offset) :]:
             if each.producer_id == producer_id:
-                return (
-                    each.first_offset <= offset
-                )  # its next abort: of this transaction or a later one
+                # Its next abort is of this transaction or of a later one.
+                return each.first_offset <= offset
         return False
 
     def _keep_unreplicated(self, from_marker: Offset, to_marker: Offset) -> None:

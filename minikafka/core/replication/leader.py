@@ -234,7 +234,6 @@ class PartitionLeader:
         """
         if self.pending_isr is not None:
             return None
-        wanted = [self.broker_id]
         epochs = {self.broker_id: -1}
         for replica, progress in self.progress.items():
             if replica in self.isr:
@@ -253,7 +252,6 @@ class PartitionLeader:
                     and self._eligible(replica, progress.broker_epoch)
                 )
             if keep:
-                wanted.append(replica)
                 epochs[replica] = progress.broker_epoch
         isr = tuple(replica for replica in self.replicas if replica in epochs)
         if sorted(isr) == sorted(self.isr):
