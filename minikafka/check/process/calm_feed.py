@@ -73,9 +73,8 @@ async def _commit_interval_s(run: ProgramRun) -> float | None:
         version = results.version
         await run.feed.write(1)
         while results.version == version and not (progress.is_committed or is_over()):
-            await (
-                results.read()
-            )  # without the usual pause, so that the time of the result is exact
+            # Without the usual pause, so that the time of the result is exact.
+            await results.read()
             await run.sleep(0.02)
         if (commit_s := await next_commit_s()) is None:
             break

@@ -378,9 +378,8 @@ def program_name(command: Sequence[str]) -> str:
             break  # source code follows
         if previous in ("-cp", "-classpath") or not re.fullmatch(r"[\w./][\w./-]*", word):
             continue
-        is_dotted = previous == "-m" or re.fullmatch(
-            r"(\w+\.){3,}\w+", word
-        )  # a module or a class
+        # A module or a class.
+        is_dotted = previous == "-m" or re.fullmatch(r"(\w+\.){3,}\w+", word)
         for name in reversed(word.split(".")) if is_dotted else [PurePath(word).stem]:
             if name.rstrip("0123456789.") not in (*_WRAPPERS, ""):
                 return name

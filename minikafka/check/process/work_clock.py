@@ -56,10 +56,8 @@ class WorkClock:
         later = bisect_right(self._real_times, real_s)
         if later == len(self._real_times):
             return self.now()
-        real, work = (
-            self._real_times[later - 1 : later + 1],
-            self._work_times[later - 1 : later + 1],
-        )
+        real = self._real_times[later - 1 : later + 1]
+        work = self._work_times[later - 1 : later + 1]
         return work[0] + (work[1] - work[0]) * (real_s - real[0]) / (real[1] - real[0])
 
     def now(self) -> float:
