@@ -185,10 +185,8 @@ class Baseline(Struct):
     ) -> tuple[list[AppResult], list[AppResult]]:
         """Return the totals without an id that are missing, and those that took their place."""
         ignored, found = self.sums_ignored, self.nameless(results, {e.place for e in self.sums})
-        missing, extra = (
-            _without(self.sums, found, ignored),
-            _without(found, self.sums, ignored),
-        )
+        missing = _without(self.sums, found, ignored)
+        extra = _without(found, self.sums, ignored)
         old, new = (Counter(shape_of(e, ignored) for e in each) for each in (missing, extra))
         # A total for each minute or batch can be spread over more results than without faults.
         shapes = {shape for shape in old if new[shape] <= old[shape]}

@@ -15,6 +15,7 @@ from typing import Any
 
 import msgspec
 from msgspec import Raw, Struct
+from msgspec.structs import replace
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, TOPIC, CheckOptions
@@ -203,10 +204,7 @@ def _line(text: str, where: str) -> str | InputRecord:
     if not isinstance(found, dict) or not found.keys() >= _PLACE:
         return text
     is_rpk = "timestamp" in found and found.keys() <= _OF_RPK  # it leaves out empty fields
-    is_kcat = {"key", "payload", "broker"} <= found.keys() or {
-        "payload",
-        "tstype",
-    } <= found.keys()
+    is_kcat = "payload" in found and ("tstype" in found or {"key", "broker"} <= found.keys())
     if not (is_rpk or is_kcat or {"key", "value"} <= found.keys()):
         return text
     # Go writes this escape only for bytes that are not UTF-8.
@@ -323,9 +321,7 @@ class _Maker:
         self._counts[topic] += 1
         name = record_name(topic, self._counts.total())
         partition = line.partition % self._topics[topic]
-        return InputRecord(
-            name, topic, partition, line.key, line.value, line.headers, line.timestamp_ms
-        )
+        return replace(line, name=name, topic=topic, partition=partition)
 
     def _record(self, topic: str, text: str, *, is_template: bool) -> InputRecord:
         self._counts[topic] += 1

@@ -170,10 +170,8 @@ def _picture(finding: Finding, width: int) -> tuple[Markup, int]:
         shapes.append(element("text", "tick", text, x=x, y=bottom + 16, text_anchor="middle"))
     fatal_y = None
     for number, (name, kinds) in enumerate(_LANES.items()):
-        y, own = (
-            _TOP + number * _LANE + _LANE // 2,
-            [m for m in marks if m[1] in kinds and m[0] >= first_s],
-        )
+        y = _TOP + number * _LANE + _LANE // 2
+        own = [m for m in marks if m[1] in kinds and m[0] >= first_s]
         strokes = "".join(f"M{x} {y - 6}v12" for x in dict.fromkeys(x_of(m[0]) for m in own))
         shapes += [element("text", "", name, x=0, y=y + 4), element("path", "step", d=strokes)]
         for at_s, kind, is_own in own:
