@@ -273,7 +273,7 @@ def faults_list(http: HttpUrl = DEFAULT_URL, timeout: TimeoutSeconds = HTTP_SECO
     """List the faults that can still happen, with the number of requests that each has changed."""
     from minikafka.cli import running_cluster
 
-    return running_cluster.list_faults(http, timeout)
+    return running_cluster.request_faults("list", http, timeout)
 
 
 @faults_app.command("clear")
@@ -281,7 +281,7 @@ def faults_clear(http: HttpUrl = DEFAULT_URL, timeout: TimeoutSeconds = HTTP_SEC
     """Remove all faults."""
     from minikafka.cli import running_cluster
 
-    return running_cluster.clear_faults(http, timeout)
+    return running_cluster.request_faults("clear", http, timeout)
 
 
 @faults_app.command("add")
@@ -340,7 +340,7 @@ def faults_add(
         "broker": broker, "group": group, "client_id": client_id, "times": times,
         "chance_percent": chance,
     }  # fmt: skip
-    return running_cluster.add_fault(http, timeout, rule)
+    return running_cluster.request_faults("add", http, timeout, rule)
 
 
 # --- any Kafka cluster, over its protocol ---------------------------------------------------

@@ -50,20 +50,15 @@ class ApiClient:
 
     def get(self, path: str) -> Any:
         """Return the answer to a GET; raises `CommandFailed`."""
-        return self._ask("GET", path)
+        return self.ask("GET", path)
 
-    def post(self, path: str, body: Mapping[str, Any] | None = None) -> Any:
-        """Return the answer to a POST; raises `CommandFailed`."""
-        return self._ask("POST", path, body)
-
-    def delete(self, path: str) -> Any:
-        """Return the answer to a DELETE; raises `CommandFailed`."""
-        return self._ask("DELETE", path)
-
-    def _ask(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
-        headers, sent = _headers(), None
+    def ask(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
+        """Return the answer to a request; raises `CommandFailed`."""
+        headers, sent = {"Accept": "application/json"}, None
+        if token := os.environ.get(TOKEN_VARIABLE):
+            headers["Authorization"] = f"Bearer {token}"
         if body is not None:
-            headers, sent = {**headers, "Content-Type": "application/json"}, json.dumps(body)
+            headers["Content-Type"], sent = "application/json", json.dumps(body)
         try:
             self._connection.request(method, path, sent, headers)
             response = self._connection.getresponse()
@@ -86,12 +81,6 @@ class ApiClient:
         if response.status >= 400:
             raise CommandFailed(self._command, _reason(response.status, value))
         return value
-
-
-def _headers() -> Mapping[str, str]:
-    token = os.environ.get(TOKEN_VARIABLE)
-    accept = {"Accept": "application/json"}
-    return accept if not token else {**accept, "Authorization": f"Bearer {token}"}
 
 
 def _reason(status: int, value: Any) -> str:
@@ -164,35 +153,23 @@ def cause_fault(
 ) -> int:
     """Cause a fault of a broker or link; show the broker, if the fault has one."""
     with closing(ApiClient(f"minikafka {verb}", url, timeout_s)) as api:
-        broker = api.post(path, body)
+        broker = api.ask("POST", path, body)
     if broker:
         _show_brokers([broker])
     return 0
 
 
-def add_fault(url: str, timeout_s: float, rule: Mapping[str, Any]) -> int:
-    """Add a fault for requests of clients, and show it."""
-    with closing(ApiClient("minikafka faults add", url, timeout_s)) as api:
-        _show_faults([api.post("/v1/faults", rule)])
+def request_faults(
+    verb: str, url: str, timeout_s: float, rule: Mapping[str, Any] | None = None
+) -> int:
+    """Run `faults add`, `list` or `clear`; show the faults in the answer."""
+    method = {"add": "POST", "list": "GET", "clear": "DELETE"}[verb]
+    with closing(ApiClient(f"minikafka faults {verb}", url, timeout_s)) as api:
+        answer = api.ask(method, "/v1/faults", rule)
+    if verb != "clear":
+        faults = answer["faults"] if verb == "list" else [answer]
+        _show("fault", ("fault", "api", "fired", "rule"), map(_fault_row, faults))
     return 0
-
-
-def list_faults(url: str, timeout_s: float) -> int:
-    """Show the faults for requests of clients."""
-    with closing(ApiClient("minikafka faults list", url, timeout_s)) as api:
-        _show_faults(api.get("/v1/faults")["faults"])
-    return 0
-
-
-def clear_faults(url: str, timeout_s: float) -> int:
-    """Remove all faults for requests of clients."""
-    with closing(ApiClient("minikafka faults clear", url, timeout_s)) as api:
-        api.delete("/v1/faults")
-    return 0
-
-
-def _show_faults(faults: Iterable[Mapping[str, Any]]) -> None:
-    _show("fault", ("fault", "api", "fired", "rule"), map(_fault_row, faults))
 
 
 def _fault_row(fault: Mapping[str, Any]) -> Sequence[str]:
