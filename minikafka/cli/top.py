@@ -7,7 +7,7 @@ wrapped in rich's Text, which does not read them as markup.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from typing import Any
@@ -122,7 +122,8 @@ class _Line:
 
 
 def _partition_lines(before: Snapshot | None, now: Snapshot) -> list[_Line]:
-    earlier = {} if before is None else dict(_watermarks(before))
+    former = [] if before is None else _partition_lines(None, before)
+    earlier = {line.place: line.watermark for line in former}
     passed = 0.0 if before is None else max(now.seconds - before.seconds, 0.001)
     lines = []
     for topic in now.topics:
@@ -132,12 +133,6 @@ def _partition_lines(before: Snapshot | None, now: Snapshot) -> list[_Line]:
             moved = 0 if watermark is None or was is None else max(0, watermark - was)
             lines.append(_Line(place, state, watermark, moved / passed if moved else 0.0))
     return lines
-
-
-def _watermarks(snapshot: Snapshot) -> Iterator[tuple[tuple[str, int], int | None]]:
-    for topic in snapshot.topics:
-        for state in topic["partitions"]:
-            yield (topic["name"], state["partition"]), high_watermark(state)
 
 
 def _interest(line: _Line) -> tuple[bool, bool, float, tuple[str, int]]:
