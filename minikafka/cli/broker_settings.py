@@ -148,5 +148,5 @@ def note_without_effect(
     names = [*more, *unused_configs(config)]
     names += [text for text in unknown_configs(config) if text.partition(" ")[0] not in names]
     if names:
-        listed = printable(", ".join(dict.fromkeys(names)))
-        sys.stderr.write(f"{command}: these settings have no effect: {listed}\n")
+        listed = ", ".join(dict.fromkeys(names))
+        show_warnings(command, [f"these settings have no effect: {listed}"])

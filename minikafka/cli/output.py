@@ -18,9 +18,6 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-# All control characters except the tab, those that change the direction of the text after them, and
-# surrogates, which cannot be encoded.
-
 
 def on_terminal() -> bool:
     """Return True if stdout is a terminal."""

@@ -285,7 +285,11 @@ async def _announce(started: StartedCluster) -> None:
     if started.registry_url is not None:
         lines += f"schema.registry.url={started.registry_url}\n"
     if len(cluster.listeners) > 1 or cluster._security.is_secured:
-        lines += _client_lines(cluster)
+        from minikafka.cli.broker_settings import access_lines
+
+        for name in cluster.listeners[1:]:
+            lines += f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
+        lines += access_lines("minikafka up", cluster._security.access())
     # One write: a reader of the first line can also read the others at once.
     sys.stdout.write(lines)
     sys.stdout.flush()
@@ -309,16 +313,6 @@ async def _start(cluster: AsyncCluster, options: UpOptions, listeners: str | Non
         ) from error
     except (ImportRefused, DataDirectoryRefused) as error:
         raise CommandFailed(options.command, str(error)) from error
-
-
-def _client_lines(cluster: AsyncCluster) -> str:
-    """Return the addresses of further listeners, and the security settings of the first one."""
-    from minikafka.cli.broker_settings import access_lines
-
-    return "".join(
-        f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
-        for name in cluster.listeners[1:]
-    ) + access_lines("minikafka up", cluster._security.access())
 
 
 def _http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer | None:
