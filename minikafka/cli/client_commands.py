@@ -17,7 +17,7 @@ from collections.abc import (
     Mapping,
     Sequence,
 )
-from contextlib import contextmanager
+from contextlib import aclosing, contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, cast
 
@@ -478,8 +478,7 @@ async def _print(
     left = max_messages
     if left == 0 or (exit_at_end and consumer.at_end):
         return
-    fetches = consumer.fetches()
-    try:
+    async with aclosing(consumer.fetches()) as fetches:
         async for records in fetches:
             shown = records if left is None else records[:left]
             print_lines(await lines_of(shown))
@@ -487,5 +486,3 @@ async def _print(
                 left -= len(shown)
             if left == 0 or (exit_at_end and consumer.at_end):
                 return
-    finally:
-        await fetches.aclose()
