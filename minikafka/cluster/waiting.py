@@ -44,18 +44,12 @@ class Changes:
     def __init__(self) -> None:
         self._waiters: list[asyncio.Future[None]] = []
 
-    @property
-    def waiting(self) -> int:
-        """Number of current waiters."""
-        return len(self._waiters)
-
     def note(self) -> None:
         """Wake all waiters; cheap if there are none."""
         if self._waiters:
             waiters, self._waiters = self._waiters, []
             for waiter in waiters:
-                if not waiter.done():
-                    waiter.set_result(None)
+                _settle(waiter)
 
     async def wait(self, timeout_s: float, time: TimeSource | None = None) -> None:
         """Sleep until the next change, for `timeout_s` or some milliseconds at most.

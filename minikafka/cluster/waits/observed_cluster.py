@@ -15,6 +15,7 @@ from typing import Any
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.context import RequestContext
+from minikafka.cluster.calls import CLIENT_ID
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.overview import Overview
 from minikafka.cluster.partition_state import PartitionState
@@ -115,9 +116,6 @@ class ObservedCluster:
         return node is not None and node.broker.lifecycle.is_unfenced
 
 
-_CLIENT_ID = "minikafka-client"
-
-
 class LocalGroups:
     """The groups of a running cluster at one moment: a `GroupSource`.
 
@@ -134,7 +132,7 @@ class LocalGroups:
         version = SERVED[key].max if highest is None else highest
         request = build_request(key, version, shape)
         context = RequestContext(
-            broker, version, _CLIENT_ID, 0, received_ms=broker.clock.monotonic_ms()
+            broker, version, CLIENT_ID, 0, received_ms=broker.clock.monotonic_ms()
         )
         result = REGISTERED[key].handler(request, context)
         if isinstance(result, CoroutineType):

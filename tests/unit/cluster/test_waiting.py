@@ -127,4 +127,4 @@ async def test_cancelled_waiter_is_forgotten() -> None:
     await asyncio.sleep(0)
     task.cancel()
     await asyncio.gather(task, return_exceptions=True)
-    assert changes.waiting == 0
+    assert changes._waiters == []
