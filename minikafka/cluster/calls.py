@@ -41,11 +41,8 @@ async def call(
         KafkaError: BROKER_NOT_AVAILABLE if the broker is not running; NETWORK_EXCEPTION if it
             closed the connection.
     """
-    node = view.nodes.get(broker_id)
-    if node is None:
-        raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, f"broker {broker_id} is not running")
     try:
-        return await node.call(key, version, request, client_id)
+        return await view.node(broker_id).call(key, version, request, client_id)
     except (CloseConnection, ChannelClosed) as error:
         raise KafkaError(
             ErrorCode.NETWORK_EXCEPTION, "the broker closed the connection"

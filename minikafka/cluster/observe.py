@@ -69,6 +69,12 @@ class ClusterView:
         self.nodes = nodes
         self._are_connected = are_connected
 
+    def node(self, broker: int) -> Node:
+        """Return the node of a running broker, or raise BROKER_NOT_AVAILABLE."""
+        if broker not in self.nodes:
+            raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, f"broker {broker} is not running")
+        return self.nodes[broker]
+
     def image(self) -> MetadataImage:
         """Return the newest metadata that a running broker has applied.
 
@@ -171,9 +177,12 @@ class ClusterView:
         numbers = self.partitions(topic) if partition is None else [partition]
         found: list[Record] = []
         for number in numbers:
-            log = self._leader_log(topic, number)
+            log, place = self.leader_log(topic, number), TopicPartition(topic, number)
+            if log is None:
+                raise KafkaError(
+                    ErrorCode.LEADER_NOT_AVAILABLE, f"{place} has no running leader"
+                )
             for batch in readable_batches(log, isolation):
-                place = TopicPartition(topic, number)
                 found += consumer_records(place, batch, log.log_start_offset)
         return found
 
@@ -223,10 +232,7 @@ class ClusterView:
             KafkaError: BROKER_NOT_AVAILABLE if the broker is not running; REPLICA_NOT_AVAILABLE if
                 it has no replica of the partition.
         """
-        if broker_id not in self.nodes:
-            raise KafkaError(
-                ErrorCode.BROKER_NOT_AVAILABLE, f"broker {broker_id} is not running"
-            )
+        self.node(broker_id)
         log = self._log(broker_id, topic, partition)
         if log is None:
             raise KafkaError(
@@ -272,10 +278,11 @@ class ClusterView:
         if not self.nodes:
             return "no broker is running"
         image = self.image()
+        unfenced = {broker for broker, each in image.brokers.items() if not each.fenced}
         lines = [f"metadata offset {image.offset}"]
         lines += [
             f"broker {broker}: applied {self.nodes[broker].broker.image.offset}, "
-            + ("fenced" if self._fenced(image, broker) else "unfenced")
+            + ("unfenced" if broker in unfenced else "fenced")
             for broker in sorted(self.nodes)
         ]
         lines += [
@@ -284,11 +291,6 @@ class ClusterView:
             for partition in self.partitions(topic)
         ]
         return "\n".join(lines)
-
-    @staticmethod
-    def _fenced(image: MetadataImage, broker: int) -> bool:
-        registered = image.brokers.get(broker)
-        return registered is None or registered.fenced
 
     def _log(self, broker_id: int, topic: str, partition: int) -> PartitionLog | None:
         replica = self.nodes[broker_id].broker.replicas.partition((topic, partition))
@@ -314,11 +316,3 @@ class ClusterView:
 
         log = self.leader_log(topic, partition)
         return log is None or has_record_from(log, TopicPartition(topic, partition), offset)
-
-    def _leader_log(self, topic: str, partition: int) -> PartitionLog:
-        log = self.leader_log(topic, partition)
-        if log is None:
-            raise KafkaError(
-                ErrorCode.LEADER_NOT_AVAILABLE, f"{topic}-{partition} has no running leader"
-            )
-        return log

@@ -42,10 +42,8 @@ class ObservedCluster:
         Raises:
             KafkaError: BROKER_NOT_AVAILABLE if the coordinator is not running.
         """
-        if coordinator is not None and coordinator not in self._view.nodes:
-            raise KafkaError(
-                ErrorCode.BROKER_NOT_AVAILABLE, f"broker {coordinator} is not running"
-            )
+        if coordinator is not None:
+            self._view.node(coordinator)
         source = LocalGroups(self._view)
         brokers = sorted(self._view.nodes) if coordinator is None else [coordinator]
         found = [
