@@ -77,26 +77,18 @@ def _topic(topic: TopicState, count: CountRecords) -> list[str]:
     records = {each.partition: count(topic.name, each.partition) for each in topic.partitions}
 
     def dull(each: PartitionState) -> tuple[bool, bool, int]:
-        return _in_sync(each), not records[each.partition], each.partition
+        in_sync = each.leader is not None and len(each.isr) == len(each.replicas)
+        return in_sync, not records[each.partition], each.partition
 
-    shown = list(topic.partitions)
-    if len(shown) > _PARTITIONS_MAX:
-        shown = sorted(sorted(shown, key=dull)[: _PARTITIONS_MAX - 1], key=_number)
+    is_long = len(records) > _PARTITIONS_MAX
+    ranked = sorted(topic.partitions, key=dull)[_PARTITIONS_MAX - 1 :] if is_long else []
+    hidden = {each.partition for each in ranked}
+    shown = (each for each in topic.partitions if each.partition not in hidden)
     lines = [_partition(each, records[each.partition]) for each in shown]
-    left = len(topic.partitions) - len(shown)
-    if left:
-        numbers = {each.partition for each in shown}
-        others = sum(found or 0 for number, found in records.items() if number not in numbers)
-        lines.append(f"{topic.name}: {left} more partitions with {counted(others, 'record')}")
+    if hidden:
+        others = counted(sum(records[number] or 0 for number in hidden), "record")
+        lines.append(f"{topic.name}: {len(hidden)} more partitions with {others}")
     return lines
-
-
-def _number(state: PartitionState) -> int:
-    return state.partition
-
-
-def _in_sync(state: PartitionState) -> bool:
-    return state.leader is not None and len(state.isr) == len(state.replicas)
 
 
 def _partition(state: PartitionState, records: int | None) -> str:
