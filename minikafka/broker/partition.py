@@ -22,7 +22,7 @@ class Partition:
         internal: True for the metadata log, which brokers follow and clients never see.
         is_held: True if the log was opened with holes, and the leader has not responded to the
             request for a copy. The replica does not follow until then, so it cannot join the ISR.
-        is_doubtful: True while the log has the mark of `missing_records`; it has no role until then.
+        is_doubtful: True while the log has the mark of `mark_missing_records`, and so no role.
         records_lost: how many offsets below the high watermark this replica has truncated to
             follow a leader without them, which only an unclean election can cause.
         high_watermark_moved: wakes the fetches of consumers and produce requests with acks=all;

@@ -23,8 +23,8 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset
 from minikafka.core.log.checking.verification import verification
 from minikafka.core.log.damage.holes import Hole
+from minikafka.core.log.directory import mark_file
 from minikafka.core.log.log_memory import DamagedRecords
-from minikafka.core.log.missing_records import mark_file
 from minikafka.core.log.segment import Segment
 from minikafka.core.log.storage import Storage
 from minikafka.system import delete_command

@@ -32,10 +32,11 @@ from minikafka.core.log.directory import (
     claim_directory,
     claimed_by,
     is_foreign,
+    mark_file,
+    mark_missing_records,
     set_directory_aside,
 )
 from minikafka.core.log.log_memory import LogMemory
-from minikafka.core.log.missing_records import mark_file, mark_missing_records
 from minikafka.core.log.partition_log import LogObserver, PartitionLog
 from minikafka.core.log.storage import Storage
 from minikafka.core.log.stored_logs import StoredLogs

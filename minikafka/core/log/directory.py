@@ -116,3 +116,17 @@ def is_same_topic(claimed: TopicId | None, topic_id: TopicId) -> bool:
     texts = encode_partition_metadata(claimed), encode_partition_metadata(topic_id)
     is_random = topic_id.int.bit_length() > _RESERVED_BITS
     return is_random and sum(one != other for one, other in zip(*texts, strict=True)) == 1
+
+
+def mark_file(log_name: str) -> str:
+    """Return the name of the file that `mark_missing_records` writes."""
+    return f"{log_name}/missing-records"
+
+
+def mark_missing_records(storage: Storage, log_name: str, reason: str) -> None:
+    """Mark a log whose files contradict the last shutdown or the controller; `reason` is for people.
+
+    Such a log may lack records anywhere. A follower therefore copies it again from the start, and a
+    leader first catches up with the other replicas. The mark stays until then, also across a restart.
+    """
+    write_checkpoint(storage, mark_file(log_name), f"{log_name} {reason}\n")

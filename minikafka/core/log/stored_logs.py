@@ -30,10 +30,10 @@ from minikafka.core.log.directory import (
     claimed_by,
     is_foreign,
     is_same_topic,
+    mark_missing_records,
     set_directory_aside,
 )
 from minikafka.core.log.log_memory import LogMemory
-from minikafka.core.log.missing_records import mark_missing_records
 from minikafka.core.log.recovery import read_log_start
 from minikafka.core.log.saved_log import SavedStorage
 from minikafka.core.log.segments import Segments

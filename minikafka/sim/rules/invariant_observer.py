@@ -12,8 +12,8 @@ from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPI
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import METADATA_PARTITION, BrokerId, Offset
 from minikafka.core.log.damage.holes import is_placeholder
+from minikafka.core.log.directory import mark_file
 from minikafka.core.log.log_memory import DamagedRecords
-from minikafka.core.log.missing_records import mark_file
 from minikafka.core.metadata.metadata_records import decode_record
 from minikafka.core.quorum.batches import committed_batches
 from minikafka.core.records.batch import Batch

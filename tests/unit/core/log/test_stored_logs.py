@@ -9,7 +9,7 @@ import pytest
 from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.clean_shutdown import LogExtent, write_clean_shutdown
-from minikafka.core.log.missing_records import mark_file
+from minikafka.core.log.directory import mark_file
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.log.stored_logs import StoredLogs
