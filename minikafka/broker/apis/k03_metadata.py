@@ -21,9 +21,6 @@ Versions
     10  topic ids in responses (KIP-516); a null name or an id in a request is INVALID_REQUEST
     12  topic ids in requests
     13  error for the whole response (KIP-1102)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

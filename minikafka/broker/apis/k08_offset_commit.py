@@ -17,9 +17,6 @@ Versions
         ILLEGAL_GENERATION (KIP-848)
 
     10  topic ids instead of names
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

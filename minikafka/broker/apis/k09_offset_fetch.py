@@ -16,9 +16,6 @@ Versions
     8   several groups (KIP-709)
     9   member id and epoch, checked for groups of the consumer protocol (KIP-848)
     10  topic ids instead of names
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -14,9 +14,6 @@ Versions
     1   key type, error message (KIP-98)
     4   several keys in one request (KIP-699)
     6   share coordinators (KIP-932)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -15,9 +15,6 @@ Versions
     7   protocol type in the response (KIP-559)
     8   reason (KIP-800), which is ignored
     9   a static leader may skip the assignment (KIP-814)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -7,9 +7,6 @@ Behaviour
 Versions
     3   group.instance.id (KIP-345)
     4   flexible
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -8,9 +8,6 @@ Versions
     3   several members, each with an error of its own (KIP-345)
     4   flexible
     5   reason (KIP-800), which is ignored
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

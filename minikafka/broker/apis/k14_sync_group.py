@@ -8,9 +8,6 @@ Versions
     3   group.instance.id (KIP-345)
     4   flexible
     5   protocol type and name, which must match the group's (KIP-559)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

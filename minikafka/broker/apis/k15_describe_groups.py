@@ -9,9 +9,6 @@ Versions
     4   group.instance.id (KIP-345)
     5   flexible
     6   GROUP_ID_NOT_FOUND for an unknown group (KIP-1043)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -8,9 +8,6 @@ Versions
     3   flexible
     4   states, and a filter for them (KIP-518)
     5   types, and a filter for them (KIP-848)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

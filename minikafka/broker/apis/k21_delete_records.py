@@ -10,9 +10,6 @@ Behaviour
 
 Versions
     2   flexible
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

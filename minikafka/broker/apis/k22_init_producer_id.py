@@ -13,9 +13,6 @@ Versions
     3   current producer id and epoch, to continue with (KIP-360)
     4   PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH (KIP-588)
     5   TRANSACTION_ABORTABLE (KIP-890)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

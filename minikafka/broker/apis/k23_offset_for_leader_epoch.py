@@ -11,9 +11,6 @@ Versions
     2   current leader epoch, which is checked (KIP-320)
     3   replica id
     4   flexible
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

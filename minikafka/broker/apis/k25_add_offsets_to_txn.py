@@ -8,9 +8,6 @@ Versions
     2   PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH (KIP-588)
     3   flexible
     4   TRANSACTION_ABORTABLE (KIP-890)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -11,9 +11,6 @@ Versions
     3   flexible
     4   TRANSACTION_ABORTABLE (KIP-890)
     5   each end begins a new producer epoch, which the response contains (KIP-890)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

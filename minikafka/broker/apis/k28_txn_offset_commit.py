@@ -12,9 +12,6 @@ Versions
     4   TRANSACTION_ABORTABLE (KIP-890)
     5   the request itself adds the group (KIP-890)
     6   topic ids instead of names; GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -7,9 +7,6 @@ Behaviour
 Versions
     2   flexible
     3   error messages, which only streams groups have
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

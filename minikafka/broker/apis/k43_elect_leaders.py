@@ -11,9 +11,6 @@ Versions
     0   elects preferred leaders (KIP-183)
     1   election type, preferred or unclean; an error for the whole response (KIP-460)
     2   flexible
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

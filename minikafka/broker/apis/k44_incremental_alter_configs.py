@@ -7,9 +7,6 @@ Behaviour
 Versions
     0   set, delete, append, subtract (KIP-339)
     1   flexible
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

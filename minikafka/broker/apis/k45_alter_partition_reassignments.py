@@ -9,9 +9,6 @@ Behaviour
 Versions
     0   KIP-455
     1   a change of the replication factor can be disallowed (KIP-860)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -8,9 +8,6 @@ Behaviour
 
 Versions
     0   KIP-455
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -6,9 +6,6 @@ Behaviour
 
 Versions
     0   the only version
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -8,9 +8,6 @@ Behaviour
 Versions
     0   KIP-595
     1   directory ids and endpoints (KIP-853)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

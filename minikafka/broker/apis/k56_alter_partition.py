@@ -9,9 +9,6 @@ Behaviour
 Versions
     2   topic ids (KIP-841)
     3   broker epochs of the requested ISR (KIP-903)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

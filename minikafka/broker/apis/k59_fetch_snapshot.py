@@ -8,9 +8,6 @@ Behaviour
 Versions
     0   KIP-630
     1   directory id of the replica (KIP-853)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -9,9 +9,6 @@ Versions
     0   brokers, controller, authorized operations of the cluster if requested (KIP-700)
     1   endpoint type (KIP-919)
     2   also fenced brokers, if requested (KIP-1073)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

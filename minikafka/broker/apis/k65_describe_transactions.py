@@ -7,9 +7,6 @@ Behaviour
 
 Versions
     0   KIP-664
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

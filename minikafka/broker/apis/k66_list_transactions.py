@@ -9,9 +9,6 @@ Versions
     0   KIP-664
     1   a duration (KIP-994)
     2   an RE2 expression for transactional ids (KIP-1152)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -6,9 +6,6 @@ Behaviour
 
 Versions
     0   KIP-730
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

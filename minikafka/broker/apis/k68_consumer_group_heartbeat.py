@@ -12,9 +12,6 @@ Behaviour
 Versions
     0   the coordinator can create the member id
     1   the member creates its id; subscriptions by regular expression (KIP-848, KIP-1082)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

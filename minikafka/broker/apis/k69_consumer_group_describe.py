@@ -7,9 +7,6 @@ Behaviour
 Versions
     0   groups of the consumer protocol (KIP-848)
     1   the protocol of each member (KIP-1099)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

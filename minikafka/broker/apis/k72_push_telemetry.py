@@ -6,9 +6,6 @@ Behaviour
 
 Versions
     0   KIP-714
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

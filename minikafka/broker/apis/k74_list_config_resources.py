@@ -8,9 +8,6 @@ Behaviour
 Versions
     0   client metrics subscriptions only (KIP-714)
     1   all types (KIP-1142)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -10,9 +10,6 @@ Behaviour
 Versions
     1   share groups (KIP-932); only Kafka 4.0 had version 0
     2   renewed locks (KIP-1222)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

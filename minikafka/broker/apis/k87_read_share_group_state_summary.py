@@ -8,9 +8,6 @@ Behaviour
 Versions
     0   share groups (KIP-932)
     1   how many records are finished (KIP-1226)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -12,9 +12,6 @@ Versions
     0   streams groups (KIP-1071)
     1   acceptable lag as a long; a request for the description of the topology, which we never
         send (KIP-1331); missing client tags
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -8,9 +8,6 @@ Behaviour
 Versions
     0   streams groups (KIP-1071)
     1   the assignor; a description of the topology, which is never stored here (KIP-1331)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

@@ -11,9 +11,6 @@ Behaviour
 Versions
     0   share groups (KIP-932)
     1   lag (KIP-1226)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations

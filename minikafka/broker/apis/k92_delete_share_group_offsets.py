@@ -7,9 +7,6 @@ Behaviour
 
 Versions
     0   share groups (KIP-932)
-
-Not done
-    Nothing known.
 """
 
 from __future__ import annotations
