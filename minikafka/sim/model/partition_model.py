@@ -277,6 +277,15 @@ class PartitionModel:
         self.given_up.append((start, end))
         self.permit_loss(chain.between(start, end))
 
+    def lose_only_copies(self, chain: Chain, start: Offset, end: Offset) -> None:
+        """Permit the loss of the batches in a missing first file that no other replica has.
+
+        The broker then starts its log later, without asking a user.
+        """
+        others = [other for other in self.chains.values() if other is not chain]
+        entries = chain.between(start, end)
+        self.permit_loss([e for e in entries if all(o.at(e.base_offset) != e for o in others)])
+
     def is_given_up(self, offset: Offset) -> bool:
         """Return True if an empty batch stands for the record at this offset, for good."""
         return any(start <= offset < end for start, end in self.given_up)

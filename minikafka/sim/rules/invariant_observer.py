@@ -110,9 +110,14 @@ class InvariantObserver:
             expected.note_loss(self._id, chain.end, old.end)
         if old is not None and losses > old.disk_losses and _may_lack_earlier(log, old.log):
             expected.note_loss(self._id, 0, old.end)
-        disk = self._model.files.get(self._id)
-        if losses and disk is not None and disk.content(mark_file(log.name)):
-            expected.note_loss(self._id, 0, chain.end)  # as a follower, it starts again
+        if losses and (disk := self._model.files.get(self._id)) is not None:
+            if disk.content(mark_file(log.name)):
+                expected.note_loss(self._id, 0, chain.end)  # as a follower, it starts again
+            for hole in log.holes[:1]:
+                if hole.start <= log.log_start_offset and not any(
+                    map(disk.content, hole.files)
+                ):
+                    expected.lose_only_copies(chain, hole.start, hole.end)
 
     def appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
         """Add new batches to the model and check them."""
