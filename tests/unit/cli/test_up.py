@@ -18,7 +18,7 @@ async def test_schemas_are_loaded_one_a_turn(monkeypatch: pytest.MonkeyPatch) ->
     """Each costs some milliseconds, and requests may come in between."""
     steps: list[object] = []
     monkeypatch.setattr(up, "preload", steps.extend)
-    loading = asyncio.ensure_future(up._preload())
+    loading = asyncio.ensure_future(up._preload(None))
     while not loading.done():
         await asyncio.sleep(0)
         steps.append("turn")
@@ -66,7 +66,8 @@ def test_an_option_without_effect_is_named(
 ) -> None:
     """As one in a file, and as `minikafka broker` does."""
     with warnings.catch_warnings():
-        assert up._config(UpOptions(config=(config,))) == dict([config.split("=")])
+        _, configs = up._settings(UpOptions(config=(config,)), has_client=False)
+    assert configs == dict([config.split("=")])
     assert capsys.readouterr().err == complaint
 
 
