@@ -487,7 +487,7 @@ def test_exported_cluster_is_there_at_import_and_new_for_each_test(
             "*must look like KAFKA_BOOTSTRAP_SERVERS={address}, not 'SERVERS'",
         ),
         (["kafka_env=A={adress}"], "*unknown placeholder {adress}: use {address}, *"),
-        (["kafka_env=A={registry}"], "*{registry}: *schema_registry=True"),
+        (["kafka_env=A={registry}"], "*{registry}: *schema_registry=True or --schema-registry"),
         (["kafka_env=A={address}", "kafka_options=broker=1"], "*did you mean 'brokers'?"),
     ],
 )
