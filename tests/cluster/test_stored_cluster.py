@@ -16,6 +16,7 @@ from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cluster.file_storage import FileStorage
 from tests.support.kafka_data import CLEAN, unpack_kafka_data
+from tests.support.patience import PATIENCE_S
 
 MINIKAFKA = [sys.executable, "-m", "minikafka"]
 
@@ -154,3 +155,28 @@ def test_input_fills_a_topic_once(tmp_path: Path, capfd: pytest.CaptureFixture[s
     assert run() == ("c\n", "")
     assert main(["up", "--port", "0", "--data", str(data), "--brokers", "3"]) == 1
     assert "began with broker 1" in capfd.readouterr().err
+
+
+@pytest.mark.parametrize(
+    "advice", ["restore cluster.json", "restore broker-2", "empty broker-2"]
+)
+def test_advice_about_a_damaged_folder_loses_no_record(tmp_path, advice):
+    """The backup is older than the last record, which at least two replicas have."""
+    data, backup = tmp_path / "data", tmp_path / "backup"
+    action, name = advice.split()
+    with Cluster(data=data) as cluster:
+        cluster.create_topic("orders", config={"min.insync.replicas": 2})
+        cluster.produce("orders", "old")
+    shutil.copytree(data, backup)
+    with Cluster(data=data) as cluster:
+        cluster.produce("orders", "new")
+    (data / name).write_text("{") if name.endswith("json") else shutil.rmtree(data / name)
+    with pytest.raises(Exception, match=f"{name} is .*[Rr]estore it"):
+        Cluster(data=data).start()
+    if action == "empty":
+        (data / name).mkdir()
+    else:
+        (shutil.copy if name.endswith("json") else shutil.copytree)(backup / name, data / name)
+    with Cluster(data=data) as cluster:
+        records = cluster.wait_for_records("orders", 2, timeout=PATIENCE_S)
+        assert [record.value for record in records] == [b"old", b"new"]

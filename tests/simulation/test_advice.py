@@ -21,6 +21,7 @@ METADATA = "__cluster_metadata-0/"
 FOLLOWED = {
     "broker/replicas/log_repair.py": 2,
     "cli/broker_command.py": 1,  # in tests/cluster/test_processes.py
+    "cluster/file_hosting.py": 2,  # in tests/cluster/test_stored_cluster.py
     "cluster/importing/partition_directories.py": 2,  # in tests/cluster/test_importing.py
     "cluster/security/run_certificates.py": 1,  # a certificate, which has no records
     "core/log/checkpoint.py": 1,
