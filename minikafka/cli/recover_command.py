@@ -27,23 +27,27 @@ def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
                 f"{directory} has no data of a broker. Name the directory of --data"
             )
         for place, at_ms, _, path in sorted(_kept_files(directory)):
-            count = first = last = 0
-            for batch in (
-                valid_batches(file_content(path)) if topic in (None, place.topic) else ()
-            ):
+            if topic not in (None, place.topic):
+                continue
+            content = file_content(path)
+            count, first, last, unread = 0, 0, 0, len(content)
+            for batch in valid_batches(content):
                 records = consumer_records(place, batch, 0)
                 first, last = first if count else batch.base_offset, batch.last_offset
-                count += len(records)
+                count, unread = count + len(records), unread - batch.size
                 print_lines(() if only_list else map(FORMATS["json"], records))
             if count:
                 time = f"{datetime.fromtimestamp(at_ms / 1000, UTC):%Y-%m-%d %H:%M:%S} UTC"
                 what = f"{counted(count, 'record')} at the offsets {first} to {last}"
-                print(
-                    printable(f"{place}: {what}, set aside at {time} in {path}"), file=listing
-                )
-            total += count
+                line = f"{place}: {what}, set aside at {time} in {path}"
+                print(printable(line), file=listing)
+            if unread:
+                line = f"{place}: skipped {counted(unread, 'damaged byte')} in {path}"
+                print(printable(line), file=listing)
+            total += count + unread
     if not total:
-        sys.stderr.write("No records are set aside.\n")
+        of_topic = "" if topic is None else f" of {printable(topic)}"
+        sys.stderr.write(f"No records{of_topic} are set aside.\n")
     return 0
 
 

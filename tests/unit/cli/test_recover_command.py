@@ -22,10 +22,11 @@ def test_records_are_printed_in_order_also_after_damaged_bytes(tmp_path, capfd):
     assert [record["offset"] for record in records] == [2, 4, 5, 6, 7, 8, 9]
     assert records[0].items() >= {"topic": "t", "partition": 0, "value": "t-0" * 40}.items()
     assert "t-0: 3 records at the offsets 6 to 8, set aside at 1970-01-01" in listing
+    assert f"t-0: skipped {damaged.stat().st_size // 3} damaged bytes in" in listing
     assert main(["recover", str(data), "--list"]) == 0
     assert capfd.readouterr().out == listing
     assert main(["recover", str(data), "--topic", "other"]) == 0
-    assert capfd.readouterr() == ("", "No records are set aside.\n")
+    assert capfd.readouterr() == ("", "No records of other are set aside.\n")
 
 
 def test_directory_without_a_broker_is_refused(tmp_path, capfd):
