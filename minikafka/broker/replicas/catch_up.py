@@ -46,7 +46,12 @@ async def catch_up(services: BrokerServices, partition: Partition) -> list[Broke
             await _follow(services, partition, newest, ends[newest][0])
         except (ChannelClosed, KafkaError):
             return [newest]
-        logger.warning("%s has caught up with broker %d before it leads", log.name, newest)
+        logger.warning(
+            "%s now ends at offset %d, after copying from broker %d",
+            log.name,
+            log.log_end_offset,
+            newest,
+        )
     return silent
 
 

@@ -124,10 +124,10 @@ class StoredLogs:
         return found if is_same_topic(self._topic_ids.get(name), topic_id) else None
 
     def contradicts(self, segments: Segments | None) -> bool:
-        """Return True if the disk cannot be what the unclean shutdown has left that the controller saw.
+        """Return True if the disk contradicts the unclean shutdown that the controller recorded.
 
-        That is so if the disk records a clean shutdown, as an old backup does, or if it lacks only
-        the log. An empty disk contradicts nothing: as in Kafka, it has lost everything.
+        It does if it records a clean shutdown, as an old backup does, or if only this log is
+        missing. An empty disk contradicts nothing: as in Kafka, it has lost everything.
 
         Args:
             segments: the result of `take` for that log.
