@@ -106,7 +106,7 @@ _SINK_KINDS: Mapping[ProgramFault, tuple[str, ...]] = {
     ProgramFault("refuse"): ("topic",),
     ProgramFault("power-loss"): ("topic",),
     ProgramFault("http-503"): ("receiver",),
-    ProgramFault("slow-result"): ("receiver", "relay", "topic"),
+    ProgramFault("slow-result"): ("receiver", "relay", "sqlite", "topic"),
     ProgramFault("store-down"): ("receiver", "relay", "sqlite"),
     ProgramFault("store-cut"): ("receiver", "relay"),
 }
@@ -174,8 +174,6 @@ class FaultChoice:
             return None
         if "relay" in _SINK_KINDS[plan] and self._uncontrolled():
             return self._uncontrolled()
-        if plan.name == "slow-result" and SQLITE in self._baseline.habits.stores:
-            return "the lock of SQLite cannot hold the write of one thread while others pass"
         if plan.step and not is_log:
             return "the check cannot see when the program writes one"
         return ""

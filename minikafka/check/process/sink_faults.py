@@ -11,6 +11,7 @@ from minikafka.check.process.program_run import ProgramRun
 from minikafka.check.process.program_supervisor import GRACE_S
 from minikafka.check.process.run_plan import ProgramFault
 from minikafka.check.process.sinks import Disturbance, fault_rule
+from minikafka.check.process.sqlite_sink import SqliteSink
 
 HOLD_S = 1.5
 """How long a write is held for the program to commit it, beside its commit interval and its time
@@ -142,6 +143,7 @@ class KillBeforeResult(_SinkFault):
         run, habits, sink = self.run, self.habits, self.sink
         holding = sink.hold(skip=self.skip, only_one=self.only_one)
         one = "the writes to one broker" if self.kind == "topic" else "one write"
+        one = "each write in turn" if self.kind == "sqlite" else one
         text = f"{sink.name} began to hold {one if self.only_one else 'all writes'}"
         async with self.meeting(holding, text) as is_held:
             if not is_held:
@@ -150,11 +152,28 @@ class KillBeforeResult(_SinkFault):
             timer_s = habits.commit_s or (AUTO_COMMIT_S if may_hide_timer else 0.0)
             # The timer's first commit may stop at the slow record, and only its next one pass it.
             ticks = 2 if self.only_one else 1
-            await self.until_given_up(HOLD_S + ticks * timer_s + habits.step_s)
+            if self.only_one and isinstance(sink, SqliteSink):
+                await self._pass_singly(sink, max(WORK_S / 2, ticks * timer_s / self.second))
+            else:
+                await self.until_given_up(HOLD_S + ticks * timer_s + habits.step_s)
             run.supervisor.kill()
             await run.supervisor.until_ended()
             sink.discard_held()
             return await self.is_blocked()
+
+    async def _pass_singly(self, sink: SqliteSink, gap_s: float) -> None:
+        """Let one transaction pass at a time, until a kill could lose a record.
+
+        SQLite cannot hold one thread, but gives its lock to the waiting threads in any order. A
+        transaction that stores no result may have marked a record as done.
+        """
+        for _ in range(self.second):
+            if await self.until_given_up(gap_s) or self.run.progress.is_whole:
+                return
+            has_passed = sink.let_one_pass()
+            before, self._before = self._before, await self.stored()
+            if has_passed and before == self._before:
+                return
 
 
 class SlowResult(KillBeforeResult):
@@ -166,6 +185,16 @@ class SlowResult(KillBeforeResult):
         super().__init__(run, fault)
         # Each partition needs a record behind the slow one.
         self.second = max(self.second, 2 * len(self.habits.located))
+        self.first = min(self.first, self.third)
+
+    async def cause(self) -> bool:
+        """Try twice if chance chooses the slow writes, through a partitioner or a lock."""
+        run, has_met = self.run, await super().cause()
+        if self.kind in ("topic", "sqlite") and len(run.feed.left) > self.second + self.third:
+            await run.until_located()
+            await self.until_idle()
+            return await self.disturb() or has_met
+        return has_met
 
 
 class StopDuringWrite(_SinkFault):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sqlite3
+import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager, suppress
 from itertools import islice
@@ -14,6 +15,8 @@ SQLITE = "the SQLite database"
 FILES_MAX = 1_000
 """The search for databases ends here, because a folder can hold the data of a whole server."""
 ROWS_MAX = 200_000
+WRITER_SLEEP_S = 0.15
+"""A writer that waits for a lock tries again at least every 100 ms."""
 
 _MAGIC = b"SQLite format 3\0"
 
@@ -24,6 +27,7 @@ class SqliteSink(Sink):
     def __init__(self, folder: str) -> None:
         super().__init__(SQLITE)
         self._folder = Path(folder)
+        self._locked: list[sqlite3.Connection] = []
 
     def files(self) -> list[Path]:
         """Return the databases. Do not call this under the lock: closing a file releases it."""
@@ -51,7 +55,7 @@ class SqliteSink(Sink):
         SQLite does not show who waits for a lock. So the value only returns True once the check has
         all locks, and tries again for those that were busy.
         """
-        unlocked = self.files()
+        unlocked, self._locked = self.files(), []
         with ExitStack() as locks:
 
             def has_locks() -> bool:
@@ -61,14 +65,39 @@ class SqliteSink(Sink):
                         database.execute("BEGIN IMMEDIATE")
                         locks.enter_context(attempt.pop_all())
                         unlocked.remove(path)
+                        self._locked.append(database)
                 return not unlocked
 
             has_locks()
             yield has_locks
 
+    def let_one_pass(self) -> bool:
+        """Open the locks of `hold` for one transaction; return True if the program wrote one.
+
+        This blocks the event loop, because the next transaction may begin within microseconds.
+        """
+        has_passed = False
+        for database in self._locked:
+            before, end_s = _version(database), time.monotonic() + WRITER_SLEEP_S
+            while _version(database) == before and time.monotonic() < end_s:
+                database.rollback()
+                time.sleep(0.0002)
+                while not database.in_transaction and time.monotonic() < end_s + WRITER_SLEEP_S:
+                    with suppress(sqlite3.OperationalError):
+                        database.execute("BEGIN IMMEDIATE")
+            has_passed |= _version(database) != before
+        return has_passed
+
     def refuse(self, *, skip: int = 0, only_one: bool = False) -> Disturbance:
         """Take the locks. A write fails when the program's busy timeout ends."""
         return self.hold()
+
+
+def _version(database: sqlite3.Connection) -> object:
+    """Return a value that changes with each commit of the program; None without the lock."""
+    return (
+        database.execute("PRAGMA data_version").fetchone() if database.in_transaction else None
+    )
 
 
 def _connect(path: Path) -> sqlite3.Connection:

@@ -74,12 +74,14 @@ def test_seeds_take_the_sinks_in_turn() -> None:
 
 
 def test_store_that_the_check_controls_gets_its_faults() -> None:
-    """The lock of SQLite cannot hold one write alone, or lose a response."""
+    """The lock of SQLite cannot lose a response."""
     relayed = choice(COMMAND, stores=[SERVER], env=("URL={via:db:5432}",))
     assert names(relayed) >= STORE_FAULTS
     assert list(relayed.left_out) == ["a kill after a result"]
-    assert names(choice(COMMAND, stores=[SQLITE])) & STORE_FAULTS == {"store-down"}
-    assert "one thread" in choice(COMMAND, stores=[SQLITE]).left_out["one slow result"]
+    assert names(choice(COMMAND, stores=[SQLITE])) & STORE_FAULTS == {
+        "store-down",
+        "slow-result",
+    }
 
 
 @pytest.mark.parametrize(

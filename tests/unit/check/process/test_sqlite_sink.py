@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sqlite3
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 
@@ -38,3 +39,24 @@ def test_lock_blocks_writers_and_no_reader(journal: str, tmp_path: Path) -> None
             True,
             False,
         ]
+
+
+@pytest.mark.parametrize("journal", ["delete", "wal"])
+def test_waiting_write_passes_and_the_lock_returns(journal: str, tmp_path: Path) -> None:
+    """Only a stored transaction counts as passed, and the next writer must wait again."""
+    path = tmp_path / "state"
+    sink = SqliteSink(str(tmp_path))
+    connection = sqlite3.connect(path, 300, isolation_level=None, check_same_thread=False)
+    with closing(connection) as database, ThreadPoolExecutor() as pool:
+        database.execute(f"PRAGMA journal_mode={journal}")
+        database.execute("CREATE TABLE jobs (id)")
+        with sink.hold():
+            assert not sink.let_one_pass()
+            write = pool.submit(database.execute, "INSERT INTO jobs VALUES ('order-1')")
+            assert any(sink.let_one_pass() for _ in range(1000))
+            write.result()
+            sink.let_one_pass()  # on a busy machine, the write can outlast the first opening
+            database.execute("PRAGMA busy_timeout=0")
+            with pytest.raises(sqlite3.OperationalError, match="locked"):
+                database.execute("INSERT INTO jobs VALUES ('order-2')")
+            assert database.execute("SELECT id FROM jobs").fetchall() == [("order-1",)]
