@@ -224,7 +224,7 @@ def split_command(line: str) -> list[str]:
     return list(words)
 
 
-def startable(
+def resolve_command(
     command: Sequence[str], environment: Mapping[str, str], folder: str | None = None
 ) -> list[str]:
     """Return a command whose program the system finds as a shell in `folder` would.
@@ -247,7 +247,7 @@ def startable(
     return [program, *arguments]
 
 
-def apart() -> dict[str, Any]:
+def detached() -> dict[str, Any]:
     """Return the arguments of `Popen` for a process that does not get the terminal's Ctrl-C."""
     if sys.platform == "win32":
         from subprocess import CREATE_NEW_PROCESS_GROUP
@@ -259,9 +259,9 @@ def apart() -> dict[str, Any]:
 
 # --- a process with its descendants ------------------------------------------------------------
 
-END_LOOKS = 500
-"""A killed process that has not ended after this many looks waits in the kernel, and is left."""
-LOOK_S = 0.01
+EXIT_POLLS_MAX = 500
+"""A killed process that has not ended after this many polls waits in the kernel, and is left."""
+POLL_S = 0.01
 
 _FAMILIES = count(1)
 _RLIMIT_LOCKS = 10
@@ -319,14 +319,14 @@ class ProcessFamily:
 
         Args:
             environment: all its variables.
-            options: of `Popen`; see also `apart`.
+            options: of `Popen`; see also `detached`.
 
         Raises:
             OSError: the system cannot start it.
         """
         from subprocess import Popen
 
-        words = startable(command, environment, options.get("cwd"))
+        words = resolve_command(command, environment, options.get("cwd"))
         process = Popen(words, env={**environment, **self.variables}, **self.options, **options)
         self.add(process.pid)
         return process
@@ -388,7 +388,7 @@ class ProcessFamily:
         processes = self.processes()
         if sys.platform != "win32":
             if self._first is not None and self._first in processes:
-                # This also kills a process that is new since the look. It fails if the first process
+                # This also kills a process that is new since the search. It fails if the first process
                 # leads no group, and on macOS if the group has only zombies.
                 with suppress(OSError):
                     os.killpg(self._first.pid, signal.SIGKILL)
@@ -396,11 +396,11 @@ class ProcessFamily:
 
     def close(self) -> None:
         """Kill all processes, and wait for their end."""
-        for _ in range(END_LOOKS):
+        for _ in range(EXIT_POLLS_MAX):
             self.kill()
             if not self.known:
                 return
-            time.sleep(LOOK_S)  # noqa: TID251 - no event reports the end of a grandchild
+            time.sleep(POLL_S)  # noqa: TID251 - no event reports the end of a grandchild
 
 
 def is_alive(process: psutil.Process) -> bool:

@@ -16,22 +16,23 @@ from dataclasses import replace
 from pathlib import Path
 
 from minikafka.selftest.mutations.all_mutations import MUTATIONS
-from minikafka.selftest.mutations.scores import Found, score
+from minikafka.selftest.mutations.scores import SearchResult, score
 
 ROOT = Path(__file__).resolve().parent.parent
 RESULTS = ROOT / "docs" / "maintainers" / "mutations.json"
 
 
-def read_results() -> dict[str, Found]:
+def read_results() -> dict[str, SearchResult]:
     """Return the stored result of each planted bug."""
     if not RESULTS.exists():
         return {}
     return {
-        name: Found.from_dict(data) for name, data in json.loads(RESULTS.read_text()).items()
+        name: SearchResult.from_dict(data)
+        for name, data in json.loads(RESULTS.read_text()).items()
     }
 
 
-def write_results(results: dict[str, Found]) -> None:
+def write_results(results: dict[str, SearchResult]) -> None:
     """Store the results of all planted bugs that still exist."""
     known = {
         name: found.as_dict() for name, found in sorted(results.items()) if name in MUTATIONS

@@ -37,7 +37,7 @@ class Stall(Struct):
     cause: str = ""
 
 
-class Harm(Struct):
+class AffectedRecords(Struct):
     """Records with the same bad outcome, by the times at which they were planned."""
 
     kind: Literal["lost", "failed", "unknown", "duplicated", "skipped", "repeated"]
@@ -269,7 +269,7 @@ class ExperimentRow(WriteFigures, kw_only=True):
     roles: list[RoleChange] = []
     stalls: list[Stall] = []
     series: Series = field(default_factory=Series)
-    harms: list[Harm] = []
+    harms: list[AffectedRecords] = []
     causes: list[OutcomeCause] = []
     story: RowStory | None = None
     not_covered: dict[str, str] = {}

@@ -52,7 +52,7 @@ from minikafka.core.metadata.image_parts import MetadataDelta
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import VoterSet
-from minikafka.core.replication.leader import IsrWish, PartitionLeader
+from minikafka.core.replication.leader import IsrChange, PartitionLeader
 
 if TYPE_CHECKING:
     from minikafka.broker.client_telemetry import ClientTelemetry
@@ -109,7 +109,11 @@ class BrokerObserver(LogObserver, GroupObserver, Protocol):
         ...
 
     def isr_considered(
-        self, partition: Partition, leader: PartitionLeader, wish: IsrWish | None, now_ms: int
+        self,
+        partition: Partition,
+        leader: PartitionLeader,
+        change: IsrChange | None,
+        now_ms: int,
     ) -> None:
         """A leader is about to request this ISR, or None if the present ISR is right."""
         ...
@@ -309,14 +313,14 @@ class Broker:
         from minikafka.broker.client_telemetry import ClientTelemetry  # few clusters have them
 
         chance = self.services.seeds.generator("telemetry")
-        return ClientTelemetry(self.node_id, self.config.whole("telemetry.max.bytes"), chance)
+        return ClientTelemetry(self.node_id, self.config.get_int("telemetry.max.bytes"), chance)
 
     @cached_property
     def flusher(self) -> LogFlusher:
         """Flushes logs after `flush.ms`."""
         from minikafka.broker.replicas.log_flusher import LogFlusher  # first used after 30 s
 
-        first_ms = self.config.whole("log.initial.task.delay.ms")
+        first_ms = self.config.get_int("log.initial.task.delay.ms")
         return LogFlusher(self.services, self.replicas, first_ms)
 
     @cached_property
@@ -458,10 +462,10 @@ class Broker:
             "isr", max(1, config.replica_lag_time_max_ms // 2), self.replicas.check_isr
         )
         interval_ms = config.log_retention_check_interval_ms
-        delay_ms = config.whole("log.initial.task.delay.ms")
+        delay_ms = config.get_int("log.initial.task.delay.ms")
         self.work.every("retention", interval_ms, self._run_retention, delay_ms)
         # If the interval is 0 or less, Kafka checks only once.
-        interval_ms = config.whole("log.flush.scheduler.interval.ms")
+        interval_ms = config.get_int("log.flush.scheduler.interval.ms")
         interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
         self.work.every("flush", interval_ms, self._flush_due, delay_ms)
         interval_ms = config.producer_id_expiration_check_interval_ms

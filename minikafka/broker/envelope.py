@@ -35,7 +35,7 @@ class ForwardedRequest(NamedTuple):
     client: ForwardedClient
 
 
-def enclosed(api_key: int, version: int, request: object, client: ForwardedClient) -> Any:
+def wrap_request(api_key: int, version: int, request: object, client: ForwardedClient) -> Any:
     """Return the envelope with a client's request."""
     buffers = encode_request(api_key, version, 0, client.client_id, request)
     principal = client.principal
@@ -48,7 +48,7 @@ def enclosed(api_key: int, version: int, request: object, client: ForwardedClien
     return build_request(ApiKey.ENVELOPE, 0, shape)
 
 
-def opened(envelope: Any) -> ForwardedRequest:
+def unwrap_request(envelope: Any) -> ForwardedRequest:
     """Return the request in an envelope."""
     frame = memoryview(envelope.request_data)
     header = decode_header(frame)

@@ -64,9 +64,9 @@ async def _enclosed(
 ) -> Any:
     """Send a request in an envelope; return the response, or the envelope's if it has an error."""
     # Imported here because few clusters have an authorizer.
-    from minikafka.broker.envelope import enclosed, opened_response
+    from minikafka.broker.envelope import opened_response, wrap_request
 
-    envelope = enclosed(api_key, version, request, client)
+    envelope = wrap_request(api_key, version, request, client)
     response = await settled(channel.request(ApiKey.ENVELOPE, 0, envelope))
     if has_error(response, ErrorCode.NOT_CONTROLLER):
         return response

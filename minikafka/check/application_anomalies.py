@@ -92,15 +92,15 @@ class _Known:
         """Return why a record has too few results."""
         position = self._run.inputs[record]
         if (known := self._why_unfinished(record)) is not None:
-            habits, commits = self._run.habits, self._beside(position, "committed")
+            usage, commits = self._run.usage, self._beside(position, "committed")
             is_open = all(_offset(each) <= position.offset for each in commits)
-            is_open &= habits.commits > 0 and habits.commit_s is None  # a timer may yet commit
+            is_open &= usage.commits > 0 and usage.commit_s is None  # a timer may yet commit
             is_stuck = is_open and known is AnomalyCause.SET_ASIDE
             return ApplicationAnomaly("stuck" if is_stuck else "lost", record, known)
         for commit in self._beside(position, "committed"):
             if _offset(commit) > position.offset:
                 cause = self._why_lost(record, commit)
-                if not self._run.habits.sees_calls:
+                if not self._run.usage.sees_calls:
                     cause = self._as_brokers_see(record, commit, cause)
                 other = None
                 if cause is AnomalyCause.SEQUENCE_GAP:
@@ -131,7 +131,7 @@ class _Known:
             return AnomalyCause.RESULT_VANISHED if is_request else None
         if forwarded := self._steps(record, "forwarded"):
             assert forwarded[-1].position is not None
-            is_read = forwarded[-1].position.topic in self._run.habits.fetched
+            is_read = forwarded[-1].position.topic in self._run.usage.fetched
             return AnomalyCause.LOST_ON_THE_WAY if is_read else AnomalyCause.SET_ASIDE
         if self._steps(record, "saved") and not self._steps(record, "refused"):
             return AnomalyCause.SAVED_ONLY
@@ -139,9 +139,9 @@ class _Known:
 
     def _went_past(self, position: Position) -> bool:
         """Return True if a program that never commits has a result for a later record."""
-        habits = self._run.habits
-        has_group = habits.sees_calls and self._of_kind["resumed"]
-        return not (has_group or habits.commits) and any(
+        usage = self._run.usage
+        has_group = usage.sees_calls and self._of_kind["resumed"]
+        return not (has_group or usage.commits) and any(
             other[:2] == position[:2]
             and other.offset > position.offset
             and self._run.outputs.get(name)
@@ -152,21 +152,21 @@ class _Known:
         self, record: str, commit: RunStep, cause: AnomalyCause
     ) -> AnomalyCause:
         """Return the cause of a loss as far as the requests of a program show it."""
-        habits = self._run.habits
+        usage = self._run.usage
         places = [step.position for step in self._steps(record, "acknowledged")]
-        if habits.in_memory:
+        if usage.in_memory:
             return AnomalyCause.IN_MEMORY
-        if habits.idempotent and any(
+        if usage.idempotent and any(
             position in places for each in self._run.outputs.values() for position in each
         ):
             return AnomalyCause.RENUMBERED
-        if places and habits.transactional:
+        if places and usage.transactional:
             return AnomalyCause.RESULT_ABORTED
         if cause not in _EARLY:
             return cause
-        if places and not habits.waits_for_replicas:
+        if places and not usage.waits_for_replicas:
             return AnomalyCause.RESULT_VANISHED
-        if not habits.awaits_acks and self._steps(record, "sent"):
+        if not usage.awaits_acks and self._steps(record, "sent"):
             return AnomalyCause.NOT_ACKNOWLEDGED
         return self._why_not_written(record, commit)
 
@@ -192,7 +192,7 @@ class _Known:
         """Return the kind of an early commit, as far as requests show it."""
         if (last := self._last_of(commit)) != record and self._run.outputs.get(last):
             return AnomalyCause.HIGHEST_OFFSET
-        is_timed = self._run.habits.commit_s is not None and not self._may_be_closing(commit)
+        is_timed = self._run.usage.commit_s is not None and not self._may_be_closing(commit)
         return AnomalyCause.COMMITTED_BY_TIMER if is_timed else AnomalyCause.COMMITTED_EARLY
 
     def _may_be_closing(self, commit: RunStep) -> bool:
@@ -293,13 +293,13 @@ class _Known:
 
     def _why_refused(self, refused: Sequence[RunStep]) -> AnomalyCause:
         """Return who went on after a result was refused: the application or its client."""
-        habits = self._run.habits
+        usage = self._run.usage
         unseen = all(answer.number in self._run.unseen for answer in refused)
-        if not unseen and habits.sees_calls:
+        if not unseen and usage.sees_calls:
             return AnomalyCause.ERROR_SWALLOWED
         if _OUT_OF_SEQUENCE in refused[0].text.lower().replace("_", ""):
             return AnomalyCause.SEQUENCE_GAP
-        if habits.transactional:
+        if usage.transactional:
             return AnomalyCause.CLIENT_COMMITTED
         return AnomalyCause.ERROR_UNSEEN if unseen else AnomalyCause.ERROR_SWALLOWED
 
@@ -340,9 +340,9 @@ class _Known:
     def why_repeated(self, record: str) -> AnomalyCause:
         """Return why a record has too many results."""
         received, sent = self._steps(record, "received"), self._steps(record, "sent")
-        habits = self._run.habits
+        usage = self._run.usage
         if sent and len(self._run.outputs[record]) > len(sent):
-            is_renumbered = habits.idempotent and not habits.sees_calls
+            is_renumbered = usage.idempotent and not usage.sees_calls
             return AnomalyCause.RENUMBERED if is_renumbered else AnomalyCause.RETRY
         if len(received) < 2:
             return AnomalyCause.SENT_AGAIN
@@ -380,10 +380,10 @@ class _Known:
 
         Only a kill between the result and the commit is beyond the program's control.
         """
-        habits = self._run.habits
-        if habits.ignores_copies:
+        usage = self._run.usage
+        if usage.ignores_copies:
             return AnomalyCause.FORGOTTEN
-        if not (habits.sees_calls or habits.commits or self._of_kind["committed"]):
+        if not (usage.sees_calls or usage.commits or self._of_kind["committed"]):
             return AnomalyCause.FROM_BEGINNING
         if self._is_one_behind(position):
             return AnomalyCause.ONE_BEHIND
@@ -409,7 +409,7 @@ class _Known:
         stored: dict[object, list[tuple[int, int, str]]] = defaultdict(list)
         for record, source in self._run.inputs.items():
             # The requests of a process may come from one thread for each partition.
-            sender = None if self._run.habits.sees_calls else source[:2]
+            sender = None if self._run.usage.sees_calls else source[:2]
             first = next(iter(self._run.outputs.get(record, ())), None)
             for step in self._steps(record, "acknowledged"):
                 if first is not None and step.position == first:

@@ -93,7 +93,7 @@ class RunStep(NamedTuple):
     ending: bool = False
 
 
-class Habits(Struct):
+class KafkaUsage(Struct):
     """How an application uses Kafka.
 
     Args:
@@ -163,7 +163,7 @@ class ApplicationRun:
         expected: the number of results of a record without faults, if it is not 1.
         unseen: numbers of the results whose error the application never looked at.
         aborted: the input records of aborted transactions.
-        habits: of the application, in the runs without faults.
+        usage: of the application, in the runs without faults.
         vanished: why brokers lost the acknowledged result of a record, if it is known.
     """
 
@@ -173,7 +173,7 @@ class ApplicationRun:
     expected: Mapping[str, int] = field(default_factory=dict)
     unseen: Set[int] = frozenset()
     aborted: Set[str] = frozenset()
-    habits: Habits = field(default_factory=Habits)
+    usage: KafkaUsage = field(default_factory=KafkaUsage)
     vanished: Mapping[str, AnomalyCause] = field(default_factory=dict)
 
     def results_expected(self, record: str) -> int:

@@ -8,7 +8,7 @@ from typing import Literal
 
 from msgspec import Struct, field
 
-from minikafka.check.application_run import Habits
+from minikafka.check.application_run import KafkaUsage
 from minikafka.check.input_records import record_names
 from minikafka.check.result_fields import all_higher, fingerprint, last_results, shape_of
 from minikafka.check.results import COMMAND, LOGS, AppResult, is_own_topic
@@ -46,7 +46,7 @@ class Baseline(Struct):
     topics: list[str]
     places: list[str]
     compare: Literal["ids", "all", "last"] = "ids"
-    habits: Habits = field(default_factory=Habits)
+    usage: KafkaUsage = field(default_factory=KafkaUsage)
     counts: dict[str, dict[str, tuple[int, int]]] = {}
     results: list[AppResult] = []
     ignored: set[str] = set()
@@ -73,14 +73,14 @@ class Baseline(Struct):
         """The topics that the application reads, and that have neither its input nor its results."""
         return [
             topic
-            for topic in self.habits.fetched
+            for topic in self.usage.fetched
             if topic not in (*self.places, *self.dead_letter_topics) and not is_own_topic(topic)
         ]
 
     @property
     def spreadable(self) -> list[str]:
         """The topics with results that a run may give more partitions, because no order counts."""
-        fixed = {*self.habits.created, *self.habits.fetched, *(e.place for e in self.sums)}
+        fixed = {*self.usage.created, *self.usage.fetched, *(e.place for e in self.sums)}
         is_unordered = self.compare == "ids" and not self.totals
         return [topic for topic in self.outputs if is_unordered and topic not in fixed]
 

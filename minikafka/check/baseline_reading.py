@@ -10,7 +10,7 @@ from operator import and_
 
 from msgspec.structs import replace
 
-from minikafka.check.application_run import Habits
+from minikafka.check.application_run import KafkaUsage
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_impossible import OWN_INPUT, CheckImpossible, SharedState, error_fix
 from minikafka.check.check_options import CheckOptions
@@ -51,7 +51,7 @@ def baseline_of(
         CheckImpossible: the runs have no results, or do not agree.
     """
     first = runs[0]
-    baseline = Baseline(list(topics), _places(options, topics, first), habits=_habits(runs))
+    baseline = Baseline(list(topics), _places(options, topics, first), usage=_habits(runs))
     baseline.dead_letter_topics = list(options.dead_letters)
     baseline.dead_letter_count = len(baseline.dead_letters(first.results))
     _refuse_errors(options, baseline, first)
@@ -100,13 +100,13 @@ def refuse_old_results(baseline: Baseline, run: ObservedRun, first: ObservedRun)
         )
 
 
-def _habits(runs: Sequence[ObservedRun]) -> Habits:
-    first = runs[0].habits
+def _habits(runs: Sequence[ObservedRun]) -> KafkaUsage:
+    first = runs[0].usage
     return replace(
         first,
-        step_s=max(run.habits.step_s for run in runs),
+        step_s=max(run.usage.step_s for run in runs),
         # Instances with a random group id share no partitions.
-        groups=[name for name in first.groups if all(name in r.habits.groups for r in runs)],
+        groups=[name for name in first.groups if all(name in r.usage.groups for r in runs)],
     )
 
 
@@ -120,14 +120,14 @@ def _places(options: CheckOptions, topics: Sequence[str], run: ObservedRun) -> l
     if places or all(each.looks_rejected for each in written):
         return places or [LOGS["stdout"]]
     # A topic that the application reads is a step on the way, unless some record ends there.
-    final = [each for each in written if each.place not in run.habits.fetched]
+    final = [each for each in written if each.place not in run.usage.fetched]
     finished = {name for each in final for name in record_names(topics, each.text)}
     return list(
         dict.fromkeys(
             each.place
             for each in written
             if not final
-            or each.place not in run.habits.fetched
+            or each.place not in run.usage.fetched
             or not finished.issuperset(record_names(topics, each.text))
         )
     )
@@ -509,7 +509,7 @@ def _remarks(
     if dead:
         topics = listed(dict.fromkeys(each.place for each in dead))
         yield f"without faults, the application wrote {counted(len(dead), 'dead letter')} to {topics}"
-    known = (*candidates, *options.dead_letters, *run.habits.fetched)
+    known = (*candidates, *options.dead_letters, *run.usage.fetched)
     if others := [each.place for each in _records_written(run) if each.place not in known]:
         yield (
             f"the application also wrote to {listed(dict.fromkeys(others))}, which is not judged; "

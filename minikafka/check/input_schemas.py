@@ -20,8 +20,8 @@ from minikafka.schema_registry.record_encoding import (
     Encoder,
     Misfit,
     NoJson,
+    add_schema_id,
     encoder_of,
-    framed,
 )
 from minikafka.schema_registry.whole_schema import WELL_KNOWN
 
@@ -62,7 +62,7 @@ def _encoded(record: InputRecord, encoders: Mapping[str, tuple[int, Encoder]]) -
         return record
     number, encode = encoders[record.topic]
     if schema_id(record.value) is not None:  # consumed from a real topic
-        return replace(record, value=framed(number, record.value[5:]))
+        return replace(record, value=add_schema_id(number, record.value[5:]))
     text = record.value.decode(errors="replace")
     shown = text if len(text) <= _SHOWN_MAX else text[:_SHOWN_MAX] + "…"
     try:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import Struct, field
 
-from minikafka.check.application_run import Habits, Position, RunStep
+from minikafka.check.application_run import KafkaUsage, Position, RunStep
 from minikafka.check.results import AppResult
 
 
@@ -34,7 +34,7 @@ class ObservedRun(Struct):
     steps: list[RunStep]
     inputs: dict[str, Position]
     results: list[AppResult]
-    habits: Habits = field(default_factory=Habits)
+    usage: KafkaUsage = field(default_factory=KafkaUsage)
     sent: dict[int, AppResult] = {}
     before: list[AppResult] = []
     owners: list[tuple[str, AppResult]] = []

@@ -69,7 +69,7 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
 def _with_fault(steps: list[RunStep], run: ApplicationRun) -> list[RunStep]:
     """Add the fault of the run to the steps of a record, even if it met another record."""
     faults = [step for step in run.steps if step.kind in _FAULTS]
-    if run.habits.sees_calls:  # a simulated run has several faults
+    if run.usage.sees_calls:  # a simulated run has several faults
         is_shown = any(step in faults for step in steps)
         wanted = [] if is_shown else [s for s in faults if s.at_s <= steps[-1].at_s][-1:]
     else:

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.input_records import InputRecord, InputSchema
 from minikafka.schema_registry.record_decoding import Decoder, Marked, decoder_of
-from minikafka.schema_registry.record_encoding import framed
+from minikafka.schema_registry.record_encoding import add_schema_id
 from minikafka.schema_registry.schema_limits import counting_steps
 from minikafka.schema_registry.whole_schema import WholeSchema
 
@@ -33,7 +33,11 @@ def with_schema_ids(record: InputRecord, ids: Mapping[int, int]) -> InputRecord:
 
     def changed(data: bytes | None) -> bytes | None:
         number = ids.get(schema_id(data) or 0)
-        return data if data is None or number is None else framed(number, data[_HEADER_BYTES:])
+        return (
+            data
+            if data is None or number is None
+            else add_schema_id(number, data[_HEADER_BYTES:])
+        )
 
     return replace(record, key=changed(record.key), value=changed(record.value))
 

@@ -18,7 +18,7 @@ from minikafka.check.application_run import Position
 from minikafka.check.registry_client import RegistryClient
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.errors import KafkaError
-from minikafka.schema_registry.record_decoding import marked
+from minikafka.schema_registry.record_decoding import split_schema_id
 
 STDOUT = "standard output"
 STDERR = "standard error"
@@ -164,7 +164,7 @@ class ResultDecoder:
         """Return the key or the value as text, and the reason if that is only its raw bytes."""
         data, problem = getattr(record, part), NO_SCHEMA
         if self._registry is not None and isinstance(data, bytes | bytearray | memoryview):
-            encoded = marked(part, bytes(data), record.headers)
+            encoded = split_schema_id(part, bytes(data), record.headers)
             try:
                 if encoded is not None and encoded.schema != 0:
                     return await self._registry.decode(encoded), ""

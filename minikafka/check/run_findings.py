@@ -65,13 +65,13 @@ def assigned_run(run: ObservedRun, baseline: Baseline) -> ApplicationRun:
         expected,
         frozenset(run.unseen),
         frozenset(run.aborted),
-        baseline.habits,
+        baseline.usage,
     )
 
 
 def _is_detour(topic: str, baseline: Baseline) -> bool:
     """Return True for a topic that the application reads back, or writes to only after a fault."""
-    is_usual = topic in (*baseline.places, *baseline.habits.written) or is_own_topic(topic)
+    is_usual = topic in (*baseline.places, *baseline.usage.written) or is_own_topic(topic)
     return topic in baseline.intermediate_topics or not is_usual
 
 
@@ -226,9 +226,7 @@ class _Judge:
         """Yield the finding for the first unfinished record, or else for the values."""
         run, record, ignored = self._assigned, self._run.unreached, self._baseline.ignored
         if missing and record and not all_higher(missing, extra, ignored):
-            alone = ApplicationRun(
-                run.steps, {record: run.inputs[record]}, {}, habits=run.habits
-            )
+            alone = ApplicationRun(run.steps, {record: run.inputs[record]}, {}, usage=run.usage)
             yield from map(self._of_record, application_anomalies(alone))
         elif missing or extra:
             yield self._of_values(missing, extra, ignored)
@@ -252,7 +250,7 @@ class _Judge:
         """Return the finding for results whose values differ."""
         is_higher = all_higher(missing, extra, ignored) and self._has_repeats()
         cause = AnomalyCause.COUNTED_TWICE if is_higher else AnomalyCause.STATE_LOST
-        if self._baseline.habits.in_memory and not is_higher:
+        if self._baseline.usage.in_memory and not is_higher:
             cause = AnomalyCause.IN_MEMORY
         examples = sorted(missing, key=lambda each: each.key or "")[:EXAMPLES]
         keys = {each.key for each in examples}
@@ -286,10 +284,10 @@ class _Judge:
         self, anomaly: str, record: str, cause: AnomalyCause, story: list[str], count: int
     ) -> Finding:
         baseline = self._baseline
-        cures = cures_of(cause, baseline.habits.client, has_topics=bool(baseline.outputs))
+        cures = cures_of(cause, baseline.usage.client, has_topics=bool(baseline.outputs))
         marks = _marks(self._assigned.steps, record) if story else []
         finding = Finding(anomaly, record, self._seed, story, cause.sentence, cures, count)
-        output = () if baseline.habits.sees_calls else self._run.output
+        output = () if baseline.usage.sees_calls else self._run.output
         return replace(finding, marks=marks, output=output)
 
 

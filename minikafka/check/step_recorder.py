@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from typing import Any, Literal
 from uuid import UUID
 
-from minikafka.check.application_run import Habits, Position, RunStep, StepKind
+from minikafka.check.application_run import KafkaUsage, Position, RunStep, StepKind
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import AppResult, ResultDecoder
 from minikafka.core.base.errors import ErrorCode
@@ -40,11 +40,11 @@ class StepRecorder:
         now: returns the seconds since the start.
         topics: the input topics; None records all topics.
         topic_name: returns the name of a topic by its id.
-        habits: gets what the steps show of the application.
+        usage: gets what the steps show of the application.
 
     Attributes:
         now: the argument.
-        habits: the argument.
+        usage: the argument.
         steps: oldest first.
         on_step: called with each new step.
         inputs: where each judged input record is.
@@ -61,10 +61,10 @@ class StepRecorder:
         now: Callable[[], float],
         topics: Collection[str] | None,
         topic_name: Callable[[UUID], str | None] = lambda _: None,
-        habits: Habits | None = None,
+        usage: KafkaUsage | None = None,
     ) -> None:
         self.now = now
-        self.habits = habits or Habits()
+        self.usage = usage or KafkaUsage()
         self._topics = topics
         self._topic_name = topic_name
         self._pending: dict[str, list[Position]] = {}
@@ -80,7 +80,7 @@ class StepRecorder:
         self.committed: dict[tuple[str, int], int] = {}
         self.sent: dict[int, tuple[str, Any]] = {}
         self.committing = 0
-        self.commits_automatically = self.habits.sees_calls
+        self.commits_automatically = self.usage.sees_calls
         self.lent: Callable[[], Iterable[tuple[str, int]]] = tuple
 
     def is_input(self, topic: str) -> bool:
@@ -158,13 +158,13 @@ class StepRecorder:
 
     def wrote_to(self, topic: str) -> None:
         """Note a topic to which the application sends records."""
-        if topic not in self.habits.written:
-            self.habits.written.append(topic)
+        if topic not in self.usage.written:
+            self.usage.written.append(topic)
 
     def fetched_from(self, topic: str) -> None:
         """Note a topic whose records the application asks for."""
-        if not self.is_input(topic) and topic not in self.habits.fetched:
-            self.habits.fetched.append(topic)
+        if not self.is_input(topic) and topic not in self.usage.fetched:
+            self.usage.fetched.append(topic)
 
     async def observed(
         self, results: Iterable[AppResult], decoder: ResultDecoder
@@ -187,7 +187,7 @@ class StepRecorder:
             steps,
             dict(self.inputs),
             list(results),
-            self.habits,
+            self.usage,
             sent,
             aborted=list(self.aborted),
         )
@@ -246,7 +246,7 @@ class StepRecorder:
             pending = self._pending.setdefault(request.transactional_id, [])
             pending += self._accepted(request, response)
         elif error_code(response) == ErrorCode.NONE:
-            self.habits.transactional = True
+            self.usage.transactional = True
             pending = self._pending.pop(request.transactional_id, [])
             if request.committed:
                 self._commit(pending, automatic=False)
@@ -271,7 +271,7 @@ class StepRecorder:
 
     def _commit(self, positions: Iterable[Position], *, automatic: bool) -> None:
         new = [each for each in positions if self.committed.get(each[:2]) != each.offset]
-        self.habits.commits += bool(new)
+        self.usage.commits += bool(new)
         for position in new:
             if not self._runs:
                 self._commit_late(position)

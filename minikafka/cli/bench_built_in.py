@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 
 from minikafka import bench
-from minikafka.bench.clients.client_configs import Commits
+from minikafka.bench.clients.client_configs import CommitPolicy
 from minikafka.bench.figures import figure_text
 from minikafka.bench.file.sweep import read_sweep, typed_value
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
@@ -205,9 +205,9 @@ def _commit_spans(flags: Mapping[str, Any]) -> dict[str, int]:
     }
 
 
-def _commits(text: str) -> dict[str, Commits]:
+def _commits(text: str) -> dict[str, CommitPolicy]:
     try:
-        return {each.strip(): Commits.of(each) for each in text.split(",")}
+        return {each.strip(): CommitPolicy.of(each) for each in text.split(",")}
     except ValueError as error:
         raise ValueError(f"--{error}") from None
 

@@ -51,7 +51,7 @@ HOST, PORT = "127.0.0.1", 9092
 _OF_THIS_NODE = ("node.id", "broker.id")
 SOLE_VOTER = ("127.0.0.1", 9193)
 """The address of a broker whose variables name no voters, as in a cluster with ZooKeeper."""
-PATIENCE_S = 3.0
+TIMEOUT_S = 3.0
 """Time until a broker that has not found its controller prints a note."""
 
 
@@ -283,7 +283,7 @@ async def _start(running: StandaloneBroker) -> None:
     except (ValueError, ImportError) as error:
         # The voters form no valid quorum, or a keystore or a key set cannot be read.
         raise UsageFailed(COMMAND, str(error)) from error
-    note = asyncio.get_running_loop().call_later(PATIENCE_S, _note_waiting, running)
+    note = asyncio.get_running_loop().call_later(TIMEOUT_S, _note_waiting, running)
     try:
         await running.ready()
     except (TimeoutError, DataDirectoryRefused) as error:

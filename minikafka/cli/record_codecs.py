@@ -14,7 +14,7 @@ from minikafka.check.registry_client import RegistryClient
 from minikafka.cli.output import show_note
 from minikafka.cluster.client.values import Outgoing
 from minikafka.cluster.partition_state import Record
-from minikafka.schema_registry.record_decoding import marked
+from minikafka.schema_registry.record_decoding import split_schema_id
 from minikafka.schema_registry.record_encoding import Encoder, Misfit, NoJson, encoder_of
 
 DEFAULT_REGISTRY = "http://127.0.0.1:8081"
@@ -136,7 +136,9 @@ class RemoteDecoder:
         parts = {}
         for part, data in (("key", record.key), ("value", record.value)):
             # Binary numbers begin with zeros, and no schema has the id 0.
-            if (found := marked(part, data, record.headers)) is None or found.schema == 0:
+            if (
+                found := split_schema_id(part, data, record.headers)
+            ) is None or found.schema == 0:
                 continue
             try:
                 parts[part] = DecodedPart(found.schema, await self._registry.decode(found))

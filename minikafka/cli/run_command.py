@@ -22,7 +22,12 @@ from minikafka.cli.up import StartedCluster, serving
 from minikafka.cli.up_options import UpOptions
 from minikafka.cli.without_docker import is_this_machine
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.core.base.placeholders import address_values, check_placeholders, filled, is_used
+from minikafka.core.base.placeholders import (
+    address_values,
+    check_placeholders,
+    expand,
+    is_used,
+)
 from minikafka.core.base.words import printable
 from minikafka.system import ProcessFamily, forward_signals
 
@@ -73,9 +78,9 @@ def run_beside(options: UpOptions, variables: Sequence[str], command: Sequence[s
             values = _values(started, listener, Path(path))
             added = _variables(started, listener, values["address"], Path(path))
             added |= {
-                name: filled(text, values, foreign=True) for name, text in environment.items()
+                name: expand(text, values, foreign=True) for name, text in environment.items()
             }
-            words = [filled(each, values, foreign=True) for each in command]
+            words = [expand(each, values, foreign=True) for each in command]
             codes.append(await _exit_code(words, {**os.environ, **added}))
 
     run_until_signal(serving(options, work, has_client=True))

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.network import Network, Transport
 from minikafka.broker.requests.client_traffic import ClientTraffic
-from minikafka.cluster.hosting import Hosting, Place
+from minikafka.cluster.hosting import BrokerLocation, Hosting
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.local_hosting import LocalHosting
 from minikafka.cluster.node import Node
@@ -224,7 +224,7 @@ class Brokers:
         given = self.given if rack is None else {**self.given, "broker.rack": rack}
         return BrokerConfig.parse(broker, given, self.release)
 
-    def _make_node(self, broker: int, seeds: Seeds, place: Place) -> Node:
+    def _make_node(self, broker: int, seeds: Seeds, place: BrokerLocation) -> Node:
         listeners = self.hosting.open_ports(self.bound_listeners.get(broker, place.listeners))
         return self.new_node(
             broker,

@@ -26,6 +26,7 @@ from minikafka.cluster.broker_faults import BrokerFaults, BrokerHandle
 from minikafka.cluster.brokers import NOT_STARTED, Brokers, LoadBalancer
 from minikafka.cluster.calls import CLIENT_ID
 from minikafka.cluster.cluster_config import data_folder, first_id, shared_config, warn_about
+from minikafka.cluster.embedded_registry import EmbeddedRegistry
 from minikafka.cluster.forwarding import of_part
 from minikafka.cluster.hosting import Hosting
 from minikafka.cluster.importing.importer import IMPORT_CONFIG, Importer, ImportSource
@@ -33,13 +34,12 @@ from minikafka.cluster.links import ClusterNetwork
 from minikafka.cluster.listeners.cluster_listeners import listeners_of
 from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
-from minikafka.cluster.registry_beside import RegistryBeside
 from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.restoring import Snapshots
 from minikafka.cluster.security_plan import SecurityPlan
 from minikafka.cluster.timing.cluster_clock import ClusterClock
+from minikafka.cluster.timing.fast_defaults import fast_defaults
 from minikafka.cluster.timing.seed_and_clock import fresh_seed
-from minikafka.cluster.timing.sooner import sooner
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments, one_of
 from minikafka.core.base.config import NEWEST_RELEASE
@@ -138,7 +138,7 @@ class AsyncCluster:
         data: str | os.PathLike[str] | None = None,
     ) -> None:
         _check_numbers(brokers, racks, voters)
-        self._registry = RegistryBeside(schema_registry, host, hosts)
+        self._registry = EmbeddedRegistry(schema_registry, host, hosts)
         self._voter_count = voters
         self._transport = one_of("transport", transport, _TRANSPORTS)
         self._importer = None if import_from is None else Importer(import_from)
@@ -148,7 +148,7 @@ class AsyncCluster:
         self._has_default_factor = "default.replication.factor" in config
         given = {
             # Keep Kafka's failover timeouts in a simulation, in which waiting costs nothing.
-            **sooner(config, defaults, failover=hosting is None),
+            **fast_defaults(config, defaults, failover=hosting is None),
             **({} if import_from is None else IMPORT_CONFIG),
             **get_release(release).config,
             **config,
@@ -555,11 +555,11 @@ class AsyncCluster:
     subscribe_client_metrics = of_part(MetricsAdmin.subscribe_client_metrics)
     client_metrics = of_part(MetricsAdmin.client_metrics)
     client_settings = of_part(SecurityPlan.client_settings)
-    stop_schema_registry = of_part(RegistryBeside.stop_schema_registry)
-    start_schema_registry = of_part(RegistryBeside.start_schema_registry)
-    fail_schema_registry = of_part(RegistryBeside.fail_schema_registry)
-    heal_schema_registry = of_part(RegistryBeside.heal_schema_registry)
-    set_schema_registry_users = of_part(RegistryBeside.set_schema_registry_users)
+    stop_schema_registry = of_part(EmbeddedRegistry.stop_schema_registry)
+    start_schema_registry = of_part(EmbeddedRegistry.start_schema_registry)
+    fail_schema_registry = of_part(EmbeddedRegistry.fail_schema_registry)
+    heal_schema_registry = of_part(EmbeddedRegistry.heal_schema_registry)
+    set_schema_registry_users = of_part(EmbeddedRegistry.set_schema_registry_users)
 
 
 async def _stop(node: Node) -> None:

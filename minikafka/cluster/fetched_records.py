@@ -73,7 +73,7 @@ def read_partition(
     batches = cast("Sequence[Batch]", result.batches)
     after = max([position, *(batch.next_offset for batch in batches)])
     if isolation == "read_committed":
-        batches = committed(batches, result.aborted_transactions or ())
+        batches = without_aborted(batches, result.aborted_transactions or ())
     return [
         each for batch in batches for each in consumer_records(place, batch, position)
     ], after
@@ -114,7 +114,9 @@ def whole_batches(records: memoryview | None) -> list[Batch]:
     return split_batches(records[:end]) if end else []
 
 
-def committed(batches: Sequence[Batch], aborted: Sequence[tuple[int, int]]) -> list[Batch]:
+def without_aborted(
+    batches: Sequence[Batch], aborted: Sequence[tuple[int, int]]
+) -> list[Batch]:
     """Return the batches that are not part of an aborted transaction.
 
     Args:

@@ -22,7 +22,7 @@ from msgspec.structs import replace
 from minikafka.broker.net.network import Network
 from minikafka.cluster.data_directory import DataDirectory
 from minikafka.cluster.file_storage import FileStorage
-from minikafka.cluster.hosting import DataDirectoryRefused, Directories, Place
+from minikafka.cluster.hosting import BrokerLocation, DataDirectoryRefused, Directories
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.local_hosting import Disks, LocalHosting
 from minikafka.core.base.clock import LoopClock
@@ -178,7 +178,7 @@ class FileHosting(LocalHosting):
         """Return the files of a broker."""
         return self._directory(broker).storage
 
-    def place(self, broker: int, listeners: ClusterListeners) -> Place:
+    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return a place in this process, with the broker's data directory."""
         directory = self._directory(broker)
         return replace(

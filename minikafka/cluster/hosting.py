@@ -33,7 +33,7 @@ class DataDirectoryRefused(RuntimeError):
     """A broker or a cluster cannot use its directory; the message has the reason in one line."""
 
 
-class Place(Struct, frozen=True):
+class BrokerLocation(Struct, frozen=True):
     """Where one incarnation of a broker runs.
 
     Args:
@@ -98,7 +98,7 @@ class Hosting(Protocol):
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""
 
-    def place(self, broker: int, listeners: ClusterListeners) -> Place:
+    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return where the broker runs next, with the storage of its last run."""
 
     def open_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:

@@ -19,7 +19,7 @@ from msgspec import Struct
 from minikafka.broker.net.connection import Connection
 from minikafka.broker.net.movable_timers import MovableTimers
 from minikafka.broker.net.network import Network
-from minikafka.cluster.hosting import Directories, Place, memory_bytes
+from minikafka.cluster.hosting import BrokerLocation, Directories, memory_bytes
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.listeners.reserved_ports import ReservedPorts
 from minikafka.cluster.node import Node
@@ -285,9 +285,9 @@ class LocalHosting:
         if balanced is not None:
             await balanced.close()
 
-    def place(self, broker: int, listeners: ClusterListeners) -> Place:
+    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return a place in this process, with the storage of the broker's last run."""
-        return Place(
+        return BrokerLocation(
             listeners=listeners.of(broker),
             network=self.network,
             storage=self.storage(broker),

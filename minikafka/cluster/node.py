@@ -20,7 +20,7 @@ from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_server import Server
 from minikafka.broker.requests.client_traffic import ClientTraffic
-from minikafka.cluster.hosting import Place
+from minikafka.cluster.hosting import BrokerLocation
 from minikafka.core.base.addresses import (
     AdvertisedListener,
     ClientListener,
@@ -104,7 +104,7 @@ class Node:
         cluster_id: str,
         voters: VoterSet,
         seeds: Seeds,
-        place: Place,
+        place: BrokerLocation,
         traffic: ClientTraffic | None = None,
         connections: ConnectionLog | None = None,
     ) -> None:
@@ -488,7 +488,9 @@ class Node:
                     connection.abort("the broker was killed")
         await self.broker.stop(clean=False)
 
-    async def start_again(self, config: BrokerConfig, seeds: Seeds, place: Place) -> None:
+    async def start_again(
+        self, config: BrokerConfig, seeds: Seeds, place: BrokerLocation
+    ) -> None:
         """Start a new broker after `kill_broker`."""
         self.config, self._seeds, self._place = config, seeds, place
         await self._start_broker()

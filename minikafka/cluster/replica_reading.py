@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from minikafka.cluster.fetched_records import Isolation, committed, consumer_records
+from minikafka.cluster.fetched_records import Isolation, consumer_records, without_aborted
 from minikafka.cluster.partition_state import PartitionState, ReplicaState
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
@@ -56,7 +56,7 @@ def readable_batches(log: PartitionLog, isolation: Isolation) -> Sequence[Batch]
     batches = log.read(start, _EVERYTHING_BYTES, end, at_least_one=True).batches
     if isolation == "read_uncommitted":
         return batches
-    return committed(batches, log.producers.transactions.aborted_within(start, end))
+    return without_aborted(batches, log.producers.transactions.aborted_within(start, end))
 
 
 def record_count(log: PartitionLog) -> int:

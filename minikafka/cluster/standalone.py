@@ -21,7 +21,7 @@ from msgspec.structs import replace
 
 from minikafka.broker.net.network import Network
 from minikafka.cluster.data_directory import DataDirectory
-from minikafka.cluster.hosting import DataDirectoryRefused, Place, memory_bytes
+from minikafka.cluster.hosting import BrokerLocation, DataDirectoryRefused, memory_bytes
 from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
@@ -258,12 +258,12 @@ class StandaloneBroker:
                 self._directory.close()
             raise
 
-    def _place(self, loop: asyncio.AbstractEventLoop, storage: Storage) -> Place:
+    def _place(self, loop: asyncio.AbstractEventLoop, storage: Storage) -> BrokerLocation:
         options = self.options
         listeners = options.listeners or (ClientListener(*options.listen),)
         (broker_host, broker_port), address = _broker_address(options)
         opener = None if self.security.opener is None else self.security.opener.stream
-        return Place(
+        return BrokerLocation(
             listeners=listeners,
             network=Network(loop, "tcp", dict(options.voters), opener=opener),
             storage=storage,

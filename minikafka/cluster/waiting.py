@@ -29,7 +29,7 @@ _IN_LOOP = (
     "`async_kafka`, and `await` the wait."
 )
 
-Look: TypeAlias = Callable[[], str | None]
+Condition: TypeAlias = Callable[[], str | None]
 """Checks a condition once: returns None if it holds, else a text about what is missing."""
 
 
@@ -69,22 +69,22 @@ class Changes:
 
     async def wait_until(
         self,
-        look: Look,
+        condition: Condition,
         timeout_s: float,
         status: Callable[[], str],
         time: TimeSource | None = None,
     ) -> None:
-        """Return when `look` reports that the condition holds.
+        """Return when the condition holds.
 
         Args:
-            look: called often in the loop's thread; must not block.
+            condition: called often in the loop's thread; must not block.
             time: the default is the loop.
 
         Raises:
             TimeoutError: see `Attempts`.
         """
         time = time or asyncio.get_running_loop()
-        attempts = Attempts(look, timeout_s, time.time, status)
+        attempts = Attempts(condition, timeout_s, time.time, status)
         while not attempts.succeeded():
             await self.wait(attempts.left_s, time)
 
@@ -93,19 +93,19 @@ class Attempts:
     """One wait, which checks a condition repeatedly until it holds or the time is up.
 
     Args:
-        look: an error that a Kafka client would retry counts as "not yet".
+        condition: an error that a Kafka client would retry counts as "not yet".
         now: the time in seconds.
         status: returns the cluster's state for the failure message.
     """
 
     def __init__(
         self,
-        look: Look,
+        condition: Condition,
         timeout_s: float | None,
         now: Callable[[], float],
         status: Callable[[], str],
     ) -> None:
-        self._look = look
+        self._condition = condition
         self._timeout_s = default_timeout_s() if timeout_s is None else timeout_s
         self._now = now
         self._status = status
@@ -118,7 +118,7 @@ class Attempts:
             TimeoutError: something is still missing, and the time is up.
         """
         try:
-            missing = self._look()
+            missing = self._condition()
         except (KafkaError, ConnectionLost) as error:
             if not _is_temporary(error):
                 raise

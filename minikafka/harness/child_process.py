@@ -10,7 +10,14 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from subprocess import DEVNULL, PIPE
 
-from minikafka.system import END_LOOKS, LOOK_S, ProcessFamily, apart, how_it_ended, startable
+from minikafka.system import (
+    EXIT_POLLS_MAX,
+    POLL_S,
+    ProcessFamily,
+    detached,
+    how_it_ended,
+    resolve_command,
+)
 
 DRAIN_S = 1.0
 """The wait for the last lines of killed processes."""
@@ -50,7 +57,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         self._command, self._on_line = command, on_line
         self.family = ProcessFamily()
         environment = {**os.environ, **variables, **self.family.variables}
-        self._options = {"env": environment, "cwd": folder, **apart()}
+        self._options = {"env": environment, "cwd": folder, **detached()}
         self._options |= self.family.options if may_detach else {}
         self._transport: asyncio.SubprocessTransport | None = None
         self._rests = dict.fromkeys(streams, b"")
@@ -68,7 +75,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
             making = loop.subprocess_shell(lambda: self, command, **options)
         else:
             options["stdin"] = PIPE if self._rests else DEVNULL
-            words = startable(command, options["env"], options["cwd"])
+            words = resolve_command(command, options["env"], options["cwd"])
             making = loop.subprocess_exec(lambda: self, *words, **options)
         starting = asyncio.create_task(making)
         try:
@@ -170,11 +177,11 @@ class ChildProcess(asyncio.SubprocessProtocol):
         """Kill all processes, and wait for their end and for their last lines."""
         if self._transport is None:
             return
-        for _ in range(END_LOOKS):
+        for _ in range(EXIT_POLLS_MAX):
             self.family.kill()
             if not self.family.known and self.exit_code is not None:
                 break
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_S)
         try:
             await self.wait(DRAIN_S)
         finally:

@@ -23,7 +23,7 @@ from typing import Any
 
 from aiohttp import web
 
-from minikafka.broker.net.http.connections import read_body, reported
+from minikafka.broker.net.http.connections import read_body, report_error
 from minikafka.broker.net.http.errors import (
     GATEWAY_TIMEOUT,
     REQUEST_TIMEOUT,
@@ -137,7 +137,7 @@ class App:
         except ConnectionError:
             raise  # the client has disconnected
         except Exception as error:  # noqa: BLE001 - every request gets a response
-            response = error_response(reported(name, error), media)
+            response = error_response(report_error(name, error), media)
         self._count(name, response.status)
         return response
 

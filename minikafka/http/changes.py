@@ -51,7 +51,7 @@ def change_steps(before: Overview, after: Overview) -> Steps[list[Event]]:
     return found
 
 
-def moved(before: Overview | None, after: Overview) -> Event | None:
+def offsets_event(before: Overview | None, after: Overview) -> Event | None:
     """Return one event with the offsets of all replicas that changed, or None if none did."""
     topics = {}
     for topic in after.topics.values():

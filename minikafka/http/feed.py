@@ -22,7 +22,7 @@ from minikafka.cluster.overview import Overview
 from minikafka.cluster.waiting import cancel_and_wait
 from minikafka.core.base.steps import Steps
 from minikafka.faults import Endpoint, Fault, LinkFault
-from minikafka.http.changes import Event, change_steps, moved
+from minikafka.http.changes import Event, change_steps, offsets_event
 from minikafka.http.internals import cuts, overview_steps
 
 T = TypeVar("T")
@@ -140,7 +140,7 @@ class Feed:
         listener = Listener(first[0], offsets=offsets)
         for event in first[1:]:
             listener.put(event)
-        where = moved(None, state)
+        where = offsets_event(None, state)
         if where is not None:
             listener.put(_at(state, where))
         self._listeners.append(listener)
@@ -213,7 +213,7 @@ class Feed:
                 began = loop.time()
                 before = await self._look()
                 if any(each.offsets for each in self._listeners):
-                    where = moved(before, self._latest)
+                    where = offsets_event(before, self._latest)
                     if where is not None:
                         self._tell(_at(self._latest, where))
                 self._listeners = [each for each in self._listeners if not each.gone]

@@ -10,7 +10,12 @@ from typing import TypeVar, cast
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.fetched_records import FETCH_VERSION, Isolation, committed, fetch_request
+from minikafka.cluster.fetched_records import (
+    FETCH_VERSION,
+    Isolation,
+    fetch_request,
+    without_aborted,
+)
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
@@ -122,7 +127,7 @@ class PartitionReader:
         batches = cast("Sequence[Batch]", result.batches)
         after = batches[-1].next_offset if batches else self.end
         if self._isolation == "read_committed":
-            batches = committed(batches, result.aborted_transactions or ())
+            batches = without_aborted(batches, result.aborted_transactions or ())
         return [each for each in batches if not each.is_control], after
 
     async def _listed(self, timestamp_ms: int) -> int:

@@ -17,7 +17,12 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.data_structs import SchemaChoiceBody
 from minikafka.schema_registry.errors import RegistryError
-from minikafka.schema_registry.record_decoding import Decoder, Marked, decoder_of, marked
+from minikafka.schema_registry.record_decoding import (
+    Decoder,
+    Marked,
+    decoder_of,
+    split_schema_id,
+)
 from minikafka.schema_registry.record_encoding import Misfit, NoJson, encoder_of
 from minikafka.schema_registry.records import StoredSchema
 from minikafka.schema_registry.registry_server import PausingThread
@@ -64,7 +69,7 @@ class RecordSchemas:
     async def decoded(self, records: Sequence[Any]) -> list[dict[str, Any]]:
         """Return `decoded_key` and `decoded_value` for records with `key`, `value`, `headers`."""
         parts = [
-            marked(name, getattr(each, name), each.headers)
+            split_schema_id(name, getattr(each, name), each.headers)
             for each in records
             for name in _PARTS
         ]

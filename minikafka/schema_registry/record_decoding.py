@@ -42,7 +42,7 @@ class Marked(NamedTuple):
     data: bytes
 
 
-def marked(
+def split_schema_id(
     part: str, data: bytes | None, headers: Iterable[tuple[str, bytes | None]]
 ) -> Marked | None:
     """Return the schema and the data of the `part` "key" or "value"; None if it names no schema."""

@@ -41,7 +41,7 @@ class Misfit(ValueError):
     """A value does not fit its schema."""
 
 
-def framed(number: int, data: bytes) -> bytes:
+def add_schema_id(number: int, data: bytes) -> bytes:
     """Return data in the registry's wire format: a zero byte, the schema's id, and the data."""
     return b"\0" + number.to_bytes(4, "big") + data
 
@@ -78,7 +78,9 @@ def encoder_of(
             raise NoJson(str(error)) from None
         try:
             with counting_steps():  # nested unions have exponentially many choices
-                return framed(schema.id, write(text if schema.schema_type == "JSON" else value))
+                return add_schema_id(
+                    schema.id, write(text if schema.schema_type == "JSON" else value)
+                )
         except InvalidSchema:
             raise Misfit("it is nested too deeply, or has too many values") from None
         except Exception as error:  # each library has errors of its own

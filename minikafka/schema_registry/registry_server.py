@@ -24,9 +24,9 @@ import msgspec
 from aiohttp import web
 
 from minikafka.broker.net.descriptors import keep_from_forks
-from minikafka.broker.net.http.connections import ConnectionFactory, read_body, reported
+from minikafka.broker.net.http.connections import ConnectionFactory, read_body, report_error
 from minikafka.broker.net.http.errors import REQUEST_TIMEOUT, TOO_LARGE, HttpError
-from minikafka.broker.net.http.guard import Admission, Limits, negotiated
+from minikafka.broker.net.http.guard import Admission, Limits, negotiate_type
 from minikafka.broker.net.socket_server import accept_no_more
 from minikafka.core.base.addresses import address_text, reachable_host
 from minikafka.schema_registry.commands import RegistryCommands
@@ -252,7 +252,7 @@ class _Api:
 
     async def handle(self, request: web.BaseRequest) -> web.Response:
         """Return the response to a request. Each error has `error_code` and `message`."""
-        content_type = negotiated(request.headers.get("Accept"), _PRODUCED)
+        content_type = negotiate_type(request.headers.get("Accept"), _PRODUCED)
         try:
             self._admit(request)
             url = request.rel_url
@@ -270,7 +270,9 @@ class _Api:
         except ConnectionError:
             raise  # the client has disconnected
         except Exception as error:  # noqa: BLE001 - every request gets a response
-            return _refusal(reported(f"{request.method} {request.path}", error), content_type)
+            return _refusal(
+                report_error(f"{request.method} {request.path}", error), content_type
+            )
         is_empty = request.method == "DELETE" and not body
         return web.Response(
             body=body, status=204 if is_empty else 200, content_type=content_type

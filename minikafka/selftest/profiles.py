@@ -45,7 +45,7 @@ class Profile:
         upkeep: clients write data that expires. Retention, compaction and expiry run every
             second. The trial ends when everything has expired.
         logs_in: clients authenticate with SASL.
-        admin: errands use every API, and the trial checks what the brokers have confirmed.
+        admin: scenarios use every API, and the trial checks what the brokers have confirmed.
         late: brokers apply metadata and send transaction markers after a delay.
     """
 
@@ -281,7 +281,7 @@ ADMIN_CONFIG: Mapping[str, ConfigInput] = {
     "log.flush.scheduler.interval.ms": 1_000,
     "max.incremental.fetch.session.cache.slots": 16,
 }
-"""Configs that enable what errands use: all kinds of groups, logins, ACLs and tokens."""
+"""Configs that enable what scenarios use: all kinds of groups, logins, ACLs and tokens."""
 
 
 @dataclass(frozen=True)

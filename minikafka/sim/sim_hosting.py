@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from minikafka.broker.broker import BrokerObserver
 from minikafka.broker.net.movable_timers import MovableTimers
 from minikafka.broker.net.network import Network
-from minikafka.cluster.hosting import Directories, Place
+from minikafka.cluster.hosting import BrokerLocation, Directories
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.node import Node
 from minikafka.core.base.addresses import ClientListener
@@ -214,7 +214,7 @@ class SimHosting:
         network.balanced[host.ip, _FIRST_PORT] = target
         return f"{host.name}:{_FIRST_PORT}"
 
-    def place(self, broker: int, listeners: ClusterListeners) -> Place:
+    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return listeners, clock, storage and network for one start of a broker.
 
         Every broker has a host of its own, so all of them have the same ports.
@@ -232,7 +232,7 @@ class SimHosting:
         if not self.ports:
             self.ports += _ports([each.port for each in listeners.first])
         *ports, broker_port = self.ports[: len(listeners.first) + 1]
-        return Place(
+        return BrokerLocation(
             listeners=tuple(
                 ClientListener(
                     host.name,

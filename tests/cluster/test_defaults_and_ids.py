@@ -55,7 +55,7 @@ def test_lower_bound_brings_kafkas_default_back(kind: str, rest: str, kafkas: in
     """A cluster starts with each bound that Kafka accepts."""
     with Cluster(1, {f"group.{kind}.min.{rest}.interval.ms": 700}) as kafka:
         assert (
-            kafka._cluster._brokers.configs[1].whole(f"group.{kind}.{rest}.interval.ms")
+            kafka._cluster._brokers.configs[1].get_int(f"group.{kind}.{rest}.interval.ms")
             == kafkas
         )
 

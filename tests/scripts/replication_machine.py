@@ -114,10 +114,10 @@ class ReplicationMachine:
         self.now_ms += int(command.words[0])
         lines = []
         for broker, leader in self.leaders.items():
-            wish = leader.isr_wish(self.now_ms)
-            if wish is not None:
-                leader.pending_isr = wish.isr
-                now, then = (",".join(map(str, isr)) for isr in (leader.isr, wish.isr))
+            change = leader.isr_change(self.now_ms)
+            if change is not None:
+                leader.pending_isr = change.isr
+                now, then = (",".join(map(str, isr)) for isr in (leader.isr, change.isr))
                 lines.append(f"b{broker} wants isr {now} -> {then}")
         return lines or [f"at {self.now_ms} ms nothing is wanted"]
 

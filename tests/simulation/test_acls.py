@@ -15,7 +15,7 @@ from minikafka.core.security.acl import Acl, PatternType, Permission
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.rules.invariants import Produced
+from minikafka.sim.rules.invariants import ProduceEvent
 
 TOPICS = tuple(f"t{number}" for number in range(6))
 CONFIG = {
@@ -81,7 +81,7 @@ async def is_denied(s: sim.Simulation, topic: str) -> bool:
 async def test_acknowledged_acl_survives_a_controller_change(s: sim.Simulation) -> None:
     """No leader appends a record that its own metadata forbids."""
 
-    def obeys(produced: Produced) -> str | None:
+    def obeys(produced: ProduceEvent) -> str | None:
         topic = produced.leader.log.partition.topic
         acls = s.cluster._view.nodes[produced.broker].broker.image.acls
         if acls is not None and denial(topic) in acls:

@@ -112,10 +112,10 @@ def test_run_without_faults_shows_how_the_application_works(
     (report,) = run_seeds(Job(target, {"setup": setup}), [0], jobs=1)
     assert report.ok, report.text
     run = json.loads(report.text)
-    habits = run["habits"]
-    assert habits["written"] == ["invoices"]
+    usage = run["usage"]
+    assert usage["written"] == ["invoices"]
     assert len(run["results"]) == 10
-    assert (habits["transactional"], habits["ignores_copies"]) == (transactions, ignores_copies)
+    assert (usage["transactional"], usage["ignores_copies"]) == (transactions, ignores_copies)
 
 
 SERVICE = """

@@ -16,7 +16,7 @@ from minikafka.core.transactions.metadata import V2, TransactionState
 from minikafka.core.transactions.transaction_records import decode_transaction
 from minikafka.selftest.workloads.transaction_ledger import committed_values
 from minikafka.sim.clients.own_producer import OwnProducer
-from minikafka.sim.rules.invariants import Replica, Transacted
+from minikafka.sim.rules.invariants import Replica, TransactionEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -81,7 +81,7 @@ class Watch:
         if list(self._marked.values()) == [0, 0]:
             self._reached("all markers committed")
 
-    def _transacted(self, step: Transacted) -> None:
+    def _transacted(self, step: TransactionEvent) -> None:
         assert step.after is not None
         if step.after.state is TransactionState.PREPARE_COMMIT:
             self._reached("decision committed")

@@ -9,7 +9,12 @@ from contextlib import closing
 from typing import NamedTuple
 
 from minikafka.selftest.mutations.all_mutations import MUTATIONS
-from minikafka.selftest.mutations.scores import SECONDS, Found, RecordedSeed, scored
+from minikafka.selftest.mutations.scores import (
+    SECONDS,
+    RecordedSeed,
+    SearchResult,
+    score_reports,
+)
 from minikafka.selftest.trial import run_trial
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
@@ -94,7 +99,7 @@ class Runs:
 def recorded() -> dict[str, RecordedSeed | None]:
     """Return the seed that finds each planted bug soonest, by docs/maintainers/mutations.json."""
     data = json.loads((ROOT / "docs" / "maintainers" / "mutations.json").read_text("utf-8"))
-    found = {name: Found.from_dict(each) for name, each in data.items()}
+    found = {name: SearchResult.from_dict(each) for name, each in data.items()}
     return {name: found[name].replay if name in found else None for name in MUTATIONS}
 
 
@@ -109,4 +114,4 @@ def search(mutation: str) -> RecordedSeed | None:
         Job(_TRIAL, options, imports=("aiokafka",)), range(_SEARCHED_SEEDS), jobs=1
     )
     with closing(reports):
-        return scored(reports, MUTATIONS[mutation].caught_by).replay
+        return score_reports(reports, MUTATIONS[mutation].caught_by).replay

@@ -10,7 +10,7 @@ from dataclasses import replace
 from msgspec import to_builtins
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_run import Habits
+from minikafka.check.application_run import KafkaUsage
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import input_of
@@ -64,7 +64,7 @@ def run_one(seed: int, trace_file: str | None = None, *, applications: list[str]
     name = application.partition(":")[2]
     options = CheckOptions(application=application)
     given = input_of(options, [], {"orders": 3})
-    habits = Habits(
+    usage = KafkaUsage(
         client="aiokafka",
         commits=1,
         step_s=STEP_S.get(name, 0.5),
@@ -74,7 +74,7 @@ def run_one(seed: int, trace_file: str | None = None, *, applications: list[str]
         created={"invoices": CREATED.get(name, {})},
     )
     counts = {each.name: {"invoices": (1, 1)} for each in given.records}
-    baseline = Baseline(["orders"], ["invoices"], habits=habits, counts=counts)
+    baseline = Baseline(["orders"], ["invoices"], usage=usage, counts=counts)
     setup = to_builtins(TrialSetup(options, given, baseline))
     report = run_application(seed % RUNS_MAX, setup=setup)
     return replace(report, seed=seed)

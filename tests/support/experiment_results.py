@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from minikafka.bench.results import (
+    AffectedRecords,
     ExperimentResults,
     ExperimentRow,
     FaultSpan,
-    Harm,
     RoleChange,
     RowStory,
     Series,
@@ -54,7 +54,7 @@ def paused_row(
             lag={group: [round(pause_s * rate) if i == last else i % 4 for i in steps]},
             isr=[2 if last <= i < 95 else 3 for i in steps],
         ),
-        harms=[Harm("lost", 2.5, FAULT_S, lost)] if lost else [],
+        harms=[AffectedRecords("lost", 2.5, FAULT_S, lost)] if lost else [],
         story=story if lost else None,
         notes=[f"The load generator was late.{text}"] if lost else [],
         unmet=[f"{lost} records were lost.{text}"] if lost else [],

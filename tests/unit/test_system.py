@@ -17,7 +17,7 @@ from minikafka import system
 WAITS = "import os, time; print(os.getpid(), flush=True); time.sleep(600)"
 STARTS = f"""
 import subprocess, sys, time
-subprocess.Popen([sys.executable, "-c", {WAITS!r}], stdout=1, **{system.apart()!r})
+subprocess.Popen([sys.executable, "-c", {WAITS!r}], stdout=1, **{system.detached()!r})
 time.sleep(float(sys.argv[1]))
 """
 WORDS = ["plain", "two words", "a&b", 'say "no"', r"C:\new folder\x", "test[a|b]", ""]
@@ -51,7 +51,7 @@ def test_errors_of_an_ending_process_are_ignored(monkeypatch: pytest.MonkeyPatch
 
     monkeypatch.setattr(os, "killpg", refuse, raising=False)
     family = system.ProcessFamily()
-    with family.start([sys.executable, "-c", WAITS], os.environ, **system.apart()) as first:
+    with family.start([sys.executable, "-c", WAITS], os.environ, **system.detached()) as first:
         family.close()
     assert first.returncode
 
@@ -114,9 +114,9 @@ def test_windows_finds_a_program_as_its_shell_does(
         "./shop": "shop.exe",
         "shop.exe": "shop.exe",
     }.items():
-        found = system.startable([typed, "test"], variables, str(tmp_path))
+        found = system.resolve_command([typed, "test"], variables, str(tmp_path))
         assert found == [str(tmp_path / name), "test"]
-    assert system.startable(["./npm"], variables, str(tmp_path)) == ["./npm"]
+    assert system.resolve_command(["./npm"], variables, str(tmp_path)) == ["./npm"]
 
 
 def test_file_has_one_lock(tmp_path: Path) -> None:

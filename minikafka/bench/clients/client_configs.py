@@ -44,7 +44,7 @@ _ASSIGNORS = {
 }
 
 
-class Commits(NamedTuple):
+class CommitPolicy(NamedTuple):
     """When a consumer commits.
 
     Attributes:
@@ -58,7 +58,7 @@ class Commits(NamedTuple):
     interval_ms: int = 5_000
 
     @classmethod
-    def of(cls, name: str) -> Commits:
+    def of(cls, name: str) -> CommitPolicy:
         """Return the rule of a name; raise ValueError for an unknown name."""
         kind, _, number = name.strip().lower().partition("-")
         named = {"each": cls(1), "async": cls(1, waits=False), "auto": cls()}
@@ -119,7 +119,7 @@ def library_config(plan: ClientPlan, name: str, *, of_writer: bool = False) -> d
     config: dict[str, Any] = {"client.id": name}
     is_consumer = isinstance(plan, ConsumerPlan)
     if isinstance(plan, ConsumerPlan) and not of_writer:
-        commits = Commits.of(plan.commit)
+        commits = CommitPolicy.of(plan.commit)
         config |= {
             "group.id": plan.group,
             "auto.offset.reset": "earliest",

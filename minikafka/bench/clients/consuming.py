@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from minikafka.bench.clients.client_configs import Commits, is_transactional, setting_of
+from minikafka.bench.clients.client_configs import CommitPolicy, is_transactional, setting_of
 from minikafka.bench.clients.events import (
     ClientControl,
     ClientEvent,
@@ -40,7 +40,7 @@ class ConsumingMember:
         control: ClientControl,
     ) -> None:
         self._plan, self._config, self._control = plan, config, control
-        self._commits = Commits.of(plan.commit)
+        self._commits = CommitPolicy.of(plan.commit)
         self._batch_size = setting_of(plan, "max.poll.records")
         self._batch_limit_s = setting_of(plan, "max.poll.interval.ms", 300_000) / 1000
         self._is_transactional = is_transactional(plan)

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from minikafka.bench.clients.client_configs import (
-    Commits,
+    CommitPolicy,
     check_installed,
     check_setting,
     key_partitions,
@@ -21,7 +21,7 @@ from minikafka.bench.experiment import (
 )
 from minikafka.bench.figures import bounds_of, check_figure
 from minikafka.bench.file.fault_checks import check_faults
-from minikafka.bench.file.tables import KeyPath, Mistake, mistakes_at, nearest
+from minikafka.bench.file.tables import BadValue, KeyPath, mistakes_at, nearest
 from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
 from minikafka.core.base.config import BrokerConfig, LogConfig, config_text
 from minikafka.core.base.config_names import (
@@ -41,12 +41,12 @@ _NOT_PROCESSES = ("racks", "voters", "version", "defaults", "security", "schema_
 def check_experiment(
     experiment: Experiment, aliases: Mapping[str, Any], *, is_virtual: bool
 ) -> None:
-    """Raise `Mistake` if the experiment cannot run, or if a value would have no effect."""
+    """Raise `BadValue` if the experiment cannot run, or if a value would have no effect."""
     _check_cluster(experiment, is_virtual)
     _check_broker_configs(experiment.cluster)
     _check_topics(experiment)
     if not experiment.producers and not experiment.consumers:
-        raise Mistake((), "the experiment has no load: add [[producers]] or [[consumers]]")
+        raise BadValue((), "the experiment has no load: add [[producers]] or [[consumers]]")
     names: list[str] = []
     for index, producer in enumerate(experiment.producers):
         producer.name = producer.name or f"producer-{index + 1}"
@@ -60,7 +60,7 @@ def check_experiment(
         _add_names(names, member_names(consumer), ("consumers", index))
     check_faults(experiment, aliases, names, is_virtual)
     if experiment.seconds is not None and experiment.warm_up >= experiment.seconds:
-        raise Mistake(("warm_up",), "warm_up must be shorter than seconds")
+        raise BadValue(("warm_up",), "warm_up must be shorter than seconds")
     for title, figure in experiment.figures.items():
         with mistakes_at(("figures", title)):
             check_figure(figure, experiment)
@@ -74,18 +74,18 @@ def _check_cluster(experiment: Experiment, is_virtual: bool) -> None:
     cluster = experiment.cluster
     for name in _NOT_VIRTUAL if is_virtual else ():
         if getattr(cluster, name):
-            raise Mistake(("cluster", name), f"{name} needs sockets: run without --virtual")
+            raise BadValue(("cluster", name), f"{name} needs sockets: run without --virtual")
     for name in (*_NOT_PROCESSES, "bootstrap_servers") if cluster.processes else ():
         if getattr(cluster, name):
-            raise Mistake(("cluster", name), f"{name} does not work with processes = true")
+            raise BadValue(("cluster", name), f"{name} does not work with processes = true")
     if cluster.bootstrap_servers is not None:
         with mistakes_at(("cluster", "bootstrap_servers")):
             parse_bootstrap_servers(cluster.bootstrap_servers)
         if cluster.schema_registry:
             message = "a running cluster gets no registry: put the address of yours into env"
-            raise Mistake(("cluster", "schema_registry"), message)
+            raise BadValue(("cluster", "schema_registry"), message)
     elif cluster.racks is not None and len(cluster.racks) != cluster.brokers:
-        raise Mistake(
+        raise BadValue(
             ("cluster", "racks"), f"racks needs {cluster.brokers} names, one for each broker"
         )
 
@@ -94,12 +94,14 @@ def _check_broker_configs(cluster: ClusterPlan) -> None:
     for name in cluster.config:
         if not is_broker_config(name):
             hint = _hint(nearest_broker_config(name))
-            raise Mistake(("cluster", "config", name), f"a broker has no config {name!r}{hint}")
+            raise BadValue(
+                ("cluster", "config", name), f"a broker has no config {name!r}{hint}"
+            )
     try:
         BrokerConfig.parse(1, cluster.config)
     except ValueError as error:
         named = [name for name in cluster.config if name in str(error)]
-        raise Mistake(("cluster", "config", *named[:1]), str(error)) from None
+        raise BadValue(("cluster", "config", *named[:1]), str(error)) from None
 
 
 def _check_topics(experiment: Experiment) -> None:
@@ -110,7 +112,7 @@ def _check_topics(experiment: Experiment) -> None:
             message = (
                 f"replication_factor must be at most {cluster.brokers}, the number of brokers"
             )
-            raise Mistake(("topics", topic, "replication_factor"), message)
+            raise BadValue(("topics", topic, "replication_factor"), message)
         for name, value in plan.config.items():
             with mistakes_at(("topics", topic, "config", name)):
                 if name not in TOPIC_KEYS:
@@ -124,18 +126,18 @@ def _check_client(
 ) -> None:
     if plan.topic not in experiment.topics:
         hint = nearest(plan.topic, experiment.topics) or f"; add the line [topics.{plan.topic}]"
-        raise Mistake((*path, "topic"), f"the file has no topic {plan.topic!r}{hint}")
+        raise BadValue((*path, "topic"), f"the file has no topic {plan.topic!r}{hint}")
     if plan.stop is not None and plan.stop <= plan.start:
-        raise Mistake((*path, "stop"), "stop must be later than start")
+        raise BadValue((*path, "stop"), "stop must be later than start")
     if experiment.seconds is not None and plan.start >= experiment.seconds:
-        raise Mistake(
+        raise BadValue(
             (*path, "start"), f"start must be before the end, {experiment.seconds:g} s"
         )
     if is_virtual and plan.command:
-        raise Mistake((*path, "command"), "a command needs sockets: run without --virtual")
+        raise BadValue((*path, "command"), "a command needs sockets: run without --virtual")
     if is_virtual and plan.client != "aiokafka":
         fix = f"add --set {path[0]}.client=aiokafka"
-        raise Mistake((*path, "client"), f"only aiokafka runs in virtual time: {fix}")
+        raise BadValue((*path, "client"), f"only aiokafka runs in virtual time: {fix}")
     _check_program(experiment, plan, path)
 
 
@@ -157,7 +159,7 @@ def _check_program(experiment: Experiment, plan: ClientPlan, path: KeyPath) -> N
 def _check_producer(experiment: Experiment, plan: ProducerPlan, path: KeyPath) -> None:
     count = experiment.topics[plan.topic].partitions
     if any(each >= count for each in plan.partitions):
-        raise Mistake(
+        raise BadValue(
             (*path, "partitions"), f"{plan.topic} has the partitions 0 to {count - 1}"
         )
     if plan.keys is not None:
@@ -178,34 +180,34 @@ def _check_results(experiment: Experiment, plan: ConsumerPlan, path: KeyPath) ->
     if name is None:
         return
     if name not in topics:
-        raise Mistake(path, f"the file has no topic {name!r}; add the line [topics.{name}]")
+        raise BadValue(path, f"the file has no topic {name!r}; add the line [topics.{name}]")
     if topics[name].partitions != topics[plan.topic].partitions:
-        raise Mistake(path, f"{name} needs as many partitions as {plan.topic}")
+        raise BadValue(path, f"{name} needs as many partitions as {plan.topic}")
     sources = {
         (each.group, each.topic) for each in experiment.consumers if each.writes_to == name
     }
     written = [plan.topic, *(each.topic for each in experiment.producers)]
     if len(sources) > 1 or topics[name].records or name in written:
-        raise Mistake(
+        raise BadValue(
             path, f"{name} gets other records, too: give {plan.group} a topic of its own"
         )
 
 
 def _check_consumer(plan: ConsumerPlan, path: KeyPath) -> None:
     if not plan.group:
-        raise Mistake(path, 'this entry of consumers needs a line group = "…"')
+        raise BadValue(path, 'this entry of consumers needs a line group = "…"')
     plan.name = plan.name or plan.group
     with mistakes_at((*path, "commit")):
-        Commits.of(plan.commit)
+        CommitPolicy.of(plan.commit)
 
 
 def _add_names(names: list[str], more: list[str], path: KeyPath) -> None:
     for name in more:
         if name in names:
-            raise Mistake(path, f'two clients have the id {name!r}: add a line name = "…"')
+            raise BadValue(path, f'two clients have the id {name!r}: add a line name = "…"')
         names.append(name)
     if len(names) > CLIENTS_MAX:
-        raise Mistake(path, f"an experiment can have at most {CLIENTS_MAX} clients")
+        raise BadValue(path, f"an experiment can have at most {CLIENTS_MAX} clients")
 
 
 def _hint(name: str | None) -> str:

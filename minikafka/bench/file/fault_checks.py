@@ -20,7 +20,7 @@ from minikafka.bench.fault_kinds import (
     is_of_client,
     repair_of,
 )
-from minikafka.bench.file.tables import KeyPath, Mistake, mistakes_at, nearest, plain, value_of
+from minikafka.bench.file.tables import BadValue, KeyPath, mistakes_at, nearest, plain, value_of
 from minikafka.cluster.cluster_config import first_id
 from minikafka.core.base.placeholders import check_placeholders
 from minikafka.core.wire.versions import ApiKey
@@ -45,7 +45,7 @@ _OBSERVING_APIS = (
 def check_faults(
     experiment: Experiment, aliases: Mapping[str, Any], clients: Sequence[str], is_virtual: bool
 ) -> None:
-    """Raise `Mistake` for a step that cannot happen.
+    """Raise `BadValue` for a step that cannot happen.
 
     Args:
         aliases: words of the file for brokers.
@@ -58,18 +58,18 @@ def check_faults(
     for name in experiment.cluster.commands:
         if name not in FAULT_KINDS:
             message = f"there is no fault {name!r}{nearest(name, FAULT_KINDS)}"
-            raise Mistake(("cluster", "commands", name), message)
+            raise BadValue(("cluster", "commands", name), message)
     for index, step in enumerate(experiment.faults):
         if step.repeat != 0:
             checks.step(step, ("faults", index))
             if "loss" in step.arguments and not is_virtual:
                 message = "links on sockets lose no packets: run with --virtual"
-                raise Mistake(("faults", index, "loss"), message)
+                raise BadValue(("faults", index, "loss"), message)
     experiment.faults = [step for step in experiment.faults if step.repeat != 0]
     if experiment.seconds is None and not experiment.faults:
-        raise Mistake((), "the experiment has no end: add a first line such as seconds = 10")
+        raise BadValue((), "the experiment has no end: add a first line such as seconds = 10")
     if experiment.rounds > 1 and any(step.at is not None for step in experiment.faults):
-        raise Mistake(("rounds",), "a fault with at happens only once: use after in its place")
+        raise BadValue(("rounds",), "a fault with at happens only once: use after in its place")
 
 
 class _Checks:
@@ -85,7 +85,7 @@ class _Checks:
         known = [*FAULT_KINDS, "wait", "join"]
         if plain(step.do) not in known:
             hint = nearest(_SYNONYMS.get(plain(step.do), step.do), known)
-            raise Mistake((*path, "do"), f"there is no fault {step.do!r}{hint}")
+            raise BadValue((*path, "do"), f"there is no fault {step.do!r}{hint}")
         step.do = plain(step.do)
         step.arguments = self._arguments(step, path)
         if step.do in ("fail_next", "lose_response"):
@@ -108,7 +108,7 @@ class _Checks:
             name, at = plain(key), (*path, key)
             if name not in types:
                 hint = nearest(key, [*types, *_OWN_KEYS])
-                raise Mistake(at, f"{step.do} has no argument {key!r}{hint}")
+                raise BadValue(at, f"{step.do} has no argument {key!r}{hint}")
             if name in BROKER_ARGUMENTS:
                 found[name] = self.brokers(value, at)
             else:
@@ -119,7 +119,7 @@ class _Checks:
                     self._exists(name, found[name], at)
         for name in required:
             if name not in found:
-                raise Mistake((*path, "do"), f"{step.do} needs a line {name} = …")
+                raise BadValue((*path, "do"), f"{step.do} needs a line {name} = …")
         return found
 
     def _exists(self, name: str, value: Any, path: KeyPath) -> None:
@@ -130,7 +130,7 @@ class _Checks:
         }
         names = known.get(name.removesuffix("_id"))
         if names is not None and value not in names and (name, value) != ("client_id", ""):
-            raise Mistake(path, f"the file has no {name} {value!r}{nearest(value, names)}")
+            raise BadValue(path, f"the file has no {name} {value!r}{nearest(value, names)}")
 
     def _members(self, text: str, path: KeyPath) -> list[str]:
         """Return the clients that a fault hits in turn: one, or "each of" a group."""
@@ -149,13 +149,13 @@ class _Checks:
             )
         if "client_id" not in given and rule.key in _OBSERVING_APIS:
             message = 'the run itself sends such requests: add a line client_id = "…"'
-            raise Mistake((*path, "api"), message)
+            raise BadValue((*path, "api"), message)
 
     def brokers(self, value: Any, path: KeyPath) -> list[int | str]:
         """Return the ids, roles and clients that a value names."""
         items = value if isinstance(value, list) else [value]
         if not items or (path[-1] == "to" and len(items) > 1):
-            raise Mistake(path, f"{path[-1]} must name one broker")
+            raise BadValue(path, f"{path[-1]} must name one broker")
         may_be_each = path[-1] in ("broker", "to") and len(items) == 1
         return [self._broker(each, path, path[-1] == "to", may_be_each) for each in items]
 
@@ -172,7 +172,9 @@ class _Checks:
             )
             last = first + cluster.brokers + added * self._experiment.rounds - 1
             if cluster.bootstrap_servers is None and not first <= int(text) <= last:
-                raise Mistake(path, f"there is no broker {text}: the ids are {first} to {last}")
+                raise BadValue(
+                    path, f"there is no broker {text}: the ids are {first} to {last}"
+                )
             return int(text)
         if path[-1] in SIDES and text in self._clients:
             return text
@@ -189,10 +191,10 @@ class _Checks:
         if found is None or found.of not in subjects[found.role]:
             words = [f"{role} {of}".strip() for role in ROLES for of in subjects[role][:20]]
             hint = nearest(text, [*words, *self._aliases])
-            raise Mistake(path, f"{text!r} names no broker{hint}")
+            raise BadValue(path, f"{text!r} names no broker{hint}")
         if (is_one and found.role in _SEVERAL) or (found.role == "each" and not may_be_each):
             fix = "name one broker" if is_one else "it works only alone, as broker or to"
-            raise Mistake(path, f"{path[-1]} cannot be {text!r}: {fix}")
+            raise BadValue(path, f"{path[-1]} cannot be {text!r}: {fix}")
         return " ".join(found).strip()
 
     def _times(self, step: FaultStep, path: KeyPath) -> None:
@@ -222,33 +224,33 @@ class _Checks:
         )
         for key, is_wrong, message in problems:
             if is_wrong:
-                raise Mistake((*path, key), message)
+                raise BadValue((*path, key), message)
 
     def _on_this_cluster(self, step: FaultStep, path: KeyPath) -> None:
         cluster = self._experiment.cluster
         given = [name for name in step.arguments if name != "broker"]
         needed = _NEEDS.get(step.do)
         if needed and not getattr(cluster, needed) and cluster.bootstrap_servers is None:
-            raise Mistake((*path, "do"), f"{step.do} needs the key {needed} in [cluster]")
+            raise BadValue((*path, "do"), f"{step.do} needs the key {needed} in [cluster]")
         if issubclass(FAULT_KINDS[step.do], ClusterCall) and cluster.bootstrap_servers:
             message = f"{step.do} needs the experiment's own cluster: remove bootstrap_servers"
-            raise Mistake((*path, "do"), message)
+            raise BadValue((*path, "do"), message)
         if cluster.processes and (step.do not in CLIENT_FAULTS or given):
             message = (
                 "processes can only crash, stop, restart, pause and resume, without arguments"
             )
-            raise Mistake((*path, "do"), message)
+            raise BadValue((*path, "do"), message)
         if cluster.bootstrap_servers is None:
             return
         for name in filter(None, (step.do, repair_of(step.do))):
             if name not in cluster.commands:
                 example = f'{name} = "docker … kafka-{{broker}}"'
                 message = f"{step.do} needs a command: add {example} to [cluster.commands]"
-                raise Mistake((*path, "do"), message)
+                raise BadValue((*path, "do"), message)
             fields = FAULT_KINDS[name].__struct_fields__
             with mistakes_at(("cluster", "commands", name)):
                 check_placeholders(cluster.commands[name], name, known=fields, foreign=True)
         for name in given:
             if f"{{{name}}}" not in cluster.commands[step.do]:
                 message = f"{name} has no effect: the command of {step.do} lacks {{{name}}}"
-                raise Mistake((*path, name), message)
+                raise BadValue((*path, name), message)

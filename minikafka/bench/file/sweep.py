@@ -17,8 +17,8 @@ from minikafka.bench.experiment import Experiment, TopicPlan
 from minikafka.bench.file.checks import check_experiment
 from minikafka.bench.file.tables import (
     FLAT_TABLES,
+    BadValue,
     KeyPath,
-    Mistake,
     experiment_of,
     flat,
     line_of,
@@ -103,10 +103,10 @@ class _Tables:
 
     @contextmanager
     def named_mistakes(self, text: str, file: Path) -> Iterator[None]:
-        """Turn a `Mistake` into a ValueError with its line or option."""
+        """Turn a `BadValue` into a ValueError with its line or option."""
         try:
             yield
-        except Mistake as mistake:
+        except BadValue as mistake:
             origin: _Origin = mistake.path
             for length in range(len(mistake.path), 0, -1):
                 if (found := self.origins.get(mistake.path[:length])) is not None:
@@ -130,14 +130,18 @@ class _Tables:
                 self.origins["sweep", name] = f"--set {key}"
         for key, values in sweep.items():
             if not isinstance(values, list) or not values:
-                raise Mistake(("sweep", key), f"{key} must be a list of values, such as [1, 2]")
+                raise BadValue(
+                    ("sweep", key), f"{key} must be a list of values, such as [1, 2]"
+                )
         count = math.prod(map(len, sweep.values()))
         if count > ROWS_MAX:
-            raise Mistake(("sweep",), f"the sweep has {count:,} rows: use at most {ROWS_MAX:,}")
+            raise BadValue(
+                ("sweep",), f"the sweep has {count:,} rows: use at most {ROWS_MAX:,}"
+            )
         for name in self._choices():
             if name not in sweep and name not in changes:
                 message = f"no row uses these choices: add a line {name} = […] to [sweep]"
-                raise Mistake(("choices", name), message)
+                raise BadValue(("choices", name), message)
         return sweep
 
     def change(self, key: str, value: Any, origin: _Origin) -> None:
@@ -149,14 +153,14 @@ class _Tables:
             options = table_at(self._choices()[key], ("choices", key))
             name = next((each for each in options if plain(each) == plain(value)), None)
             if name is None:
-                raise Mistake((), f"{key} has no choice {value!r}{nearest(value, options)}")
-        except Mistake as mistake:
+                raise BadValue((), f"{key} has no choice {value!r}{nearest(value, options)}")
+        except BadValue as mistake:
             self.origins[("",)] = origin
-            raise Mistake(mistake.path or ("",), str(mistake)) from None
+            raise BadValue(mistake.path or ("",), str(mistake)) from None
         path = ("choices", key, name)
         for inner, each in flat(table_at(options[name], path)).items():
             if inner in self._choices():
-                raise Mistake((*path, inner), "a choice cannot name another choice")
+                raise BadValue((*path, inner), "a choice cannot name another choice")
             self.change(inner, each, (*path, inner))
 
     def _choices(self) -> dict[str, Any]:
@@ -204,5 +208,5 @@ def _entries(name: str, entries: Any, keys: Sequence[str]) -> list[tuple[Any, Se
     if name == "topics" and not is_field and keys[1] in TopicPlan.__struct_fields__:
         return []  # a new topic
     if not is_field or not names:
-        raise Mistake((), f"{name} has no entry {keys[0]!r}{nearest(keys[0], names)}")
+        raise BadValue((), f"{name} has no entry {keys[0]!r}{nearest(keys[0], names)}")
     return [(place, keys) for place in dict.fromkeys(names.values())]

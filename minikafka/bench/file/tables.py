@@ -47,7 +47,7 @@ _WORDS = {
 }
 
 
-class Mistake(ValueError):
+class BadValue(ValueError):
     """A value of the file is wrong."""
 
     def __init__(self, path: KeyPath, message: str) -> None:
@@ -57,11 +57,11 @@ class Mistake(ValueError):
 
 @contextmanager
 def mistakes_at(path: KeyPath) -> Iterator[None]:
-    """Turn the error of a check into a `Mistake` of this key."""
+    """Turn the error of a check into a `BadValue` of this key."""
     try:
         yield
     except (ValueError, KafkaError) as error:
-        raise Mistake(path, str(error)) from None
+        raise BadValue(path, str(error)) from None
 
 
 def nearest(given: object, known: Iterable[str]) -> str:
@@ -126,10 +126,10 @@ def plain(word: object) -> str:
 
 
 def table_at(data: object, path: KeyPath) -> dict[str, Any]:
-    """Return a table; raise `Mistake` for another value."""
+    """Return a table; raise `BadValue` for another value."""
     if not isinstance(data, dict):
         name = ".".join(each for each in path if isinstance(each, str))
-        raise Mistake(path, f"{name} must be a table: write [{name}], and its keys below")
+        raise BadValue(path, f"{name} must be a table: write [{name}], and its keys below")
     return data
 
 
@@ -147,7 +147,7 @@ def flat(table: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def experiment_of(data: Mapping[str, Any]) -> Experiment:
-    """Return the experiment of a file's tables; raise `Mistake`."""
+    """Return the experiment of a file's tables; raise `BadValue`."""
     parts = ("cluster", "topics", "producers", "consumers", "faults")
     simple = {key: value for key, value in data.items() if key not in (*parts, *_OUTSIDE)}
     experiment = _struct(Experiment, simple, (), hidden=("folder",), others=_OUTSIDE)
@@ -169,7 +169,7 @@ def experiment_of(data: Mapping[str, Any]) -> Experiment:
 
 
 def value_of(value: Any, kind: Any, path: KeyPath) -> Any:
-    """Return a value in the type of its key; raise `Mistake`."""
+    """Return a value in the type of its key; raise `BadValue`."""
     info = inspect.type_info(kind)
     types = info.types if isinstance(info, inspect.UnionType) else (info,)
     words = [
@@ -182,14 +182,14 @@ def value_of(value: Any, kind: Any, path: KeyPath) -> Any:
     except msgspec.ValidationError:
         if words:
             message = f"{path[-1]} cannot be {value!r}{nearest(value, words)}"
-            raise Mistake(path, message) from None
-        raise Mistake(path, f"{path[-1]} must be {_wanted(info)}, not {value!r}") from None
+            raise BadValue(path, message) from None
+        raise BadValue(path, f"{path[-1]} must be {_wanted(info)}, not {value!r}") from None
 
 
 def _entries(data: Mapping[str, Any], name: str) -> list[tuple[KeyPath, dict[str, Any]]]:
     entries = data.get(name, [])
     if not isinstance(entries, list) or not all(isinstance(each, dict) for each in entries):
-        raise Mistake((name,), f"{name} must be a list of tables: write [[{name}]] above each")
+        raise BadValue((name,), f"{name} must be a list of tables: write [[{name}]] above each")
     return [((name, index), entry) for index, entry in enumerate(entries)]
 
 
@@ -197,9 +197,11 @@ def _of_client(entry: dict[str, Any], path: KeyPath) -> dict[str, Any]:
     has_command = any(plain(key) == "command" for key in entry)
     for key in entry:
         if has_command and plain(key) in _OF_LIBRARIES:
-            raise Mistake((*path, key), f"{key} has no effect on a command: remove one of both")
+            raise BadValue(
+                (*path, key), f"{key} has no effect on a command: remove one of both"
+            )
         if not has_command and plain(key) == "env":
-            raise Mistake((*path, key), "env has an effect only on a command: remove it")
+            raise BadValue((*path, key), "env has an effect only on a command: remove it")
     return entry
 
 
@@ -215,7 +217,9 @@ def _struct(
     for key, value in table_at(data, path).items():
         found, at = fields.get(plain(key)), (*path, key)
         if found is None:
-            raise Mistake(at, f"there is no key {key!r} here{nearest(key, [*fields, *others])}")
+            raise BadValue(
+                at, f"there is no key {key!r} here{nearest(key, [*fields, *others])}"
+            )
         if found.name in FLAT_TABLES:
             of_each = found.type.__args__[1]
             values[found.name] = {
@@ -226,7 +230,7 @@ def _struct(
             values[found.name] = value_of(value, found.type, at)
     for found in fields.values():
         if found.required and found.name not in values:
-            raise Mistake(path, f'this entry of {path[0]} needs a line {found.name} = "…"')
+            raise BadValue(path, f'this entry of {path[0]} needs a line {found.name} = "…"')
     return kind(**values)
 
 

@@ -14,7 +14,7 @@ from itertools import pairwise
 from typing import Any, Literal, NamedTuple
 
 from minikafka.bench.clients.client_configs import (
-    Commits,
+    CommitPolicy,
     acks_of,
     is_idempotent,
     is_transactional,
@@ -23,7 +23,7 @@ from minikafka.bench.clients.client_configs import (
 )
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import FaultSpan, OutcomeCause, RoleChange, Stall
-from minikafka.bench.run.ledger import Jump, Ledger, StreamKey
+from minikafka.bench.run.ledger import Ledger, SkippedRange, StreamKey
 from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import listed
@@ -272,15 +272,15 @@ class Observations:
         log, jumps = self._ledger.stored[place], account.jumps[place]
         plans = [plan for plan in self._experiment.consumers if plan.group == group]
         is_automatic = any(
-            not (Commits.of(p.commit).every or is_transactional(p)) for p in plans
+            not (CommitPolicy.of(p.commit).every or is_transactional(p)) for p in plans
         )
         parts = list(log.offsets(key[0], skipped))
-        suspects: dict[tuple[int, Jump | None], None] = {}
+        suspects: dict[tuple[int, SkippedRange | None], None] = {}
         for offset in (offset for part in parts for offset in (part[0], part[-1])):
             jump = jumps[bisect_right(jumps, offset, key=lambda jump: jump.first) - 1]
             suspects[offset, jump if jump.first <= offset < jump.end else None] = None
         if sum(map(len, parts)) < len(skipped):  # without an offset, no event is ruled out
-            suspects[0, Jump(0)] = None
+            suspects[0, SkippedRange(0)] = None
         for offset, passed in suspects:
             events = {
                 "retention": passed and offset < log.start,

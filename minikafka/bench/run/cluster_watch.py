@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-PATIENCE_S = 120.0
+TIMEOUT_S = 120.0
 """The time limit of each wait for the cluster. Brokers start slowly on a busy machine."""
 ROLE_CHANGES_MAX = 50_000
 _REQUEST_S = 3.0
@@ -127,7 +127,7 @@ class ClusterWatch:
         self,
         step: Callable[[RemoteCluster, int], Awaitable[T | None]],
         what: str,
-        timeout_s: float = PATIENCE_S,
+        timeout_s: float = TIMEOUT_S,
     ) -> T:
         """Repeat a step with a broker that has no fault, until it returns a value.
 

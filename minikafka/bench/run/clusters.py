@@ -17,10 +17,10 @@ from msgspec import structs
 
 from minikafka.bench.clients.handles import BenchProcess
 from minikafka.bench.experiment import ClusterPlan, Experiment, ExperimentFailed
-from minikafka.bench.run.cluster_watch import PATIENCE_S
+from minikafka.bench.run.cluster_watch import TIMEOUT_S
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config import config_text
-from minikafka.core.base.placeholders import filled
+from minikafka.core.base.placeholders import expand
 from minikafka.faults import BrokerFault, Fault
 from minikafka.system import command_line, how_it_ended
 
@@ -107,7 +107,7 @@ def command_for(plan: ClusterPlan, fault: Fault) -> str:
         name: command_line(map(str, value if isinstance(value, tuple) else [value]))
         for name, value in structs.asdict(fault).items()
     }
-    return filled(plan.commands[fault.name], values, foreign=True)
+    return expand(plan.commands[fault.name], values, foreign=True)
 
 
 async def _run_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
@@ -115,9 +115,9 @@ async def _run_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
     command = command_for(plan, fault)
     process = BenchProcess(command, {}, folder)
     await process.start()
-    if not await process.wait(PATIENCE_S):
+    if not await process.wait(TIMEOUT_S):
         process.abandon()  # a broker that the command has started must run on
-        raise ExperimentFailed(f"`{command}` did not end within {PATIENCE_S:g} s")
+        raise ExperimentFailed(f"`{command}` did not end within {TIMEOUT_S:g} s")
     if process.exit_code:
         said = " | ".join(process.tail[-2_000:].splitlines())
         raise ExperimentFailed(
@@ -158,7 +158,7 @@ class _Processes:
         else:
             if fault.name == "stop":
                 self._running[broker].ask_to_end()
-                await self._running[broker].wait(PATIENCE_S)
+                await self._running[broker].wait(TIMEOUT_S)
             await self._running.pop(broker).kill()
 
     async def _start(self, broker: int) -> None:

@@ -24,11 +24,11 @@ from minikafka.bench.fault_kinds import (
 from minikafka.bench.results import FaultSpan
 from minikafka.bench.run.admin_requests import group_partition, move_leader, reassign
 from minikafka.bench.run.broker_choice import chosen_endpoints
-from minikafka.bench.run.cluster_watch import PATIENCE_S, ClusterWatch
+from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
 from minikafka.bench.run.clusters import BenchCluster
-from minikafka.bench.run.guest import Guest
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import Load
+from minikafka.bench.run.undo_log import UndoLog
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
@@ -89,9 +89,9 @@ class FaultRunner:
         watch: ClusterWatch,
         ledger: Ledger,
         load: Load,
-        guest: Guest,
+        undo: UndoLog,
     ) -> None:
-        self._experiment, self._cluster, self._guest = experiment, cluster, guest
+        self._experiment, self._cluster, self._undo = experiment, cluster, undo
         self._watch, self._ledger, self._load = watch, ledger, load
         self._draws = Seeds(experiment.seed).generator("faults")
         self.spans: list[FaultSpan] = []
@@ -123,7 +123,7 @@ class FaultRunner:
         await self.finish_changes()
         while self._active:
             strikes = [each for each in self._active if each.step is self._active[-1].step]
-            await self._whole(*(self._repair(each, is_shown=False) for each in strikes))
+            await self._shielded(*(self._repair(each, is_shown=False) for each in strikes))
 
     def in_transit_s(self) -> float:
         """Return for how long a request may still be on a link of a producer, after all repairs."""
@@ -200,14 +200,14 @@ class FaultRunner:
         first = strikes[0]
         self._begun[id(step)] += 1
         if is_of_cluster:
-            await self._whole(*map(self._strike_cluster, strikes))
+            await self._shielded(*map(self._strike_cluster, strikes))
         elif step.do == "join":
             client = await self._load.join(arguments["group"])
             self._show(first, f"{client.name} was started")
-            await self._wait(lambda: client.joined_s is None, PATIENCE_S)
+            await self._wait(lambda: client.joined_s is None, TIMEOUT_S)
         elif step.do != "wait":
             (first.span.client,) = arguments["client"]
-            await self._whole(self._strike_client(first))
+            await self._shielded(self._strike_client(first))
         await self._end(step, strikes)
 
     async def _end(self, step: FaultStep, strikes: list[_Strike]) -> None:
@@ -216,7 +216,7 @@ class FaultRunner:
         if isinstance(move := first.fault, Reassign) and move.replicas is not None:
             place = TopicPartition(move.topic, move.partition)
             if await self._wait(
-                lambda: watch.partitions[place].replicas == move.replicas, PATIENCE_S
+                lambda: watch.partitions[place].replicas == move.replicas, TIMEOUT_S
             ):
                 first.span.ended_s = round(watch.now_s(), 3)
         if step.until is not None:
@@ -225,16 +225,16 @@ class FaultRunner:
             await asyncio.sleep(max(0.0, first.span.at_s + step.seconds - watch.now_s()))
         strikes = [strike for strike in strikes if strike in self._active]
         if strikes and (step.until, step.seconds) != (None, None):
-            await self._whole(*(self._repair(strike, is_shown=True) for strike in strikes))
+            await self._shielded(*(self._repair(strike, is_shown=True) for strike in strikes))
             struck = sorted(broker for strike in strikes for broker in strike.struck)
             if (name := first.span.client) is not None:
-                await self._wait(lambda: self._load.clients[name].is_ready, PATIENCE_S)
+                await self._wait(lambda: self._load.clients[name].is_ready, TIMEOUT_S)
             elif struck and not watch.struck:
                 await watch.wait_in_sync(struck)
                 for strike in strikes:
                     strike.span.in_sync_s = round(watch.now_s(), 3)
 
-    async def _whole(self, *changes: Any) -> None:
+    async def _shielded(self, *changes: Any) -> None:
         """Finish changes of the cluster even if the end of the load cancels the step."""
         tasks = [asyncio.create_task(change) for change in changes]
         self._changes = [each for each in self._changes if not each.done()] + tasks
@@ -296,7 +296,7 @@ class FaultRunner:
             await watch.refresh()
         # This comes first, because a command that fails may have had its effect.
         if fault.repair is not None:
-            self._guest.will_break(strike, fault, _repair_for(strike))
+            self._undo.will_break(strike, fault, _repair_for(strike))
         strike.rule = await self._cause(fault)
         self._settle(strike)
         await watch.refresh()
@@ -312,7 +312,7 @@ class FaultRunner:
             if is_same and (repair_of(other.span.do) == do or needs_no_resume):
                 other.span.ended_s = strike.span.at_s
                 self._forget(other)
-                self._guest.undone(other)
+                self._undo.undone(other)
         if repair_of(do) is not None:
             self._active.append(strike)
         self._mark_brokers()
@@ -339,7 +339,7 @@ class FaultRunner:
             strike.rule.remove()
         else:
             await self._cause(_repair_for(strike))
-            self._guest.undone(strike)
+            self._undo.undone(strike)
             for other in list(self._active) if do == "heal" and is_shown else ():
                 is_sibling = other.step is strike.step  # repaired together with this one
                 if other.fault is not None and other.fault.repair == do and not is_sibling:
@@ -359,7 +359,7 @@ class FaultRunner:
                 )
             elif isinstance(fault, MoveCoordinator) and fault.group is not None:
                 place = await group_partition(watch, fault.group)
-                self._guest.will_move(place)
+                self._undo.will_move(place)
                 await move_leader(watch, place, fault.to)
             else:
                 count, result = len(watch.brokers), await self._cluster.cause(fault)
@@ -382,7 +382,7 @@ class FaultRunner:
             "alone": lambda: any(len(each.isr) <= 1 for each in partitions.values()),
             "failover": lambda: not any(each in self._failing_over for each in strikes),
         }
-        limit_s = PATIENCE_S if seconds is None else seconds
+        limit_s = TIMEOUT_S if seconds is None else seconds
         if not await self._wait(conditions[until], limit_s) and seconds is None:
             text = f"{strike.span.do} at {strike.span.at_s:.1f} s"
             self.notes.append(f'After {text}, "{until}" did not happen within {limit_s:g} s.')

@@ -84,7 +84,7 @@ class RecordStream:
     stride: int = 1
 
 
-class SecondCopy(NamedTuple):
+class Duplicate(NamedTuple):
     """A record that is stored twice; `first_offset` is None if it is long before."""
 
     producer: int
@@ -93,7 +93,7 @@ class SecondCopy(NamedTuple):
     offset: int
 
 
-class Jump(NamedTuple):
+class SkippedRange(NamedTuple):
     """Offsets at which a group has processed no record."""
 
     first: int
@@ -124,7 +124,7 @@ class StoredRecords:
         self.count = self.start = 0
         self.position = position
         self.doubt: str | None = None
-        self.second_copy: SecondCopy | None = None
+        self.second_copy: Duplicate | None = None
         self._recent: deque[tuple[int, int, int, int]] = deque(maxlen=_RECENT_MAX)
 
     def jump(self, position: int) -> None:
@@ -164,7 +164,7 @@ class StoredRecords:
                     if of == producer and start <= number < start + length
                 )
                 at = offset + number - first
-                self.second_copy = SecondCopy(producer, number, next(earlier, None), at)
+                self.second_copy = Duplicate(producer, number, next(earlier, None), at)
         repeated = numbers.add(first, count)
         self.duplicated[producer] += repeated
         self.reordered[producer] += behind - repeated
@@ -275,7 +275,9 @@ class GroupAccount:
         self.first_s: float | None = None
         self.repeats = [0]
         self.repeat_reasons: dict[tuple[TopicPartition, str], None] = {}
-        self.jumps: dict[TopicPartition, list[Jump]] = defaultdict(lambda: [Jump(0)])
+        self.jumps: dict[TopicPartition, list[SkippedRange]] = defaultdict(
+            lambda: [SkippedRange(0)]
+        )
         self.first_repeat: tuple[StreamKey, int, float, str] | None = None
         self.revoked: Counter[TopicPartition] = Counter()
         self.generations: dict[int | None, bool] = {}
@@ -361,7 +363,7 @@ class Ledger:
                 jumps.append(last._replace(end=run.offset))
             if len(jumps) > _JUMPS_MAX:  # each marker of a transaction makes one
                 jumps[:] = [jumps[0]._replace(end=run.offset)]
-            jumps.append(Jump(run.position, account.kills))
+            jumps.append(SkippedRange(run.position, account.kills))
         if stream is None:
             due_s = max(account.behind_s.get(place, run.at_s), plan.start)
         else:

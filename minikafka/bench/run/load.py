@@ -38,11 +38,11 @@ from minikafka.bench.experiment import (
     ProducerPlan,
 )
 from minikafka.bench.fault_kinds import is_of_client
-from minikafka.bench.run.cluster_watch import PATIENCE_S, ClusterWatch
+from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
 from minikafka.bench.run.clusters import BenchCluster, free_ports
 from minikafka.bench.run.ledger import Ledger
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.placeholders import address_values, filled
+from minikafka.core.base.placeholders import address_values, expand
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
@@ -114,10 +114,10 @@ class Load:
         own = [each for each in self.clients.values() if not each.plan.command]
         for client in own:
             await self.start(client.name)
-        if not await self.wait(lambda: all(each.is_ready for each in own), PATIENCE_S):
+        if not await self.wait(lambda: all(each.is_ready for each in own), TIMEOUT_S):
             late = next(each.name for each in own if not each.is_ready)
             reason = f"; {self.notes[late]}" if late in self.notes else ""
-            raise ExperimentFailed(f"{late} did not connect within {PATIENCE_S:g} s{reason}")
+            raise ExperimentFailed(f"{late} did not connect within {TIMEOUT_S:g} s{reason}")
         await self.wait(lambda: all(map(self._is_balanced, self._ledger.groups)), _END_S)
 
     def _is_balanced(self, group: str) -> bool:
@@ -289,8 +289,8 @@ class Load:
             "name": client.name,
             "free_port": str(free_ports(1)[0]),
         }
-        variables = {name: filled(value, values) for name, value in plan.env.items()}
-        words = [filled(word, values, foreign=True) for word in plan.command]
+        variables = {name: expand(value, values) for name, value in plan.env.items()}
+        words = [expand(word, values, foreign=True) for word in plan.command]
         return BenchProcess(words, variables, self._experiment.folder)
 
     def _report(self, client: LoadClient, events: list[ClientEvent]) -> None:

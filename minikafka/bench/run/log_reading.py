@@ -11,7 +11,7 @@ from typing import cast
 from minikafka.bench.clients.client_configs import starts_at_end
 from minikafka.bench.clients.events import record_id
 from minikafka.bench.experiment import Experiment, ExperimentFailed
-from minikafka.bench.run.cluster_watch import PATIENCE_S, ClusterWatch
+from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
 from minikafka.bench.run.ledger import Ledger, StoredRecords
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.client.remote_cluster import RemoteCluster
@@ -112,7 +112,7 @@ class LogReader:
             is_rewritten: True if a partition may have lost committed records. What the run has read
                 from it earlier is then no evidence.
         """
-        ledger, timeout_s = self._ledger, PATIENCE_S if self._doubt is None else _UNSETTLED_S
+        ledger, timeout_s = self._ledger, TIMEOUT_S if self._doubt is None else _UNSETTLED_S
 
         async def read(place: TopicPartition, client: RemoteCluster, _: int) -> bool:
             start = await self._offset(client, place, _EARLIEST)

@@ -11,10 +11,10 @@ from msgspec import structs
 
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import (
+    AffectedRecords,
     ExperimentRow,
     FaultSpan,
     GroupFigures,
-    Harm,
     RoleChange,
     WriteFigures,
 )
@@ -169,7 +169,7 @@ def _caught_up_s(experiment: Experiment, row: ExperimentRow, group: str) -> floa
     return round(max(0.0, max(behind, default=0) * step_s - max(ends)), 3)
 
 
-def _harms(ledger: Ledger, states: RecordStates, end_s: float) -> Iterator[Harm]:
+def _harms(ledger: Ledger, states: RecordStates, end_s: float) -> Iterator[AffectedRecords]:
     found: dict[tuple[Any, str | None], list[tuple[float, float, int]]] = defaultdict(list)
 
     def add(kind: str, group: str | None, key: StreamKey, numbers: NumberRanges) -> None:
@@ -186,8 +186,8 @@ def _harms(ledger: Ledger, states: RecordStates, end_s: float) -> Iterator[Harm]
                 add("skipped", group, key, reads[key]["skipped"])
                 add("repeated", group, key, ledger.groups[group].again[key])
     for (kind, group_name), spans in found.items():
-        last: Harm | None = None
+        last: AffectedRecords | None = None
         for from_s, to_s, count in sorted(spans):
             if last is None or from_s > last.to_s + end_s / _HARMS_MAX:
-                yield (last := Harm(kind, round(from_s, 3), 0.0, 0, group_name))
+                yield (last := AffectedRecords(kind, round(from_s, 3), 0.0, 0, group_name))
             last.to_s, last.count = max(last.to_s, round(to_s, 3)), last.count + count

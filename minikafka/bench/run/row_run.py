@@ -21,13 +21,13 @@ from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.cluster_watch import ClusterWatch
 from minikafka.bench.run.clusters import BenchCluster, bench_cluster, own_cluster
 from minikafka.bench.run.fault_runner import FaultRunner
-from minikafka.bench.run.guest import Guest
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.bench.run.row_figures import row_of
 from minikafka.bench.run.stories import conditions_of, explain, limits_of, overload_of
+from minikafka.bench.run.undo_log import UndoLog
 from minikafka.core.base.config import config_text
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
@@ -123,8 +123,8 @@ class _Run:
         self._watch = watch = ClusterWatch(cluster.servers, security)
         self._ledger = ledger = Ledger(experiment)
         self._load = Load(experiment, cluster, watch, ledger, place)
-        self._guest = Guest(experiment, cluster, watch, progress)
-        self._faults = FaultRunner(experiment, cluster, watch, ledger, self._load, self._guest)
+        self._undo = UndoLog(experiment, cluster, watch, progress)
+        self._faults = FaultRunner(experiment, cluster, watch, ledger, self._load, self._undo)
         self._reader = LogReader(experiment, watch, ledger)
         self._notes: list[str] = []
         self._configs: dict[str, dict[str, str]] = {}
@@ -153,7 +153,7 @@ class _Run:
     async def _leave(self) -> None:
         await self._faults.finish_changes()
         await self._load.close()
-        await self._guest.leave()
+        await self._undo.leave()
         await self._watch.close()
 
     async def _counted(self) -> ExperimentRow:
@@ -186,13 +186,13 @@ class _Run:
         self._progress("starting")
         await watch.connect(1 if self._cluster.is_kept else experiment.cluster.brokers)
         await watch.refresh()
-        await self._guest.arrive()
+        await self._undo.arrive()
         self._limit_retention()
         draws = Seeds(experiment.seed).generator("topics")
         for name, topic in experiment.topics.items():
             brokers = await chosen_endpoints(watch, topic.brokers or (), draws)
-            self._guest.will_create(name)
-            on_taken = partial(self._guest.undone, name)
+            self._undo.will_create(name)
+            on_taken = partial(self._undo.undone, name)
             await create_topic(watch, name, topic, [int(each) for each in brokers], on_taken)
         for group in self._ledger.groups:
             await watch.coordinator(group)

@@ -103,13 +103,13 @@ def creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shape:
     prefix, fixed = _INTERNAL[name]
 
     def limited(key: str, most: int) -> int:
-        return config.whole(key) if key in config.explicit else min(config.whole(key), most)
+        return config.get_int(key) if key in config.explicit else min(config.get_int(key), most)
 
     factor = limited(f"{prefix}.replication.factor", brokers)
     configs = dict(fixed)
     if name != OFFSETS_TOPIC:
         # DIVERGENCE(internal-topic-replicas): otherwise a single broker could write nothing.
         configs["min.insync.replicas"] = str(limited(f"{prefix}.min.isr", factor))
-    configs["segment.bytes"] = str(config.whole(f"{prefix}.segment.bytes"))
-    partitions = config.whole(f"{prefix}.num.partitions")
+    configs["segment.bytes"] = str(config.get_int(f"{prefix}.segment.bytes"))
+    partitions = config.get_int(f"{prefix}.num.partitions")
     return new_topic_shape(name, partitions, factor, configs.items())

@@ -16,7 +16,7 @@ from typing import Any
 
 from minikafka.broker.apis.registry import REGISTERED, api
 from minikafka.broker.context import RequestContext
-from minikafka.broker.envelope import ForwardedRequest, enclosed_response, opened
+from minikafka.broker.envelope import ForwardedRequest, enclosed_response, unwrap_request
 from minikafka.broker.purgatory import settled
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -34,7 +34,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 async def handle_enclosed(request: Any, context: RequestContext) -> Shape:
     """Handle a client's request that another broker has forwarded."""
     try:
-        forwarded = opened(request)
+        forwarded = unwrap_request(request)
     except FrameError as error:
         # Kafka's code if the enclosed request cannot be read.
         raise KafkaError(ErrorCode.UNSUPPORTED_VERSION, str(error)) from error

@@ -41,7 +41,7 @@ def get_telemetry_subscriptions(request: Any, context: RequestContext) -> Shape:
         "subscription_id": found.subscription_id,
         "accepted_compression_types": _CODECS,
         "push_interval": found.interval_ms,
-        "telemetry_max_bytes": broker.config.whole("telemetry.max.bytes"),
+        "telemetry_max_bytes": broker.config.get_int("telemetry.max.bytes"),
         "delta_temporality": True,
         "requested_metrics": found.metrics,
     }

@@ -151,8 +151,8 @@ async def _verified(
     """
     broker, version = context.broker, context.api_version
     config = broker.config
-    pause_ms = config.whole("add.partitions.to.txn.retry.backoff.ms")
-    limit_ms = config.whole("add.partitions.to.txn.retry.backoff.max.ms")
+    pause_ms = config.get_int("add.partitions.to.txn.retry.backoff.ms")
+    limit_ms = config.get_int("add.partitions.to.txn.retry.backoff.max.ms")
     until_ms = broker.clock.monotonic_ms() + min(limit_ms, config.request_timeout_ms)
     while True:
         refusals = await broker.verifier.verify(transactional_id, asked, version)

@@ -12,7 +12,7 @@ async def rejected(response: Shape, context: RequestContext) -> Shape:
 
     Counterpart: KafkaChannel.DelayedAuthenticationFailureClose; KIP-306.
     """
-    delay_ms = context.broker.image.broker_config().whole(
+    delay_ms = context.broker.image.broker_config().get_int(
         "connection.failed.authentication.delay.ms"
     )
     await context.broker.purgatory.pause(delay_ms)

@@ -25,10 +25,10 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
     """All share coordinators of one broker, by partition; a key is the text of a `ShareKey`."""
 
     def __init__(self, services: BrokerServices, replicas: ReplicaManager) -> None:
-        count = services.config.whole("share.coordinator.state.topic.num.partitions")
+        count = services.config.get_int("share.coordinator.state.topic.num.partitions")
         super().__init__(services, SHARE_STATE_TOPIC, count)
         self._replicas = replicas
-        self._updates = services.config.whole(
+        self._updates = services.config.get_int(
             "share.coordinator.snapshot.update.records.per.snapshot"
         )
 
@@ -52,7 +52,7 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
             ShareCoordinator(self._updates, self._exists),
             RecordFormat(encode_share_record, decode_share_record),
             self._replicas,
-            commit_timeout_ms=services.config.whole("share.coordinator.write.timeout.ms"),
+            commit_timeout_ms=services.config.get_int("share.coordinator.write.timeout.ms"),
         )
 
     def _exists(self, topic_id: TopicId, partition: int) -> bool:

@@ -19,5 +19,5 @@ def expire_tokens(quorum: QuorumDriver, services: BrokerServices) -> None:
                 )
             )
 
-    interval_ms = services.config.whole("delegation.token.expiry.check.interval.ms")
+    interval_ms = services.config.get_int("delegation.token.expiry.check.interval.ms")
     services.work.every("delegation tokens", interval_ms, look)

@@ -23,11 +23,11 @@ from minikafka.core.base.clock import Clock, Timer
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.replication.leader import IsrWish, PartitionLeader
+from minikafka.core.replication.leader import IsrChange, PartitionLeader
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 
-Considered: TypeAlias = Callable[[Partition, PartitionLeader, IsrWish | None, int], None]
+Considered: TypeAlias = Callable[[Partition, PartitionLeader, IsrChange | None, int], None]
 logger = logging.getLogger(__name__)
 VERSION = 3
 RETRY_MS = 50
@@ -91,38 +91,38 @@ class IsrChanges:
         if leader is None or self._broker_epoch() < 0:
             return
         now_ms = self._clock.steady_ms()
-        wish = leader.isr_wish(now_ms)
+        change = leader.isr_change(now_ms)
         if self._on_considered is not None:
-            self._on_considered(partition, leader, wish, now_ms)
-        if wish is None:
+            self._on_considered(partition, leader, change, now_ms)
+        if change is None:
             return
         try:
-            self._ask(partition, leader, wish)
+            self._ask(partition, leader, change)
         except KafkaError as error:
             # The request was not sent. The next fetch or check tries again.
             logger.debug("%s: an ISR is not asked for: %s", leader.log.partition, error)
             return
-        leader.pending_isr = wish.isr
+        leader.pending_isr = change.isr
 
-    def _ask(self, partition: Partition, leader: PartitionLeader, wish: IsrWish) -> None:
-        request = self._request(partition, wish)
+    def _ask(self, partition: Partition, leader: PartitionLeader, change: IsrChange) -> None:
+        request = self._request(partition, change)
         answer = self._send(ApiKey.ALTER_PARTITION, VERSION, request)
-        answer.on_done(lambda done: self._answered(partition, leader, wish, done))
+        answer.on_done(lambda done: self._answered(partition, leader, change, done))
 
-    def _request(self, partition: Partition, wish: IsrWish) -> object:
+    def _request(self, partition: Partition, change: IsrChange) -> object:
         members = [
             {
                 "broker_id": broker_id,
                 "broker_epoch": self._broker_epoch() if broker_id == self._node_id else epoch,
             }
-            for broker_id, epoch in zip(wish.isr, wish.broker_epochs, strict=True)
+            for broker_id, epoch in zip(change.isr, change.broker_epochs, strict=True)
         ]
         asked = {
             "partition_index": partition.topic_partition.partition,
-            "leader_epoch": wish.leader_epoch,
+            "leader_epoch": change.leader_epoch,
             "new_isr_with_epochs": members,
             "leader_recovery_state": 0,
-            "partition_epoch": wish.partition_epoch,
+            "partition_epoch": change.partition_epoch,
         }
         return build_request(
             ApiKey.ALTER_PARTITION,
@@ -138,20 +138,22 @@ class IsrChanges:
         self,
         partition: Partition,
         leader: PartitionLeader,
-        wish: IsrWish,
+        change: IsrChange,
         done: Deferred[Any],
     ) -> None:
         """Drop the request, wait for its record, or send it again."""
         code = _code(done)
-        if code in _AWAIT_RECORD or not _is_pending(partition, leader, wish):
+        if code in _AWAIT_RECORD or not _is_pending(partition, leader, change):
             return
         logger.debug("%s: no other ISR yet: %s", leader.log.partition, code.name)
         if code in _NOT_GRANTED:
             leader.pending_isr = None
         else:
-            self._ask_later(partition, leader, wish)
+            self._ask_later(partition, leader, change)
 
-    def _ask_later(self, partition: Partition, leader: PartitionLeader, wish: IsrWish) -> None:
+    def _ask_later(
+        self, partition: Partition, leader: PartitionLeader, change: IsrChange
+    ) -> None:
         if self._closed:
             return
         name = partition.topic_partition
@@ -161,21 +163,21 @@ class IsrChanges:
 
         def again() -> None:
             self._retries.pop(name, None)
-            if _is_pending(partition, leader, wish):
+            if _is_pending(partition, leader, change):
                 try:
-                    self._ask(partition, leader, wish)
+                    self._ask(partition, leader, change)
                 except KafkaError:
-                    self._ask_later(partition, leader, wish)
+                    self._ask_later(partition, leader, change)
 
         self._retries[name] = self._call_later(RETRY_MS / 1000, again)
 
 
-def _is_pending(partition: Partition, leader: PartitionLeader, wish: IsrWish) -> bool:
+def _is_pending(partition: Partition, leader: PartitionLeader, change: IsrChange) -> bool:
     """Return True if no record has answered the request yet."""
     return (
         partition.leader is leader
         and leader.pending_isr is not None
-        and leader.partition_epoch == wish.partition_epoch
+        and leader.partition_epoch == change.partition_epoch
     )
 
 

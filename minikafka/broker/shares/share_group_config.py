@@ -12,7 +12,7 @@ from minikafka.core.shares.share_partition import ShareLimits
 
 def record_lock_duration_ms(image: MetadataImage, group_id: str) -> int:
     """Return how long a member of a share group may hold a record."""
-    return whole(share_group_config(image, group_id), "share.record.lock.duration.ms")
+    return get_int(share_group_config(image, group_id), "share.record.lock.duration.ms")
 
 
 def share_limits(image: MetadataImage, group_id: str) -> ShareLimits:
@@ -21,15 +21,15 @@ def share_limits(image: MetadataImage, group_id: str) -> ShareLimits:
     # Level 2 of the feature has dead-letter topics.
     buries = image.feature_level("share.version") >= 2
     return ShareLimits(
-        whole(config, "share.delivery.count.limit"),
-        whole(config, "share.record.lock.duration.ms"),
-        whole(config, "share.partition.max.record.locks"),
+        get_int(config, "share.delivery.count.limit"),
+        get_int(config, "share.record.lock.duration.ms"),
+        get_int(config, "share.partition.max.record.locks"),
         renews=bool(config["share.renew.acknowledge.enable"]),
         has_dead_letters=buries and bool(config["errors.deadletterqueue.topic.name"]),
     )
 
 
-def whole(config: Mapping[str, ConfigValue], name: str) -> int:
+def get_int(config: Mapping[str, ConfigValue], name: str) -> int:
     """Return a config that is a whole number."""
     value = config[name]
     assert isinstance(value, int)

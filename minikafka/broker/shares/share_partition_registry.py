@@ -30,7 +30,7 @@ class SharePartitionRegistry:
         self._replicas = replicas
         self._persister = persister
         config = services.config
-        self.sessions = ShareSessions(config.whole("group.share.max.share.sessions"))
+        self.sessions = ShareSessions(config.get_int("group.share.max.share.sessions"))
         self._dead_letters = DeadLetters(services)
         self._live: dict[ShareKey, SharePartitionRunner] = {}
         self._ending: dict[ShareKey, SharePartitionRunner] = {}

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.cluster.client.errors import check, retried
+from minikafka.cluster.client.errors import check, with_retries
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
@@ -70,4 +70,4 @@ async def _ask(cluster: AsyncCluster, broker: int, api: ApiKey, shape: Shape) ->
         check(code, f"{api.title} failed")
         return response
 
-    return await retried(attempt)
+    return await with_retries(attempt)

@@ -16,7 +16,7 @@ from typing import Any
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.request_journal import RequestJournal
-from minikafka.check.application_run import Habits, Position
+from minikafka.check.application_run import KafkaUsage, Position
 from minikafka.check.check_options import RELEASE
 from minikafka.check.process.program_feed import first_offset
 from minikafka.check.results import is_own_topic
@@ -155,12 +155,12 @@ class BrokerView(RequestJournal):
     ) -> None:
         """Add the steps that a request and its response show."""
         self._broker = f"broker {broker}"
-        habits, api = self._recorder.habits, header.api_key
+        usage, api = self._recorder.usage, header.api_key
         if self.connected_s is None:
             self.connected_s = self._recorder.now()
         name = optional(request, "client_software_name", None) or header.client_id or ""
-        if name not in habits.client and len(habits.client) < 1_000:
-            habits.client += f"{name} "
+        if name not in usage.client and len(usage.client) < 1_000:
+            usage.client += f"{name} "
         if api == ApiKey.PRODUCE:
             self._records_produced(request, response, faults)
         elif response is None:
@@ -190,7 +190,7 @@ class BrokerView(RequestJournal):
 
     def _joined(self, request: Any, response: Any) -> None:
         self._timeouts_set(request, response)
-        groups = self._recorder.habits.groups
+        groups = self._recorder.usage.groups
         if request.group_id not in groups:
             groups.append(request.group_id)
         is_classic = hasattr(response, "generation_id")
@@ -228,15 +228,15 @@ class BrokerView(RequestJournal):
                 self.missing.pop(topic.name, None)
                 replicas = next((len(each.broker_ids) for each in topic.assignments), None)
                 count = str(replicas or topic.replication_factor)
-                self._recorder.habits.created[topic.name] = {"replication.factor": count}
+                self._recorder.usage.created[topic.name] = {"replication.factor": count}
 
     # --- records -------------------------------------------------------------------------------
 
     def _records_fetched(self, request: FetchRequest, response: FetchResponse) -> None:
         recorder = self._recorder
-        habits = recorder.habits
+        usage = recorder.usage
         if request.min_bytes > 1 and request.max_wait_ms > SLOW_FETCH_MS:
-            habits.fetch_wait_s = max(habits.fetch_wait_s, request.max_wait_ms / 1000)
+            usage.fetch_wait_s = max(usage.fetch_wait_s, request.max_wait_ms / 1000)
         offsets = {
             (recorder.topic_of(topic), each.index): each.fetch_offset
             for topic in request.topics
@@ -264,8 +264,8 @@ class BrokerView(RequestJournal):
     def _delivered(self, place: Place, first: int, last: int) -> None:
         recorder = self._recorder
         if not recorder.is_input(place[0]):
-            if place[0] not in recorder.habits.read:
-                recorder.habits.read.append(place[0])
+            if place[0] not in recorder.usage.read:
+                recorder.usage.read.append(place[0])
             self.note_activity()
             return
         self.positions[place] = last + 1
@@ -284,7 +284,7 @@ class BrokerView(RequestJournal):
         faults: Sequence[ActiveFault],
     ) -> None:
         recorder = self._recorder
-        habits = recorder.habits
+        usage = recorder.usage
         answers = {
             (recorder.topic_of(topic), each.index): each
             for topic in (response.topics if response is not None else ())
@@ -296,14 +296,14 @@ class BrokerView(RequestJournal):
             if recorder.is_input(name):
                 continue
             recorder.wrote_to(name)
-            habits.awaits_acks &= request.acks != 0
-            habits.waits_for_replicas &= request.acks == -1
+            usage.awaits_acks &= request.acks != 0
+            usage.waits_for_replicas &= request.acks == -1
             if is_own_topic(name):
                 self.note_activity()
             for partition in topic.partitions:
                 batches = whole_batches(partition.records)
                 self._has_plain_producer |= any(batch.producer_id < 0 for batch in batches)
-                habits.idempotent = not self._has_plain_producer
+                usage.idempotent = not self._has_plain_producer
                 records = [record for batch in batches for record in decode_records(batch)]
                 self._results_sent(name, records, answers.get((name, partition.index)))
             if any(fault.rule.drop and fault.rule.after for fault in faults):
@@ -359,7 +359,7 @@ def watch(
         lambda: loop.time() - began_s,
         topics,
         lambda topic_id: cluster._view.image().topic_names.get(topic_id),  # noqa: PLW0108 - the image changes
-        Habits(sees_calls=False),
+        KafkaUsage(sees_calls=False),
     )
     view = cluster._traffic.journal = BrokerView(recorder)
     return recorder, view

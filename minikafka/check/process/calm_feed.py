@@ -30,7 +30,7 @@ async def feed_calmly(run: ProgramRun) -> None:
         )
         await trickle(run, count - probes, FEED_S)
         if probes:
-            run.recorder.habits.commit_s = await _commit_interval_s(run)
+            run.recorder.usage.commit_s = await _commit_interval_s(run)
     elif run.plan.feed == "single" and count <= SINGLE_RECORDS_MAX:
         await _feed_singly(run)
     await run.feed.write(len(run.feed.left))
@@ -100,8 +100,8 @@ async def _feed_singly(run: ProgramRun) -> None:
     """
     assert run.plan.baseline is not None
     results, now = run.results, run.recorder.now
-    patience_s = SINGLE_S + run.plan.baseline.habits.step_s
-    end_s = now() + run.around.timeout_s / 8
+    patience_s = SINGLE_S + run.plan.baseline.usage.step_s
+    end_s = now() + run.context.timeout_s / 8
     while run.feed.left and now() < end_s:
         known, version, began_s = set(results.counted), results.version, now()
         await run.feed.write(1)

@@ -32,7 +32,7 @@ class FaultScript:
         self.run = run
         self.fault = fault
         self.baseline = run.plan.baseline
-        self.habits = self.baseline.habits
+        self.usage = self.baseline.usage
         self.draws = Seeds(run.plan.seed).generator("program")
         count = len(run.feed.left)
         self.first = self.draws.randint(count // 10, count * 2 // 5)
@@ -63,8 +63,8 @@ class FaultScript:
 
         def is_done() -> bool:
             if not self.has_input:
-                return progress.is_whole or progress.quiet_s > run.around.start_timeout_s / 4
-            needed_s = WORK_S + 2 * self.habits.step_s
+                return progress.is_whole or progress.quiet_s > run.context.start_timeout_s / 4
+            needed_s = WORK_S + 2 * self.usage.step_s
             is_finished = progress.has_caught_up and (
                 not progress.lacking() or progress.is_committed
             )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from minikafka.check.process.fault_script import WORK_S, FaultScript
-from minikafka.check.process.run_surroundings import BROKERS
+from minikafka.check.process.run_context import BROKERS
 from minikafka.check.process.sinks import fault_rule
 
 
@@ -12,9 +12,9 @@ class RefusedCommit(FaultScript):
 
     async def cause(self) -> bool:
         """Refuse the commit, and let the program react."""
-        run, habits = self.run, self.habits
+        run, usage = self.run, self.usage
         api, error = "OffsetCommit", "REBALANCE_IN_PROGRESS"
-        if habits.transactional:
+        if usage.transactional:
             api, error = "TxnOffsetCommit", "ILLEGAL_GENERATION"
 
         def note() -> bool:
@@ -22,7 +22,7 @@ class RefusedCommit(FaultScript):
             return True
 
         with fault_rule(run.cluster, api, error=error, times=1, when=note) as has_met:
-            is_met = await self.write_until(has_met, waits_s=(habits.commit_s or 0.0) + 1)
+            is_met = await self.write_until(has_met, waits_s=(usage.commit_s or 0.0) + 1)
         await self.until_idle()
         return is_met
 
@@ -62,7 +62,7 @@ class LeaderPowerLoss(FaultScript):
             "event", text=f"broker {cluster.leader(topic, partition)} became the leader"
         )
         await cluster.restart(leader)
-        await cluster.wait_in_sync(timeout=run.around.timeout_s)
+        await cluster.wait_in_sync(timeout=run.context.timeout_s)
         run.view.note_activity()
         return is_met
 
@@ -80,7 +80,7 @@ class RollingRestart(FaultScript):
             await cluster.stop(broker)
             await cluster.restart(broker)
             run.recorder.add("event", text=f"broker {broker} was shut down and started again")
-            await cluster.wait_in_sync(timeout=run.around.timeout_s)
+            await cluster.wait_in_sync(timeout=run.context.timeout_s)
             run.view.note_activity()
             await run.sleep(WORK_S)
         return True

@@ -89,16 +89,16 @@ class KillAtCommit(FaultScript):
 
     async def cause(self) -> bool:
         """Kill the program at one of its next commits, or under steady traffic if a timer commits."""
-        run, habits = self.run, self.habits
-        api = "EndTxn" if habits.transactional else "OffsetCommit"
-        if habits.commit_s is not None:
-            return await self._kill_at_timer(api, habits.commit_s)
+        run, usage = self.run, self.usage
+        api = "EndTxn" if usage.transactional else "OffsetCommit"
+        if usage.commit_s is not None:
+            return await self._kill_at_timer(api, usage.commit_s)
         can_tell = self.baseline.compare == "ids" and not (
-            habits.transactional or habits.in_memory
+            usage.transactional or usage.in_memory
         )
         if self.fault.after and self.fault.turn % 2 and can_tell:
             return await self._kill_at_early_commit()
-        is_frequent = 2 * habits.commits > len(self.baseline.counts) > 20
+        is_frequent = 2 * usage.commits > len(self.baseline.counts) > 20
         nth = self.draws.randint(1, 3) if is_frequent else 1
         with _killing(run, api, nth=nth, after=self.fault.after) as has_met:
             return await self.write_until(has_met, waits_s=1)
@@ -113,13 +113,13 @@ class KillAtCommit(FaultScript):
         def is_committed(name: str) -> bool:
             """The steps show a commit only with its response, so ask the coordinator."""
             place, offset = inputs[name][:2], inputs[name].offset
-            groups = map(run.cluster.group, self.habits.groups)
+            groups = map(run.cluster.group, self.usage.groups)
             return any(each.committed.get(place, 0) > offset for each in groups)
 
         commits = 0
         for _ in range(len(run.feed.left)):
             with fault_rule(run.cluster, "OffsetCommit", hold=True, after=True) as has_met:
-                count = 2 * len(self.habits.located) if commits else 1
+                count = 2 * len(self.usage.located) if commits else 1
                 await run.feed.write(max(0, min(count, len(run.feed.left) - self.third)))
                 if not (await self.until_idle(has_met) or await run.until(has_met, 1)):
                     break
@@ -135,7 +135,7 @@ class KillAtCommit(FaultScript):
         """Learn the phase of the timer from one commit, and keep the program busy at the next."""
         run, recorder = self.run, self.run.recorder
         count = max(self.second, len(run.feed.left) - 2 * self.third)
-        lead_s = max(count * STEADY_GAP_S, min(1.0, self.habits.step_s)) / 2
+        lead_s = max(count * STEADY_GAP_S, min(1.0, self.usage.step_s)) / 2
         await run.until(lambda: run.progress.is_committed, 2 * interval_s)
         commits = [step.at_s for step in recorder.steps if step.kind == "committed"]
         if commits:
@@ -146,7 +146,7 @@ class KillAtCommit(FaultScript):
                 await run.sleep(STEADY_GAP_S)
                 if has_met():
                     return True
-            return await run.until(has_met, 2 * interval_s + self.habits.step_s)
+            return await run.until(has_met, 2 * interval_s + self.usage.step_s)
 
 
 class StopAtWork(FaultScript):
@@ -154,7 +154,7 @@ class StopAtWork(FaultScript):
 
     async def cause(self) -> bool:
         """Send the signal when the program has begun its work."""
-        await self.write_until_step("received" if self.habits.located else "sent")
+        await self.write_until_step("received" if self.usage.located else "sent")
         self.run.supervisor.terminate()
         return True
 
@@ -167,10 +167,10 @@ class LostDisk(FaultScript):
         run = self.run
         await run.feed.write(self.second)
         await self.until_idle()
-        await run.until(lambda: run.progress.is_committed, 2 * (self.habits.commit_s or WORK_S))
+        await run.until(lambda: run.progress.is_committed, 2 * (self.usage.commit_s or WORK_S))
         run.supervisor.kill()
         await run.supervisor.until_ended()
-        paths = run.around.program_files()
+        paths = run.context.program_files()
         for path in paths:
             if path.is_dir() and not path.is_symlink():
                 shutil.rmtree(path)
@@ -190,7 +190,7 @@ class SecondInstance(FaultScript):
         with fault_rule(run.cluster, "FindCoordinator", delay=0.001) as joins:
             await run.supervisor.start()
             await run.until(
-                lambda: joins() or run.supervisor.instances < 2, run.around.start_timeout_s
+                lambda: joins() or run.supervisor.instances < 2, run.context.start_timeout_s
             )
         run.recorder.add("rebalanced", text="a second instance joins the group")
 
@@ -200,7 +200,7 @@ class SecondInstance(FaultScript):
         for _ in range(self.second):
             await run.feed.write(1)
             await run.sleep(0 if is_over() else 3.5 / self.second)
-        await run.until(is_over, run.around.start_timeout_s)
+        await run.until(is_over, run.context.start_timeout_s)
         await self.until_idle()
         return len(view.members) > members
 
@@ -219,15 +219,15 @@ class PausePastSession(FaultScript):
         try:
             run.recorder.add("event", text="the program was paused until its session had ended")
             await supervisor.expire(connected=True)
-            if not run.plan.is_single and not self.habits.in_memory:
+            if not run.plan.is_single and not self.usage.in_memory:
                 await supervisor.start()
                 await run.until(
                     lambda: len(view.members) > members or supervisor.instances < 2,
-                    run.around.start_timeout_s,
+                    run.context.start_timeout_s,
                 )
                 run.recorder.add("rebalanced", text="a second instance got the partitions")
                 await run.until(
-                    lambda: run.clock.since(view.active_s) > 2 * WORK_S + self.habits.step_s,
+                    lambda: run.clock.since(view.active_s) > 2 * WORK_S + self.usage.step_s,
                     ZOMBIE_S,
                 )
         finally:

@@ -22,7 +22,7 @@ from minikafka.check.findings import Finding, findings_summary, merged_findings
 from minikafka.check.input_records import CheckInput, input_of, input_sources
 from minikafka.check.input_schemas import encoded_input
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.process.program_engines import ProgramEngine, program_engine, together
+from minikafka.check.process.program_engines import ProgramEngine, gather_all, program_engine
 from minikafka.check.process.program_faults import run_program
 from minikafka.check.process.program_input import fed_input, input_topics
 from minikafka.check.process.run_plan import FaultChoice, RunPlan
@@ -35,7 +35,7 @@ JOBS_PER_CORE = 3
 """Programs wait most of the time: for their group, for a timer, or for a new connection."""
 JOBS_MAX = 8
 """All brokers run in one process, which more runs would overload."""
-PATIENCE = 1.5
+TIMEOUT_FACTOR = 1.5
 """The factor for the waits of a run that is repeated because the program may have been slow."""
 
 _RUNS = count(1)
@@ -189,14 +189,14 @@ class ProgramCheck:
                 "--request needs results with ids, to tell which requests they belong to: put {id} "
                 "into a field of --input that the results keep, and leave out --compare"
             )
-        self._jobs = self._jobs_for(first.habits.load)
+        self._jobs = self._jobs_for(first.usage.load)
         feeds: list[Literal["burst", "single"]] = ["burst"]
         if self._jobs > 1 or (rough.compare != "ids" and topics):
             feeds.append("burst" if rough.compare == "ids" else "single")
         plans = [RunPlan("", feed=each, baseline=rough) for each in feeds]
         if self._jobs > 1:
             try:
-                runs = await together(map(self._run, plans))
+                runs = await gather_all(map(self._run, plans))
                 return baseline_of(options, topics, [first, *runs])
             except SharedState:
                 raise
@@ -256,7 +256,7 @@ class ProgramCheck:
                     failed.append((seed, error))
 
         while waiting:
-            await together(work() for _ in range(self._jobs))
+            await gather_all(work() for _ in range(self._jobs))
             for seed, error in sorted(failed, key=lambda each: each[0]):
                 if not await self._run_again(seed, error):
                     return
@@ -302,7 +302,7 @@ class ProgramCheck:
             causes = {each.cause for each in findings if not each.is_repeat}
             if not run.is_unsure or causes <= confirmed or not self._choice.must_survive(fault):
                 continue
-            await self._run_seed(seed, PATIENCE)
+            await self._run_seed(seed, TIMEOUT_FACTOR)
             confirmed |= {each.cause for each in self._runs[seed][1]}
             if causes - confirmed:
                 self._remarks.append(
@@ -326,8 +326,8 @@ class ProgramCheck:
 
     def _late_remark(self, findings: Iterable[Finding]) -> list[str]:
         """Return the limit of a loss in a program that may keep unfinished work in a server."""
-        habits = self._baseline.habits
-        has_server = habits.servers or any(name != SQLITE for name in habits.stores)
+        usage = self._baseline.usage
+        has_server = usage.servers or any(name != SQLITE for name in usage.stores)
         if self._options.late or not has_server or all(f.anomaly != "lost" for f in findings):
             return []
         return [
@@ -339,7 +339,7 @@ class ProgramCheck:
         is_missing = any(
             each.cause == AnomalyCause.NOT_SENT_AGAIN.sentence for each in verdict.findings
         )
-        if is_missing and self._baseline.habits.serves_requests:
+        if is_missing and self._baseline.usage.serves_requests:
             raise CheckImpossible(
                 "results are missing after a fault, but the program serves requests, and the check "
                 "cannot see which of them it accepted: let the check send them with --request. If "

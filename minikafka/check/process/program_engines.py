@@ -12,10 +12,10 @@ from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
 
 T = TypeVar("T")
 
-LOOK_S = 0.05
+POLL_S = 0.05
 
 
-async def together(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+async def gather_all(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     """Run coroutines at the same time; if one fails, end the others first."""
     tasks = [asyncio.create_task(each) for each in works]
     try:
@@ -63,7 +63,7 @@ class _DaskEngine(ProgramEngine):
         try:
             while not future.done():
                 self._cluster.check_workers()
-                await asyncio.sleep(LOOK_S)
+                await asyncio.sleep(POLL_S)
             is_error, value = self._cluster.result(future)
         finally:
             future.cancel()

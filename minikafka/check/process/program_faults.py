@@ -14,8 +14,8 @@ from minikafka.check.process.calm_feed import feed_calmly
 from minikafka.check.process.fault_script import FaultScript
 from minikafka.check.process.program_feed import move_log_start
 from minikafka.check.process.program_run import ProgramRun
+from minikafka.check.process.run_context import BROKERS, run_context
 from minikafka.check.process.run_plan import ProgramFault, RunPlan
-from minikafka.check.process.run_surroundings import BROKERS, surroundings
 from minikafka.check.registry_client import with_schema_ids
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.client.remote_cluster import topic_creation
@@ -67,20 +67,20 @@ async def run_program(options: CheckOptions, given: CheckInput, plan: RunPlan) -
     name = plan.fault.name if plan.fault else ""
     replicas = BROKERS if name in ("power-loss", "rolling-restart") else 1
     voters = BROKERS if name == "rolling-restart" else 1
-    async with surroundings(options, plan.number, replicas=replicas, voters=voters) as around:
-        await _create_topics(around.cluster, given, plan, options.output)
+    async with run_context(options, plan.number, replicas=replicas, voters=voters) as context:
+        await _create_topics(context.cluster, given, plan, options.output)
         places = [(name, n) for name, count in given.topics.items() for n in range(count)]
-        await asyncio.gather(*(move_log_start(around.cluster, *each) for each in places))
-        ids = await around.registry.register_all(given.schemas) if around.registry else {}
+        await asyncio.gather(*(move_log_start(context.cluster, *each) for each in places))
+        ids = await context.registry.register_all(given.schemas) if context.registry else {}
         records = list(given.records)
         if plan.feed != "paced":
             records.sort(key=lambda each: (each.topic, each.partition), reverse=True)
         records = [with_schema_ids(each, ids) for each in (*records, *given.spare)]
-        run = ProgramRun(around, given, records, plan)
+        run = ProgramRun(context, given, records, plan)
         try:
             if run.receiver is not None:
-                around.values["http"] = await run.receiver.start(options.receiver_port or 0)
-            await around.begin()
+                context.values["http"] = await run.receiver.start(options.receiver_port or 0)
+            await context.begin()
             await run.start()
             if plan.fault is None:
                 await feed_calmly(run)
@@ -95,8 +95,8 @@ async def _create_topics(
     cluster: AsyncCluster, given: CheckInput, plan: RunPlan, outputs: Sequence[str]
 ) -> None:
     """Create the input topics, and those that the program uses and does not create itself."""
-    habits = None if plan.baseline is None else plan.baseline.habits
-    used = [name for name in habits.written if name not in habits.created] if habits else []
+    usage = None if plan.baseline is None else plan.baseline.usage
+    used = [name for name in usage.written if name not in usage.created] if usage else []
     others = [
         name
         for name in dict.fromkeys([*outputs, *plan.topics, *used])

@@ -12,7 +12,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.input_records import InputRecord
 from minikafka.check.process.aborted_input import write_aborted
 from minikafka.check.step_recorder import StepRecorder
-from minikafka.cluster.client.errors import retried
+from minikafka.cluster.client.errors import with_retries
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.partition_state import Record
 from minikafka.cluster.timing.seed_and_clock import wall_ms
@@ -138,7 +138,7 @@ class ProgramFeed:
             for each in records
         ]
         try:
-            written = await retried(
+            written = await with_retries(
                 lambda: self._cluster.produce(topic, values, partition=partition)
             )
         except KafkaError as error:

@@ -12,15 +12,15 @@ from minikafka.check.input_records import RECORDS, CheckInput, InputRecord, reco
 from minikafka.check.process.broker_view import BrokerView, watch
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.result_sources import HttpReceiver
-from minikafka.check.process.run_surroundings import OUTPUT_LINES, Surroundings, surroundings
-from minikafka.check.process.start_failures import crashed, not_started
+from minikafka.check.process.run_context import OUTPUT_LINES, RunContext, run_context
+from minikafka.check.process.start_failures import crash_error, not_started
 from minikafka.check.results import is_dead_letter_topic, is_own_topic
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import KafkaError
 
-LOOK_S = 0.02
+POLL_S = 0.02
 MORE_S = 1.0
 """The time that further consumers of the program get."""
 PRODUCER_S = 4.0
@@ -33,16 +33,16 @@ async def input_topics(options: CheckOptions, number: str) -> dict[str, int]:
     Raises:
         CheckImpossible: the program cannot be started, ends, or neither reads nor writes.
     """
-    async with surroundings(options, number) as around:
-        recorder, view = watch(around.cluster)
-        supervisor = ProgramSupervisor(around, recorder, view, ())
+    async with run_context(options, number) as context:
+        recorder, view = watch(context.cluster)
+        supervisor = ProgramSupervisor(context, recorder, view, ())
         receiver = HttpReceiver(recorder)
         try:
             if options.receiver_port is not None:
-                around.values["http"] = await receiver.start(options.receiver_port)
-            await around.begin()
+                context.values["http"] = await receiver.start(options.receiver_port)
+            await context.begin()
             await supervisor.start()
-            await _until_it_reads(around, supervisor, view, recorder)
+            await _until_it_reads(context, supervisor, view, recorder)
         finally:
             await supervisor.end()
             await receiver.stop()
@@ -52,7 +52,7 @@ async def input_topics(options: CheckOptions, number: str) -> dict[str, int]:
 
 
 async def _until_it_reads(
-    around: Surroundings,
+    context: RunContext,
     supervisor: ProgramSupervisor,
     view: BrokerView,
     recorder: StepRecorder,
@@ -60,19 +60,19 @@ async def _until_it_reads(
     end_s = produced_s = float("inf")
     has_restarted = False
     while recorder.now() < min(end_s, produced_s + PRODUCER_S):
-        has_created = await _create_missing(around.cluster, view)
+        has_created = await _create_missing(context.cluster, view)
         await supervisor.reap()
         if any(not is_own_topic(name) for name in (*view.subscribed, *view.fetched)):
             end_s = min(end_s, recorder.now() + (MORE_S if view.subscribed else 2 * MORE_S))
-        elif view.produced and not recorder.habits.groups:
+        elif view.produced and not recorder.usage.groups:
             produced_s = min(produced_s, recorder.now())
-        elif view.connected_s is not None and recorder.now() > around.start_timeout_s:
+        elif view.connected_s is not None and recorder.now() > context.start_timeout_s:
             message = "the program reads no topic: add --topic, or raise --start-timeout"
             raise CheckImpossible(message, supervisor.output())
-        elif failure := not_started(around, supervisor, view):
+        elif failure := not_started(context, supervisor, view):
             raise failure
         is_waiting = view.described and not (
-            view.fetched or view.produced or recorder.habits.groups
+            view.fetched or view.produced or recorder.usage.groups
         )
         if (
             is_waiting
@@ -89,9 +89,9 @@ async def _until_it_reads(
             if sum(map(bool, supervisor.exits)) > 2 or not (
                 has_created or view.missing or view.connected_s
             ):
-                raise crashed(around, supervisor, view, has_input=False)
+                raise crash_error(context, supervisor, view, has_input=False)
             await supervisor.start()  # it may have needed a topic that exists now
-        await asyncio.sleep(LOOK_S)
+        await asyncio.sleep(POLL_S)
 
 
 async def _create_missing(cluster: AsyncCluster, view: BrokerView) -> bool:
@@ -113,20 +113,20 @@ async def fed_input(options: CheckOptions, number: str) -> CheckInput:
         CheckImpossible: the command fails, or writes no record.
     """
     assert options.feed is not None
-    async with surroundings(options, number) as around:
-        cluster = around.cluster
+    async with run_context(options, number) as context:
+        cluster = context.cluster
         for name, partitions in options.topics.items():
             await cluster.create_topic(name, partitions=partitions)
         recorder, view = watch(cluster)
         lines: deque[str] = deque(maxlen=OUTPUT_LINES)
-        await around.begin()
-        tree = await around.start_command(options.feed, lambda _, line: lines.append(line))
-        enough_s = around.timeout_s
+        await context.begin()
+        tree = await context.start_command(options.feed, lambda _, line: lines.append(line))
+        enough_s = context.timeout_s
         while tree.exit_code is None and recorder.now() < enough_s:
             await _create_missing(cluster, view)
             if len(recorder.sent) >= (options.records or RECORDS):
                 enough_s = min(enough_s, recorder.now() + MORE_S)
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_S)
         code = tree.exit_code
         await tree.kill()
         names = [n for n in options.topics or view.produced if not is_own_topic(n)]
@@ -144,7 +144,7 @@ async def fed_input(options: CheckOptions, number: str) -> CheckInput:
         return CheckInput(
             {name: len(image.topics[name].partitions) for name in names},
             _in_order(records)[:limit],
-            schemas=await around.registry.schemas() if around.registry else [],
+            schemas=await context.registry.schemas() if context.registry else [],
         )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 
-from minikafka.check.application_run import Habits, Position, RunStep
+from minikafka.check.application_run import KafkaUsage, Position, RunStep
 from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
 from minikafka.check.input_records import CheckInput, InputRecord, record_names
 from minikafka.check.observed_run import ObservedRun
@@ -14,13 +14,13 @@ from minikafka.check.process.program_feed import ProgramFeed
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.request_feed import RequestFeed
 from minikafka.check.process.result_sources import CommandResults, HttpReceiver
+from minikafka.check.process.run_context import RunContext
 from minikafka.check.process.run_plan import RunPlan
 from minikafka.check.process.run_progress import RunProgress
 from minikafka.check.process.run_results import RunResults
-from minikafka.check.process.run_surroundings import Surroundings
 from minikafka.check.process.sinks import Sink, TopicSink
 from minikafka.check.process.sqlite_sink import SQLITE, SqliteSink
-from minikafka.check.process.start_failures import crashed, not_started
+from minikafka.check.process.start_failures import crash_error, not_started
 from minikafka.check.results import (
     LOGS,
     STDERR,
@@ -33,9 +33,9 @@ from minikafka.check.results import (
     is_own_topic,
 )
 
-LOOK_S = 0.02
-QUIET_LOOK_S = 0.06
-"""The time between two looks at a program that has been silent for longer than `HURRY_S`."""
+POLL_S = 0.02
+QUIET_POLL_S = 0.06
+"""The time between two polls of a program that has been silent for longer than `HURRY_S`."""
 LOCATE_S = 2.0
 """The time in which a program that reads some input partitions must begin to read the others."""
 MISSING_S = 1.0
@@ -58,33 +58,33 @@ class ProgramRun:
 
     def __init__(
         self,
-        around: Surroundings,
+        context: RunContext,
         given: CheckInput,
         records: Sequence[InputRecord],
         plan: RunPlan,
     ) -> None:
-        options, cluster = around.options, around.cluster
-        self.around, self.cluster, self.plan = around, cluster, plan
+        options, cluster = context.options, context.cluster
+        self.context, self.cluster, self.plan = context, cluster, plan
         self.recorder, self.view = watch(cluster, given.topics)
         recorder = self.recorder
         recorder.on_step.append(self._on_step)
         self._topics = list(given.topics)
         self._places = [(name, n) for name, count in given.topics.items() for n in range(count)]
         self.supervisor = ProgramSupervisor(
-            around, recorder, self.view, self._places, self._on_line
+            context, recorder, self.view, self._places, self._on_line
         )
         self.clock = self.supervisor.clock
         judged, spare = records[: len(given.records)], records[len(given.records) :]
         self.feed = ProgramFeed(cluster, recorder, judged, spare)
         if options.request is not None:
-            self.feed = RequestFeed(around, recorder, judged)
-        self._sqlite = SqliteSink(around.values["dir"])
+            self.feed = RequestFeed(context, recorder, judged)
+        self._sqlite = SqliteSink(context.values["dir"])
         values = [each.value or b"" for each in given.records]
         self._logs = {1: LogResults(STDOUT, values), 2: LogResults(STDERR, values)}
-        self._decoder = ResultDecoder(around.registry)
+        self._decoder = ResultDecoder(context.registry)
         self.receiver = None if options.receiver_port is None else HttpReceiver(recorder)
         command = options.results_command
-        self._command = None if command is None else CommandResults(around, command)
+        self._command = None if command is None else CommandResults(context, command)
         self.results = RunResults(
             self._sources(),
             recorder,
@@ -98,12 +98,12 @@ class ProgramRun:
             self.view,
             self.results,
             plan.baseline,
-            around.timeout_s,
+            context.timeout_s,
             self.clock,
             options.late or 0,
         )
-        self._limit_s = _limit_s(around, plan)
-        self._start_limit_s = around.start_timeout_s
+        self._limit_s = _limit_s(context, plan)
+        self._start_limit_s = context.start_timeout_s
         self._exits: list[tuple[int, int, int]] = []
         self._hurried_s = 0.0
         self._ends_when_idle = False
@@ -115,10 +115,10 @@ class ProgramRun:
         self.not_covered = ""
 
     def _sources(self) -> list[ResultSource]:
-        baseline, outputs = self.plan.baseline, self.around.options.output
+        baseline, outputs = self.plan.baseline, self.context.options.output
 
         def topics() -> list[str]:
-            return list(dict.fromkeys([*outputs, *self.recorder.habits.written]))
+            return list(dict.fromkeys([*outputs, *self.recorder.usage.written]))
 
         logs = [
             log for log in self._logs.values() if not baseline or log.place in baseline.places
@@ -179,7 +179,7 @@ class ProgramRun:
 
     def sink(self, name: str) -> Sink:
         """Return the sink with the name that a `ProgramFault` has."""
-        stores = (self.receiver, self._sqlite, *self.around.relays.values())
+        stores = (self.receiver, self._sqlite, *self.context.relays.values())
         named = (store for store in stores if store is not None and store.name == name)
         return next(named, None) or TopicSink(self.cluster, name)
 
@@ -188,7 +188,7 @@ class ProgramRun:
 
         A consumer with `auto.offset.reset=latest` would miss earlier records.
         """
-        for relay in self.around.relays.values():
+        for relay in self.context.relays.values():
             relay.names_record = lambda data: record_names(self._topics, data.decode("latin-1"))
         if self._places:
             await self.supervisor.start()
@@ -211,22 +211,22 @@ class ProgramRun:
             if self.clock.now() >= end_s or self.has_given_up:
                 return False
             is_quiet = self.recorder.now() - self.view.active_s > HURRY_S
-            await asyncio.sleep(QUIET_LOOK_S if is_quiet else LOOK_S)
+            await asyncio.sleep(QUIET_POLL_S if is_quiet else POLL_S)
             if not condition():
-                await self._look()
+                await self._poll()
         return True
 
     async def sleep(self, seconds: float) -> None:
         """Keep the program running for some real time."""
         end_s = self.recorder.now() + seconds
         while (left_s := end_s - self.recorder.now()) > 0 and not self.has_given_up:
-            await asyncio.sleep(min(LOOK_S, left_s))
-            await self._look()
+            await asyncio.sleep(min(POLL_S, left_s))
+            await self._poll()
 
     async def until_located(self) -> None:
         """Wait until the running process fetches the input partitions."""
         baseline, view = self.plan.baseline, self.view
-        wanted = set(self._places if baseline is None else baseline.habits.located)
+        wanted = set(self._places if baseline is None else baseline.usage.located)
         if wanted:
             await self.until(
                 lambda: self._ends_when_idle or (not self.supervisor.is_ending and view.located)
@@ -234,7 +234,7 @@ class ProgramRun:
         if wanted and not self._ends_when_idle:
             await self.until(
                 lambda: wanted <= view.located or self.clock.since(view.active_s) > LOCATE_S,
-                self.around.start_timeout_s,
+                self.context.start_timeout_s,
             )
 
     async def finish(self) -> ObservedRun:
@@ -248,15 +248,15 @@ class ProgramRun:
             self.view.note_activity()
             await self.until(self._is_over)
         await self._await_saved()
-        habits = self.recorder.habits
-        sinks = self._measure(habits) if self.plan.baseline is None else []
+        usage = self.recorder.usage
+        sinks = self._measure(usage) if self.plan.baseline is None else []
         await self._last_reading()
         await self.supervisor.end(in_order=not self.progress.is_whole)
-        if habits.transactional or self.view.timeout_s > 60:
+        if usage.transactional or self.view.timeout_s > 60:
             await self.supervisor.expire()  # an open transaction hides later results
-        await self._reading_after_the_end(habits)
+        await self._reading_after_the_end(usage)
         run = await self.recorder.observed(self.results.results, self._decoder)
-        habits.step_s = self.results.step_s
+        usage.step_s = self.results.step_s
         run.before, run.owners, run.faults = self.before, self.owners, self.faults
         run.overwrites, run.sinks = self.results.overwrites, sinks
         run.output = self.supervisor.output()
@@ -274,7 +274,7 @@ class ProgramRun:
 
     # --- keeping the program running -----------------------------------------------------------
 
-    async def _look(self) -> None:
+    async def _poll(self) -> None:
         supervisor, view, now_s = self.supervisor, self.view, self.recorder.now()
         await supervisor.reap()
         missing = [
@@ -285,29 +285,29 @@ class ProgramRun:
         if missing and self.plan.baseline is None and not set(missing) <= set(self.plan.topics):
             raise TopicsMissing(missing)
         if not supervisor.instances and self._may_start():
-            self._start_limit_s += self.around.start_timeout_s * (not supervisor.exits)
+            self._start_limit_s += self.context.start_timeout_s * (not supervisor.exits)
             await supervisor.start()
         if (
             self._places
             and not view.located
-            and (failure := not_started(self.around, supervisor, view))
+            and (failure := not_started(self.context, supervisor, view))
         ):
             raise failure
         if isinstance(self.feed, RequestFeed):
             self._check_requests(self.feed)
         if self.clock.now() > self._start_limit_s + self._limit_s or self._is_late():
             raise CheckImpossible(
-                f"the program is still at work after {self.around.timeout_s:g} s: "
+                f"the program is still at work after {self.context.timeout_s:g} s: "
                 "raise --timeout, or give it fewer records with --records",
                 supervisor.output(),
             )
         if view.located or self._ends_when_idle or not self._places:
-            self.results.look()
+            self.results.poll()
         await self._hurry(now_s)
 
     def _check_requests(self, feed: RequestFeed) -> None:
         """Refuse a program that accepts no request without faults."""
-        is_late = self.clock.since(self.supervisor.started_s) > self.around.start_timeout_s
+        is_late = self.clock.since(self.supervisor.started_s) > self.context.start_timeout_s
         is_over = is_late or not (feed.left or feed.is_busy)
         if is_over and self.plan.fault is None and not self.recorder.inputs:
             raise CheckImpossible(
@@ -345,8 +345,8 @@ class ProgramRun:
             return not self.has_given_up
         is_calm = self.plan.fault is None
         if is_calm and (sum(map(bool, exits)) > 1 or (self._places and not recorder.inputs)):
-            raise crashed(
-                self.around, self.supervisor, self.view, has_input=bool(recorder.inputs)
+            raise crash_error(
+                self.context, self.supervisor, self.view, has_input=bool(recorder.inputs)
             )
         if (
             is_loop
@@ -364,12 +364,12 @@ class ProgramRun:
 
     async def _hurry(self, now_s: float) -> None:
         """End a fetch that waits for more data, which takes 10 s with the defaults of kafka-go."""
-        known = [each.habits for each in (self.recorder, self.plan.baseline) if each]
-        wait_s = max(habits.fetch_wait_s for habits in known)
+        known = [each.usage for each in (self.recorder, self.plan.baseline) if each]
+        wait_s = max(usage.fetch_wait_s for usage in known)
         is_due = now_s - max(self.view.active_s, self._hurried_s) > HURRY_S
         if wait_s and is_due and self.view.located and not self.progress.has_caught_up:
             self._hurried_s = now_s
-            if not any(habits.transactional for habits in known):
+            if not any(usage.transactional for usage in known):
                 await self.cluster.clock.advance(wait_s)
 
     # --- the end -------------------------------------------------------------------------------
@@ -380,7 +380,7 @@ class ProgramRun:
         if baseline is None or self.plan.fault is None or not progress.lacking():
             return
         saved = set(record_names(self._topics, self._sqlite.contents()))
-        if not self.around.options.late:  # otherwise the run has waited already
+        if not self.context.options.late:  # otherwise the run has waited already
             self.allow(progress.unfinished_s)
             await self.until(
                 lambda: saved.isdisjoint(progress.lacking()), progress.unfinished_s
@@ -393,36 +393,36 @@ class ProgramRun:
             return False
         is_reading = not self.supervisor.is_ending and (self.view.located or not self._places)
         if not self._places and self.view.connected_s is None:
-            is_late = self.progress.quiet_s > self.around.start_timeout_s
+            is_late = self.progress.quiet_s > self.context.start_timeout_s
             return is_late and self.plan.baseline is not None
         patience_s = self.progress.patience_s() * self.plan.patience
         return bool(is_reading) and self.progress.quiet_s > patience_s
 
-    def _measure(self, habits: Habits) -> list[str]:
-        """Add what the processes show to the habits; return the files and servers that they use."""
-        habits.located = sorted(self.view.ever_located)
-        relays = [each for each in dict.fromkeys(self.around.relays.values()) if each.is_used]
-        habits.stores = [relay.name for relay in relays] + [SQLITE] * bool(self._sqlite.files())
-        habits.keeps_files = bool(self.around.program_files())
+    def _measure(self, usage: KafkaUsage) -> list[str]:
+        """Add what the processes show to the usage; return the files and servers that they use."""
+        usage.located = sorted(self.view.ever_located)
+        relays = [each for each in dict.fromkeys(self.context.relays.values()) if each.is_used]
+        usage.stores = [relay.name for relay in relays] + [SQLITE] * bool(self._sqlite.files())
+        usage.keeps_files = bool(self.context.program_files())
         committed = {
             place[0] for place, offset in self.view.group_offsets.items() if offset >= 0
         }
-        habits.changelogs = [
+        usage.changelogs = [
             topic
-            for topic in habits.written
+            for topic in usage.written
             if topic not in committed
-            and (topic in habits.fetched or (is_own_topic(topic) and "changelog" in topic))
+            and (topic in usage.fetched or (is_own_topic(topic) and "changelog" in topic))
         ]
         if not self.supervisor.instances:
             return []
         tree = self.supervisor.first
-        habits.serves_requests = not self.recorder.inputs and tree.has_had_clients()
-        habits.load = tree.processor_s() / max(self.recorder.now(), 1e-3)
-        urls = (self.around.values.get(name, ":0") for name in ("registry", "http"))
-        ports = [*self.around.ports, *(int(url.rpartition(":")[2]) for url in urls)]
+        usage.serves_requests = not self.recorder.inputs and tree.has_had_clients()
+        usage.load = tree.processor_s() / max(self.recorder.now(), 1e-3)
+        urls = (self.context.values.get(name, ":0") for name in ("registry", "http"))
+        ports = [*self.context.ports, *(int(url.rpartition(":")[2]) for url in urls)]
         ports += [relay.port for relay in relays]
-        habits.servers = list(dict.fromkeys(tree.servers(ports)))
-        return [*dict.fromkeys(tree.files()), *habits.servers, *(each.name for each in relays)]
+        usage.servers = list(dict.fromkeys(tree.servers(ports)))
+        return [*dict.fromkeys(tree.files()), *usage.servers, *(each.name for each in relays)]
 
     async def _last_reading(self) -> None:
         """Read the results while the program runs, because it may serve them itself."""
@@ -434,20 +434,20 @@ class ProgramRun:
             if self._command.failure is not None and not self.has_given_up:
                 raise self._command.failure
 
-    async def _reading_after_the_end(self, habits: Habits) -> None:
+    async def _reading_after_the_end(self, usage: KafkaUsage) -> None:
         baseline = self.plan.baseline
         if self._command is not None and baseline is not None and self.progress.is_whole:
             return
         await self.results.read()
-        habits.in_memory = self._command is not None and self._command.failure is not None
+        usage.in_memory = self._command is not None and self._command.failure is not None
 
 
-def _limit_s(around: Surroundings, plan: RunPlan) -> float:
+def _limit_s(context: RunContext, plan: RunPlan) -> float:
     """Return the time for the work of a run, with the waits that the check itself adds.
 
     A script waits for a step or a commit of the program in each of its four portions, and `finish`
     can wait twice for a late result.
     """
-    habits = Habits() if plan.baseline is None or plan.fault is None else plan.baseline.habits
-    waits_s = 4 * (habits.step_s + (habits.commit_s or 0)) + 2 * (around.options.late or 0)
-    return around.timeout_s + waits_s
+    usage = KafkaUsage() if plan.baseline is None or plan.fault is None else plan.baseline.usage
+    waits_s = 4 * (usage.step_s + (usage.commit_s or 0)) + 2 * (context.options.late or 0)
+    return context.timeout_s + waits_s

@@ -11,11 +11,11 @@ from collections.abc import Callable, Sequence
 from minikafka.check.application_run import CLEAN_END
 from minikafka.check.process.broker_view import BrokerView, Place
 from minikafka.check.process.program_process import ProcessTree
-from minikafka.check.process.run_surroundings import OUTPUT_LINES, Surroundings
+from minikafka.check.process.run_context import OUTPUT_LINES, RunContext
 from minikafka.check.process.work_clock import WorkClock
 from minikafka.check.results import ERROR
 from minikafka.check.step_recorder import StepRecorder
-from minikafka.system import LOOK_S
+from minikafka.system import POLL_S
 
 GRACE_S = 10.0
 """The time that the program has to end after SIGTERM."""
@@ -51,13 +51,13 @@ class ProgramSupervisor:
 
     def __init__(
         self,
-        around: Surroundings,
+        context: RunContext,
         recorder: StepRecorder,
         view: BrokerView,
         places: Sequence[Place],
         on_line: Callable[[int, str], object] = lambda *_: None,
     ) -> None:
-        self._around = around
+        self._context = context
         self._recorder = recorder
         self._view = view
         self._places = places
@@ -88,7 +88,7 @@ class ProgramSupervisor:
         """Return the last lines of a stream with errors, stderr first, and those of the relays."""
         streams = [self._lines[2] or self._lines[1], self._lines[1]]
         lines = next((each for each in streams if any(map(ERROR.search, each))), streams[0])
-        errors = dict.fromkeys(relay.error for relay in self._around.relays.values())
+        errors = dict.fromkeys(relay.error for relay in self._context.relays.values())
         return [*lines, *filter(None, errors)]
 
     async def start(self) -> None:
@@ -98,14 +98,14 @@ class ProgramSupervisor:
             CheckImpossible: the operating system cannot start it.
         """
         if not self._instances:
-            self._view.expect(self._around.cluster, self._places)
+            self._view.expect(self._context.cluster, self._places)
             if self._has_started:
                 self._recorder.started()
         self._has_started = True
         self.started_s = self._recorder.now()
         self._view.note_activity()
         number = max((each.number + 1 for each in self._instances), default=0)
-        instance = _Instance(self._around.program(number, self._add_line), number)
+        instance = _Instance(self._context.program(number, self._add_line), number)
         self._instances.append(instance)
         await instance.tree.start()
 
@@ -139,7 +139,7 @@ class ProgramSupervisor:
     def _find(self, instance: _Instance) -> None:
         instance.find_at_s = self.clock.now() + FIND_S
         if not instance.tree.is_program_found and self._view.connected_s is not None:
-            instance.tree.find_program(self._around.ports)
+            instance.tree.find_program(self._context.ports)
 
     def _poll_clock(self) -> None:
         self.clock.poll(number for each in self._instances for number in each.tree.family.known)
@@ -148,7 +148,7 @@ class ProgramSupervisor:
         """Wait until no instance runs, without starting one; return False if the time is over."""
         end_s = self.clock.now() + seconds
         while self._instances and self.clock.now() < end_s:
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_S)
             await self.reap()
         return not self._instances
 
@@ -191,11 +191,11 @@ class ProgramSupervisor:
         Args:
             connected: also those of clients that are still connected, because they are paused.
         """
-        await asyncio.sleep(LOOK_S)  # their last requests arrive
+        await asyncio.sleep(POLL_S)  # their last requests arrive
         if connected:
-            for node in self._around.cluster._nodes.values():
+            for node in self._context.cluster._nodes.values():
                 node.broker.groups.connected.clear()
-        await self._around.cluster.clock.advance(self._view.timeout_s)
+        await self._context.cluster.clock.advance(self._view.timeout_s)
 
     async def end(self, *, in_order: bool = False) -> None:
         """End all instances, and wait for their end. This is no step of the run.
@@ -206,7 +206,7 @@ class ProgramSupervisor:
         if in_order:
             self._signal(ProcessTree.ask_to_end, GRACE_S)
             while not all(map(self._has_ended, self._instances)):
-                await asyncio.sleep(LOOK_S)
+                await asyncio.sleep(POLL_S)
                 self._poll_clock()
         instances, self._instances = self._instances, []
         for each in instances:

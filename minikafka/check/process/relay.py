@@ -11,7 +11,7 @@ from contextlib import closing, suppress
 from functools import partial
 
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.process.program_engines import end_tasks, together
+from minikafka.check.process.program_engines import end_tasks, gather_all
 from minikafka.check.process.sinks import GatedSink
 
 CHUNK_BYTES = 1 << 16
@@ -82,7 +82,7 @@ class Relay(GatedSink):
         may_respond = (lambda _: self.may_respond()) if is_program else None
         # A fault or one side cuts the connection. The run itself reports errors of --results.
         with closing(to_server), suppress(OSError, CheckImpossible):
-            await together(
+            await gather_all(
                 [_copy(client, to_server, may_send), _copy(server, to_client, may_respond)]
             )
 

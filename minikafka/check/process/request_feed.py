@@ -10,9 +10,9 @@ from minikafka.check.application_run import Position
 from minikafka.check.input_records import InputRecord
 from minikafka.check.process.program_engines import end_tasks
 from minikafka.check.process.program_feed import ProgramFeed
-from minikafka.check.process.run_surroundings import Surroundings
+from minikafka.check.process.run_context import RunContext
 from minikafka.check.step_recorder import StepRecorder
-from minikafka.core.base.placeholders import filled
+from minikafka.core.base.placeholders import expand
 
 RETRY_S = 0.02
 
@@ -28,10 +28,10 @@ class RequestFeed(ProgramFeed):
     """
 
     def __init__(
-        self, around: Surroundings, recorder: StepRecorder, records: Iterable[InputRecord]
+        self, context: RunContext, recorder: StepRecorder, records: Iterable[InputRecord]
     ) -> None:
-        super().__init__(around.cluster, recorder, records, ())
-        self._around = around
+        super().__init__(context.cluster, recorder, records, ())
+        self._context = context
         self._queue: deque[InputRecord] = deque()
         self._sending: asyncio.Task[None] | None = None
         self.last_failure = ""
@@ -66,9 +66,9 @@ class RequestFeed(ProgramFeed):
         """Send a record; return False if the program does not listen, so that nothing was sent."""
         import aiohttp  # most checks send no request
 
-        target = self._around.options.request_target
+        target = self._context.options.request_target
         assert target is not None
-        method, url = target[0], filled(target[1], self._around.values_of(0))
+        method, url = target[0], expand(target[1], self._context.values_of(0))
         headers = {
             name: (value or b"").decode(errors="replace") for name, value in record.headers
         }

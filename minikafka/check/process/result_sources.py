@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.check.application_run import Position
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.process.run_surroundings import Surroundings
+from minikafka.check.process.run_context import RunContext
 from minikafka.check.process.sinks import GatedSink
 from minikafka.check.results import COMMAND, RECEIVER, AppResult, elements
 from minikafka.check.step_recorder import StepRecorder
@@ -30,8 +30,8 @@ class CommandResults:
         failure: the error of the last call, or None.
     """
 
-    def __init__(self, around: Surroundings, command: str) -> None:
-        self._around = around
+    def __init__(self, context: RunContext, command: str) -> None:
+        self._context = context
         self._command = command
         self._results: list[AppResult] = []
         self.failure: CheckImpossible | None = None
@@ -42,7 +42,7 @@ class CommandResults:
         Raises:
             CheckImpossible: the command does not exist, or does not end.
         """
-        done = await self._around.run_command("results", self._command)
+        done = await self._context.run_command("results", self._command)
         self.failure = None
         # `grep` has exit code 1 if no line matches.
         if done.exit_code and (done.exit_code != 1 or done.errors or done.lines):

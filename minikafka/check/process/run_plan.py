@@ -157,14 +157,14 @@ class FaultChoice:
 
     def _uncontrolled(self) -> str:
         """Return advice if the program writes to a store that the check cannot disturb."""
-        options, habits = self._options, self._baseline.habits
+        options, usage = self._options, self._baseline.usage
         for host, port in options.relayed.values():
-            if relay_name(host, port) not in habits.stores:
+            if relay_name(host, port) not in usage.stores:
                 return f"the program sent nothing through {{via:{host}:{port}}}"
-        if COMMAND in self._baseline.places and not habits.stores and not habits.in_memory:
+        if COMMAND in self._baseline.places and not usage.stores and not usage.in_memory:
             return f"the check cannot disturb the store of the results; {relay_advice(options)}"
-        if habits.servers:
-            return f"the program also uses {listed(habits.servers)}; {relay_advice(options)}"
+        if usage.servers:
+            return f"the program also uses {listed(usage.servers)}; {relay_advice(options)}"
         return ""
 
     def _why_no_sink(self, plan: ProgramFault) -> str | None:
@@ -195,21 +195,21 @@ class FaultChoice:
         if self._options.asks_for(fault.name):
             return True
         if fault.name == "abort-input":
-            return self._baseline.habits.transactional
+            return self._baseline.usage.transactional
         return fault.name != "bad-record"
 
 
 def _sinks(baseline: Baseline) -> Iterator[SinkName]:
     """Yield the sinks of a program, those with its results first."""
-    habits = baseline.habits
+    usage = baseline.usage
     yield from (SinkName("topic", topic) for topic in baseline.outputs)
     if RECEIVER in baseline.places:
         yield SinkName("receiver", RECEIVER)
-    yield from (SinkName("relay", name) for name in habits.stores if name != SQLITE)
-    if SQLITE in habits.stores and COMMAND in baseline.places:
+    yield from (SinkName("relay", name) for name in usage.stores if name != SQLITE)
+    if SQLITE in usage.stores and COMMAND in baseline.places:
         yield SinkName("sqlite", SQLITE)
     for topic in baseline.intermediate_topics:
-        if topic in habits.written and topic not in habits.changelogs:
+        if topic in usage.written and topic not in usage.changelogs:
             yield SinkName("topic", topic)
 
 
@@ -217,24 +217,24 @@ def _reasons(
     options: CheckOptions, given: CheckInput, baseline: Baseline, *, is_single: bool
 ) -> Iterator[tuple[str, str]]:
     """Yield the faults and steps that do not fit, with the reason; "" if it needs no mention."""
-    habits = baseline.habits
-    if baseline.outputs and (lone := _lone_topics(habits.created, habits.written)):
+    usage = baseline.usage
+    if baseline.outputs and (lone := _lone_topics(usage.created, usage.written)):
         yield "power-loss", f"the program creates {lone} with one replica, which it would lose"
-    if not habits.commits:
-        why = "the program did not commit in time" if habits.groups and given.topics else ""
+    if not usage.commits:
+        why = "the program did not commit in time" if usage.groups and given.topics else ""
         yield from ((name, why) for name in ("commit", "refuse-commit"))
-    if not habits.keeps_files:
-        yield "lost-disk", "the program keeps no file in {dir}" if habits.changelogs else ""
+    if not usage.keeps_files:
+        yield "lost-disk", "the program keeps no file in {dir}" if usage.changelogs else ""
     elif "lost-disk" not in options.fault and COMMAND in baseline.places:
         yield "lost-disk", ""  # its files may be its results
-    elif "lost-disk" not in options.fault and not habits.changelogs:
+    elif "lost-disk" not in options.fault and not usage.changelogs:
         yield "lost-disk", "no changelog restores its files; to try it, add --fault lost-disk"
     if not system.HAS_SIGTERM:
         yield "stop", "this system has no SIGTERM"
     yield from _reasons_of_input(given, baseline)
-    if not (habits.groups and given.topics):
+    if not (usage.groups and given.topics):
         yield from ((name, "") for name in ("second-instance", "pause"))
-    elif is_single or habits.in_memory:
+    elif is_single or usage.in_memory:
         yield "second-instance", "two instances cannot share its port or its state"
 
 

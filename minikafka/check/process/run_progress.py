@@ -76,7 +76,7 @@ class RunProgress:
     def _inputs(self) -> dict[str, Position]:
         """Return the records that need results, in the partitions that the program reads."""
         recorder, baseline = self._recorder, self._baseline
-        read = self._view.ever_located if baseline is None else set(baseline.habits.located)
+        read = self._view.ever_located if baseline is None else set(baseline.usage.located)
         return {
             name: position
             for name, position in recorder.inputs.items()
@@ -99,8 +99,8 @@ class RunProgress:
 
     def unreached(self) -> str | None:
         """Return the first record that the program has not finished, as far as its offsets show."""
-        habits = self._recorder.habits if self._baseline is None else self._baseline.habits
-        commits = habits.groups if self._baseline is None else habits.commits
+        usage = self._recorder.usage if self._baseline is None else self._baseline.usage
+        commits = usage.groups if self._baseline is None else usage.commits
         is_finished = self._recorder.is_committed if commits else self._is_passed
         return next(
             (name for name, each in self._inputs().items() if not is_finished(each)), None
@@ -125,7 +125,7 @@ class RunProgress:
             found = {
                 name
                 for each in results.counted
-                if each.place not in self._recorder.habits.fetched
+                if each.place not in self._recorder.usage.fetched
                 for name in record_names(topics, each.text)
             }
             names = [name for name in self._inputs() if name not in found]
@@ -175,15 +175,15 @@ class RunProgress:
         baseline = self._baseline
         if baseline is None:
             return max(self._first_patience_s(), 2 * self._results.step_s)
-        habits, step_s = baseline.habits, baseline.habits.step_s
+        usage, step_s = baseline.usage, baseline.usage.step_s
         lacking, is_same = self._compared()
-        long_s = max(LONG_S, 3 * step_s, (habits.commit_s or 0) + 2, habits.fetch_wait_s + 2)
+        long_s = max(LONG_S, 3 * step_s, (usage.commit_s or 0) + 2, usage.fetch_wait_s + 2)
         if not self.has_caught_up:
             return long_s
         if not lacking and is_same:
             return DONE_S if self._recorder.inputs and self.is_committed else SHORT_S + step_s
         # A program that reads topics of its own has steps that its input does not show.
-        if habits.read or not self._recorder.inputs:
+        if usage.read or not self._recorder.inputs:
             return long_s
         if not lacking or (SOME_RESULT in lacking and self.unreached() is None):
             return max(UNKNOWN_S, 2 * step_s)
@@ -202,18 +202,18 @@ class RunProgress:
         """Return the patience of the run that shows what the program does."""
         counted = self._results.counted
         is_finished = self.has_caught_up and self.unreached() is None
-        habits = self._recorder.habits
+        usage = self._recorder.usage
         if (
-            habits.groups
+            usage.groups
             and not is_finished
             and self.lacking()
-            and (habits.commits or not counted)
+            and (usage.commits or not counted)
         ):
             return max(LONG_S, self.unfinished_s)  # it may write and commit in rare batches
         if not counted or not self.has_caught_up:
             patience_s = max(LONG_S, FIRST_RESULT_SHARE * self._timeout_s)
             return patience_s / 2 if self._recorder.inputs and self.is_committed else patience_s
-        if not is_finished and (habits.commit_s is None or self.lacking()):
+        if not is_finished and (usage.commit_s is None or self.lacking()):
             return LONG_S
         only_lines = all(each.place in LOGS.values() for each in counted)
         return UNKNOWN_S if self.lacking() or only_lines else 2 * SHORT_S

@@ -66,7 +66,7 @@ class RunResults:
         self.changes: list[tuple[float, float]] = []
         self.overwrites = False
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Begin the next reading in the background if it is due; raise the error of the last one."""
         if self._reading is not None and self._reading.done():
             reading, self._reading = self._reading, None

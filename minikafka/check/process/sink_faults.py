@@ -71,10 +71,10 @@ class _SinkFault(FaultScript):
 
     def _forwarding_slowly(self) -> AbstractContextManager[object]:
         """Let a timer commit the input of a detour. Otherwise a restart would repair any loss."""
-        if self.habits.commit_s is None:
+        if self.usage.commit_s is None:
             return nullcontext()
-        topic = next(t for t in self.baseline.intermediate_topics if t in self.habits.written)
-        late = {"delay": self.habits.commit_s, "after": True, "times": 1}
+        topic = next(t for t in self.baseline.intermediate_topics if t in self.usage.written)
+        late = {"delay": self.usage.commit_s, "after": True, "times": 1}
         return fault_rule(self.run.cluster, "Produce", topic=topic, **late)
 
     @asynccontextmanager
@@ -93,7 +93,7 @@ class _SinkFault(FaultScript):
             if text:
                 run.recorder.add(kind, text=text)
             if self.kind != "sqlite":
-                yield await self.write_until(has_met, waits_s=self.habits.commit_s or 0)
+                yield await self.write_until(has_met, waits_s=self.usage.commit_s or 0)
                 return
             self._before, began_s = await self.stored(), run.recorder.now()
             # The lock shows no waiting write. A record that the program has got must cause one.
@@ -140,7 +140,7 @@ class KillBeforeResult(_SinkFault):
 
     async def disturb(self) -> bool:
         """Hold, wait for a commit, and kill."""
-        run, habits, sink = self.run, self.habits, self.sink
+        run, usage, sink = self.run, self.usage, self.sink
         holding = sink.hold(skip=self.skip, only_one=self.only_one)
         one = "the writes to one broker" if self.kind == "topic" else "one write"
         one = "each write in turn" if self.kind == "sqlite" else one
@@ -148,14 +148,14 @@ class KillBeforeResult(_SinkFault):
         async with self.meeting(holding, text) as is_held:
             if not is_held:
                 return False
-            may_hide_timer = habits.commits and not (self.only_one or self.fault.turn)
-            timer_s = habits.commit_s or (AUTO_COMMIT_S if may_hide_timer else 0.0)
+            may_hide_timer = usage.commits and not (self.only_one or self.fault.turn)
+            timer_s = usage.commit_s or (AUTO_COMMIT_S if may_hide_timer else 0.0)
             # The timer's first commit may stop at the slow record, and only its next one pass it.
             ticks = 2 if self.only_one else 1
             if self.only_one and isinstance(sink, SqliteSink):
                 await self._pass_singly(sink, max(WORK_S / 2, ticks * timer_s / self.second))
             else:
-                await self.until_given_up(HOLD_S + ticks * timer_s + habits.step_s)
+                await self.until_given_up(HOLD_S + ticks * timer_s + usage.step_s)
             run.supervisor.kill()
             await run.supervisor.until_ended()
             sink.discard_held()
@@ -184,7 +184,7 @@ class SlowResult(KillBeforeResult):
     def __init__(self, run: ProgramRun, fault: ProgramFault) -> None:
         super().__init__(run, fault)
         # Each partition needs a record behind the slow one.
-        self.second = max(self.second, 2 * len(self.habits.located))
+        self.second = max(self.second, 2 * len(self.usage.located))
         self.first = min(self.first, self.third)
 
     async def cause(self) -> bool:
@@ -237,8 +237,8 @@ class StoreDown(_SinkFault):
     async def disturb(self) -> bool:
         """Keep the store down until the program gives up a write, or for the time of an outage."""
         run, sink, is_sqlite = self.run, self.sink, self.kind == "sqlite"
-        outage_s = OUTAGE_S + self.habits.step_s
-        if is_sqlite and run.around.options.asks_for("store-down"):
+        outage_s = OUTAGE_S + self.usage.step_s
+        if is_sqlite and run.context.options.asks_for("store-down"):
             outage_s = max(outage_s, run.progress.unfinished_s)
         errors = run.errors
         text = f"{sink.name} {'was locked' if is_sqlite else 'went down'}"

@@ -7,7 +7,7 @@ import re
 from minikafka.check.check_impossible import CheckImpossible, error_fix
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.process.program_supervisor import ProgramSupervisor
-from minikafka.check.process.run_surroundings import ADDRESS, Surroundings
+from minikafka.check.process.run_context import ADDRESS, RunContext
 from minikafka.core.base.words import listed
 
 WRONG_ADDRESS_S = 5.0
@@ -20,8 +20,8 @@ _CONNECT_ERROR = re.compile(
 _PORT_IN_USE = re.compile(r"already in use|EADDRINUSE", re.IGNORECASE)
 
 
-def crashed(
-    around: Surroundings, supervisor: ProgramSupervisor, view: BrokerView, *, has_input: bool
+def crash_error(
+    context: RunContext, supervisor: ProgramSupervisor, view: BrokerView, *, has_input: bool
 ) -> CheckImpossible:
     """Return the error for a program that ends in a run without faults."""
     output = supervisor.output()
@@ -32,13 +32,13 @@ def crashed(
         why = f"{ended} on its input, also after a restart: {error_fix(output)}"
     elif any(map(_PORT_IN_USE.search, output)):
         why = f"{ended}, because its port is in use: give it {{free_port}}, or add --jobs 1"
-    elif view.connected_s is None and output and not _other_address(around, output):
+    elif view.connected_s is None and output and not _other_address(context, output):
         why = (
             f"{ended} before it read a record, and without connecting to a broker: correct the error "
             "in its last output. Settings such as {address} go into --env, --file or an argument"
         )
     elif view.connected_s is None:
-        why = f"{ended} before it read a record: {_address_fix(around, output)}"
+        why = f"{ended} before it read a record: {_address_fix(context, output)}"
     elif supervisor.exits[-1]:
         why = f"{ended} before it read a record: correct the error in its last output"
     else:
@@ -47,26 +47,26 @@ def crashed(
 
 
 def not_started(
-    around: Surroundings, supervisor: ProgramSupervisor, view: BrokerView
+    context: RunContext, supervisor: ProgramSupervisor, view: BrokerView
 ) -> CheckImpossible | None:
     """Return the error for a program that fetches no input yet, if its time is over."""
-    output, limit_s = supervisor.output(), around.start_timeout_s
+    output, limit_s = supervisor.output(), context.start_timeout_s
     waited_s = supervisor.clock.since(max(supervisor.started_s, view.active_s))
     if view.unserved and waited_s > limit_s / 4:
         return CheckImpossible(f"the program has not read its input: {view.unserved}", output)
     if view.connected_s is None:
-        if waited_s > WRONG_ADDRESS_S and _other_address(around, output):
+        if waited_s > WRONG_ADDRESS_S and _other_address(context, output):
             return CheckImpossible(
-                f"the program has not connected: {_address_fix(around, output)}", output
+                f"the program has not connected: {_address_fix(context, output)}", output
             )
-        why = f"has not connected within {limit_s:g} s: {_address_fix(around, output)}"
+        why = f"has not connected within {limit_s:g} s: {_address_fix(context, output)}"
     else:
         others = [
             name
             for name in (*view.subscribed, *view.fetched)
-            if name not in around.options.topics
+            if name not in context.options.topics
         ]
-        if others and around.options.topic and waited_s > limit_s / 4:
+        if others and context.options.topic and waited_s > limit_s / 4:
             names = listed(dict.fromkeys(others))
             return CheckImpossible(
                 f"the program reads {names}, but not its input: correct --topic", output
@@ -79,17 +79,17 @@ def not_started(
     )
 
 
-def _other_address(around: Surroundings, output: list[str]) -> str | None:
+def _other_address(context: RunContext, output: list[str]) -> str | None:
     """Return an address of Kafka that the program reports it cannot reach."""
     for line in filter(_CONNECT_ERROR.search, output):
         found = _OTHER_ADDRESS.search(line)
-        if found is not None and int(found[2]) not in around.ports:
+        if found is not None and int(found[2]) not in context.ports:
             return f"{found[1]}:{found[2]}"
     return None
 
 
-def _address_fix(around: Surroundings, output: list[str]) -> str:
-    other = _other_address(around, output)
+def _address_fix(context: RunContext, output: list[str]) -> str:
+    other = _other_address(context, output)
     fixed = (
         f"it tries {other}, so add --address {other}"
         if other

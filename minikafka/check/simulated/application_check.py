@@ -87,7 +87,7 @@ class ApplicationCheck:
         try:
             self._progress("without faults", 0)
             given = self._setup["input"] = self._input()
-            calm = self._calm("run_application", [0, 1], ObservedRun)
+            calm = self._run_without_faults("run_application", [0, 1], ObservedRun)
             self._baseline = baseline_of(options, list(given.topics), calm)
             self._setup["baseline"] = self._baseline
             self._run_seeds()
@@ -114,7 +114,9 @@ class ApplicationCheck:
 
         return run_seeds_on_dask(job, seeds, self._options.scheduler)
 
-    def _calm(self, function: str, seeds: Sequence[int], kind: type[T]) -> list[T]:
+    def _run_without_faults(
+        self, function: str, seeds: Sequence[int], kind: type[T]
+    ) -> list[T]:
         """Run the application without faults; return the data of the reports."""
         reports = sorted(self._reports(function, seeds), key=lambda report: report.seed)
         for report in reports:
@@ -129,7 +131,7 @@ class ApplicationCheck:
         options = self._options
         sources, topics = input_sources(options), options.topics
         if not topics and not (sources and all(each.topic for each in sources)):
-            (names,) = self._calm("input_topics", [0], list[str])
+            (names,) = self._run_without_faults("input_topics", [0], list[str])
             topics = dict.fromkeys(names, PARTITIONS)
             if not topics:
                 raise CheckImpossible(

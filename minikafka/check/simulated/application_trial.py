@@ -19,7 +19,7 @@ import msgspec
 from msgspec import Struct
 
 from minikafka.broker.apis.dispatch import as_object
-from minikafka.check.application_run import Habits
+from minikafka.check.application_run import KafkaUsage
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.findings import RunOutcome
@@ -53,7 +53,7 @@ from minikafka.check.simulated.result_topics import (
 from minikafka.check.simulated.vanished_results import why_vanished, with_broker_steps
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.base.placeholders import address_values, filled
+from minikafka.core.base.placeholders import address_values, expand
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.rules.invariants import Answer
@@ -77,7 +77,7 @@ SETTLE_S = 2.0
 """Virtual seconds without a step that are enough if all records are processed and committed."""
 LASTING_S = 0.1
 """Virtual seconds between two checks whether a lasting fault has ended."""
-PATIENCE = 3
+TIMEOUT_FACTOR = 3
 """The factor by which a step may take longer than without faults, if the consumer has its
 partitions.
 """
@@ -124,7 +124,7 @@ def check_importable(setup: Mapping[str, Any]) -> None:
     values = address_values(f"{host}:{port}")
     values |= {"registry": _REGISTRY, "run": "1", "free_port": "8000"}
     os.environ["KAFKA_BOOTSTRAP_SERVERS"] = values["address"]
-    os.environ.update((name, filled(value, values)) for name, value in options.pairs("env"))
+    os.environ.update((name, expand(value, values)) for name, value in options.pairs("env"))
     os.chdir(options.folder)
     platform.platform()  # its first call starts a process, which a run refuses
     with redirect_stdout(_OUTPUT[1]), redirect_stderr(_OUTPUT[2]):
@@ -190,10 +190,10 @@ def run_application(
     options, baseline, config = given.options, given.baseline, given.options.configs
     outputs = list(options.output) if baseline is None else baseline.outputs
     may_fail = baseline is not None and outputs and "power-loss" in options.faults
-    habits = baseline.habits if baseline is not None and may_fail else None
+    usage = baseline.usage if baseline is not None and may_fail else None
     of_topics = {name: value for name, value in given.settings.items() if "." in name}
     # Configs that decide whether acknowledged records are lost hold for results only.
-    tested = _tested_topics(seed, habits, outputs, durability_settings(config))
+    tested = _tested_topics(seed, usage, outputs, durability_settings(config))
     results = {name: each | of_topics for name, each in tested.items()}
     trial = _Trial(given, seed, outputs, results)
     with trial.reading_output():
@@ -203,7 +203,7 @@ def run_application(
             topics={} if results else {**given.input.topics, **dict.fromkeys(outputs, 1)},
             keep_trace=False,
             time_limit_s=TIME_LIMIT_S,
-            **_cluster(seed, habits, config, tests_topics=bool(results)),
+            **_cluster(seed, usage, config, tests_topics=bool(results)),
         )
     if result.error is not None:
         return Report(seed, result.hash, result.violations, text=result.text())
@@ -225,21 +225,21 @@ def _brokers_fail(seed: int) -> bool:
 
 
 def _tested_topics(
-    seed: int, habits: Habits | None, outputs: Sequence[str], config: Mapping[str, str]
+    seed: int, usage: KafkaUsage | None, outputs: Sequence[str], config: Mapping[str, str]
 ) -> dict[str, dict[str, str]]:
     """Return the topics with results and their known settings, if this run lets brokers fail.
 
     The result is empty if no setting is known. The check then assumes three replicas and
     `min.insync.replicas=2`, which lose nothing with acks=all.
     """
-    if habits is None or not _brokers_fail(seed):
+    if usage is None or not _brokers_fail(seed):
         return {}
-    found = {name: {**config, **habits.created.get(name, {})} for name in outputs}
+    found = {name: {**config, **usage.created.get(name, {})} for name in outputs}
     return found if any(found.values()) else {}
 
 
 def _cluster(
-    seed: int, habits: Habits | None, config: Mapping[str, str], *, tests_topics: bool
+    seed: int, usage: KafkaUsage | None, config: Mapping[str, str], *, tests_topics: bool
 ) -> dict[str, Any]:
     """Return the arguments of `run` for the cluster.
 
@@ -251,7 +251,7 @@ def _cluster(
     if tests_topics:
         configs = {**CONFIG, **CONTROLLED_CLUSTER["config"], **own}
         return {**CONTROLLED_CLUSTER, "config": configs}
-    fail = habits is not None and not habits.waits_for_replicas and _brokers_fail(seed)
+    fail = usage is not None and not usage.waits_for_replicas and _brokers_fail(seed)
     return {"brokers": BROKERS if fail else 1, "config": {**CONFIG, **own}}
 
 
@@ -272,14 +272,14 @@ class _Trial:
         self._application = setup.options.application or ""
         self._outputs = outputs
         self._topic_settings = topic_settings
-        step_s = QUIET_S if setup.baseline is None else setup.baseline.habits.step_s
-        self._quiet_s = min(PATIENCE * max(step_s, SETTLE_S), QUIET_S)
+        step_s = QUIET_S if setup.baseline is None else setup.baseline.usage.step_s
+        self._quiet_s = min(TIMEOUT_FACTOR * max(step_s, SETTLE_S), QUIET_S)
         values = [each.value or b"" for each in setup.input.records]
         self._logs = {fd: LogResults(LOGS[name], values) for fd, name in enumerate(LOGS, 1)}
         self._lines: deque[str] = deque(maxlen=_OUTPUT_LINES)
         self._decoder = ResultDecoder()
         self._recorder = StepRecorder(
-            lambda: 0.0, setup.input.topics, habits=Habits(client="aiokafka")
+            lambda: 0.0, setup.input.topics, usage=KafkaUsage(client="aiokafka")
         )
         self._brokers: ClusterRecorder | None = None
         self._faults: ApplicationFaults | None = None
@@ -320,13 +320,13 @@ class _Trial:
                     self._outputs,
                     len(self._input.records),
                     allowed=self._setup.options.faults,
-                    commits=baseline.habits.commits > 0,
+                    commits=baseline.usage.commits > 0,
                     last_replica=bool(self._topic_settings),
                 )
                 causing = simulation.loop.create_task(self._faults.cause())
             owners = await self._write_input(simulation)
             times = [step.at_s for step in recorder.steps]
-            recorder.habits.step_s = max((b - a for a, b in pairwise(times)), default=0.0)
+            recorder.usage.step_s = max((b - a for a, b in pairwise(times)), default=0.0)
             calm = await self._feed_more(simulation)
             if causing is not None:
                 causing.cancel()
@@ -354,7 +354,7 @@ class _Trial:
 
     async def _prepare(self, simulation: Simulation) -> Host:
         """Create the topics, the registry and the observers; return the application's host."""
-        recorder, options, habits = self._recorder, self._setup.options, self._habits()
+        recorder, options, usage = self._recorder, self._setup.options, self._habits()
         recorder.now = lambda: simulation.now
         for checks in simulation.invariants.hooks.values():
             checks.clear()  # the invariants check the brokers, not the application
@@ -368,7 +368,7 @@ class _Trial:
         transactions = (
             may_abort
             and "abort-input" in options.faults
-            and (habits.transactional or options.asks_for("abort-input"))
+            and (usage.transactional or options.asks_for("abort-input"))
             and simulation.rng.random() < TRANSACTIONS
         )
         host = _host(simulation, options)
@@ -398,8 +398,8 @@ class _Trial:
         )
         self._input = CheckInput(given.topics, records, spare)
 
-    def _habits(self) -> Habits:
-        return self._recorder.habits if self._baseline is None else self._baseline.habits
+    def _habits(self) -> KafkaUsage:
+        return self._recorder.usage if self._baseline is None else self._baseline.usage
 
     def _answered(self, answer: Answer) -> None:
         """Pass on the offsets that a broker commits or returns, and note the leaders."""
@@ -482,9 +482,7 @@ class _Trial:
             if each not in results and each.position.partition >= 0
         ]
         names = {name for each in later for name in record_names(given.topics, each.text)}
-        recorder.habits.ignores_copies = bool(names) and names.isdisjoint(
-            e.name for e in copies
-        )
+        recorder.usage.ignores_copies = bool(names) and names.isdisjoint(e.name for e in copies)
         return results
 
     async def _finished(self, simulation: Simulation) -> None:
@@ -493,7 +491,7 @@ class _Trial:
         while self._baseline is not None or sum(s.kind == "stopped" for s in steps) < ENDS_MAX:
             if read_at != len(steps):
                 read_at, unfinished = len(steps), bool(await self._unfinished())
-            quiet_s = max(QUIET_S, PATIENCE * self._calls.session_s)
+            quiet_s = max(QUIET_S, TIMEOUT_FACTOR * self._calls.session_s)
             if not unfinished:
                 quiet_s = SETTLE_S
             elif self._has_partitions():
@@ -516,7 +514,7 @@ class _Trial:
             if baseline.compare != "ids" and lacking:
                 return judged
             judged = [name for name in judged if baseline.short_place(name, {}) is not None]
-        commits = baseline is None or baseline.habits.commits > 0
+        commits = baseline is None or baseline.usage.commits > 0
         return [
             name
             for name in judged
@@ -536,7 +534,7 @@ class _Trial:
 
     def _output_topics(self) -> list[str]:
         """Return the topics with results, and all others that the application wrote to."""
-        names = dict.fromkeys([*self._outputs, *self._recorder.habits.written])
+        names = dict.fromkeys([*self._outputs, *self._recorder.usage.written])
         return [name for name in names if name not in self._input.topics]
 
     def _is_readable(self, simulation: Simulation) -> bool:

@@ -173,7 +173,7 @@ class ClientCalls:
         original(client, **options)
         idempotent = options.get("enable_idempotence") or options.get("transactional_id")
         if not idempotent and options.get("acks") not in ("all", -1):
-            self._recorder.habits.waits_for_replicas = False
+            self._recorder.usage.waits_for_replicas = False
 
     async def _send(
         self,
@@ -213,7 +213,7 @@ class ClientCalls:
         self, original: Any, client: Any, topics: Iterable[NewTopic], *args: Any, **options: Any
     ) -> Any:
         topics = list(topics)
-        self._recorder.habits.created |= {
+        self._recorder.usage.created |= {
             topic.name: created_settings(topic) for topic in topics
         }
         fitted = [fitted_topic(topic, self._brokers) for topic in topics]

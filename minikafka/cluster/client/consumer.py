@@ -19,7 +19,7 @@ from minikafka.cluster.client.errors import (
     TlsRefused,
     check,
     is_temporary,
-    retried,
+    with_retries,
 )
 from minikafka.cluster.client.remote_cluster import RemoteCluster, TopicLeaders
 from minikafka.cluster.fetched_records import (
@@ -82,7 +82,7 @@ class RemoteConsumer:
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
         """
-        await retried(partial(self._start, from_beginning), unless=_NO_TOPIC)
+        await with_retries(partial(self._start, from_beginning), unless=_NO_TOPIC)
         if not from_beginning:
             self.positions = dict(self._ends)
         self._fetched = dict(self.positions)
@@ -102,7 +102,7 @@ class RemoteConsumer:
         queue: asyncio.Queue[_Fetched | Exception] = asyncio.Queue(_QUEUED_FETCHES_MAX)
         failures = 0
         while True:
-            led = await retried(self._led, unless=_NO_TOPIC)
+            led = await with_retries(self._led, unless=_NO_TOPIC)
             followers = [
                 asyncio.create_task(self._follow(leader, places, queue))
                 for leader, places in led.items()

@@ -43,7 +43,9 @@ def is_temporary(error: Exception) -> bool:
     )
 
 
-async def retried(step: Callable[[], Awaitable[T]], *, unless: ErrorCode | None = None) -> T:
+async def with_retries(
+    step: Callable[[], Awaitable[T]], *, unless: ErrorCode | None = None
+) -> T:
     """Return the result of a step; repeat it after a temporary error, up to `RETRIES` times.
 
     Args:

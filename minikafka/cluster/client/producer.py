@@ -11,7 +11,7 @@ import asyncio
 from collections.abc import Sequence
 from functools import partial
 
-from minikafka.cluster.client.errors import ConnectionLost, check, retried
+from minikafka.cluster.client.errors import ConnectionLost, check, with_retries
 from minikafka.cluster.client.remote_cluster import RemoteCluster, TopicLeaders
 from minikafka.cluster.client.values import Outgoing, partition_for_key
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -59,7 +59,7 @@ class RemoteProducer:
             KafkaError: the last error, for example MESSAGE_TOO_LARGE or NOT_ENOUGH_REPLICAS.
             ConnectionLost: the leader cannot be reached.
         """
-        await retried(self._find_leaders)
+        await with_retries(self._find_leaders)
         count = self._leaders.partition_count(self._topic)
         chosen: dict[int, list[DecodedRecord]] = {}
         keyless = self._keyless_partition(count)
@@ -72,7 +72,7 @@ class RemoteProducer:
                 DecodedRecord(len(batch), timestamp_ms, each.key, each.value, each.headers)
             )
         sends = [
-            retried(partial(self._send_batch, number, batch))
+            with_retries(partial(self._send_batch, number, batch))
             for number, batch in sorted(chosen.items())
         ]
         outcomes = await asyncio.gather(*sends, return_exceptions=True)

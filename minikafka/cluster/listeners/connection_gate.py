@@ -82,11 +82,11 @@ class ConnectionGate:
         )
         broker = image.broker_config()
         return ConnectionLimits(
-            count_max=broker.whole("max.connections"),
-            rate_max=broker.whole("max.connection.creation.rate"),
-            listener_count_max=configs.whole("max.connections"),
-            listener_rate_max=configs.whole("max.connection.creation.rate"),
-            address_count_max=broker.whole("max.connections.per.ip"),
+            count_max=broker.get_int("max.connections"),
+            rate_max=broker.get_int("max.connection.creation.rate"),
+            listener_count_max=configs.get_int("max.connections"),
+            listener_rate_max=configs.get_int("max.connection.creation.rate"),
+            address_count_max=broker.get_int("max.connections.per.ip"),
             address_counts=_counts(broker.text("max.connections.per.ip.overrides") or ""),
             address_rates=_rates(image),
         )

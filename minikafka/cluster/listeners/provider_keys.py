@@ -61,7 +61,7 @@ class ProviderKeys:
             raise ConfigError(f"{KEY_SET} must begin with https:, http: or file:, not {url}")
         self._is_file = scheme == "file"
         self._context = _provider_context(configs) if scheme == "https" else None
-        self._period_ms = configs.whole(
+        self._period_ms = configs.get_int(
             "sasl.oauthbearer.jwks.endpoint.refresh.ms", "OAUTHBEARER"
         )
         self._data: bytes | None = None

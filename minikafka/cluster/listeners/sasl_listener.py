@@ -105,7 +105,7 @@ def token_rules(configs: ListenerConfigs, release: str) -> TokenRules:
     return TokenRules(
         text("sub.claim.name") or "sub",
         text("scope.claim.name") or "scope",
-        skew_ms=configs.whole(f"{_PREFIX}clock.skew.seconds", _MECHANISM) * 1000,
+        skew_ms=configs.get_int(f"{_PREFIX}clock.skew.seconds", _MECHANISM) * 1000,
         audience=None if is_unverified("audience", _ANY_AUDIENCE) else audience,
         issuer=None
         if is_unverified("issuer", _ANY_ISSUER)
@@ -195,7 +195,7 @@ class SaslListener:
         session, broker = connection.session, self._broker()
         assert isinstance(session, SaslSession)
         now_ms = broker.clock.monotonic_ms()
-        if not session.is_complete and len(frame) > self._configs().whole(_SIZE_MAX):
+        if not session.is_complete and len(frame) > self._configs().get_int(_SIZE_MAX):
             self._refuse(slot, f"it sent {len(frame)} bytes before its login; see {_SIZE_MAX}")
             return
         if session.takes_raw_tokens:
@@ -231,7 +231,7 @@ class SaslListener:
             slot.refuse(reason, frame)
 
         broker = self._broker()
-        delay_ms = self._configs().whole("connection.failed.authentication.delay.ms")
+        delay_ms = self._configs().get_int("connection.failed.authentication.delay.ms")
         broker.work.spawn(close())
 
     # the mechanisms
@@ -246,7 +246,7 @@ class SaslListener:
         if self._link_users is not None:
             # The logins of brokers do not change while they run.
             return 0
-        return self._configs().whole("connections.max.reauth.ms", mechanism)
+        return self._configs().get_int("connections.max.reauth.ms", mechanism)
 
     def exchange(self, mechanism: str) -> SaslExchange:
         """Return a new exchange of an enabled mechanism."""

@@ -27,7 +27,7 @@ from minikafka.cluster.security.client_settings import (
 from minikafka.cluster.sync import Cluster
 from minikafka.cluster.sync_client import SyncClient
 from minikafka.cluster.timing.seed_and_clock import wall_ms
-from minikafka.cluster.waiting import KAFKA_SESSION_MS, Attempts, Look, waited_in_loop
+from minikafka.cluster.waiting import KAFKA_SESSION_MS, Attempts, Condition, waited_in_loop
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
@@ -289,9 +289,9 @@ class ExistingCluster:
         """Wait until every partition has a leader and all its replicas in the ISR."""
         self._wait(all_in_sync(self._reader, topic), timeout)
 
-    def _wait(self, look: Look, timeout_s: float | None) -> None:
+    def _wait(self, condition: Condition, timeout_s: float | None) -> None:
         now = self._thread.call(asyncio.get_running_loop).time
-        attempts = Attempts(look, timeout_s, now, self.summary)
+        attempts = Attempts(condition, timeout_s, now, self.summary)
         try:
             while not attempts.succeeded():
                 self._thread.run(asyncio.sleep(min(attempts.left_s, _POLL_S)))

@@ -1,6 +1,6 @@
 """The conditions of the predefined waits, with the messages for unmet conditions.
 
-Each function returns a `Look` for `waiting.py`. It works for a cluster of this process and for any
+Each function returns a `Condition` for `waiting.py`. It works for a cluster of this process and for any
 Kafka cluster over TCP.
 """
 
@@ -10,7 +10,7 @@ import inspect
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Protocol
 
-from minikafka.cluster.waiting import Look
+from minikafka.cluster.waiting import Condition
 from minikafka.core.base.words import counted
 
 if TYPE_CHECKING:
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 _SHOWN_MAX = 5
 
 
-class Observed(Protocol):
+class ConditionSource(Protocol):
     """The view of a cluster that the conditions read. Each method may raise `KafkaError`."""
 
     def group(self, name: str) -> Group:
@@ -40,14 +40,14 @@ class Observed(Protocol):
         ...
 
 
-def holds(predicate: Callable[[], object]) -> Look:
-    """Return a `Look` that checks a predicate of the caller.
+def holds(predicate: Callable[[], object]) -> Condition:
+    """Return a `Condition` that checks a predicate of the caller.
 
     Raises:
-        TypeError: from the `Look`, if the predicate is a coroutine function.
+        TypeError: from the `Condition`, if the predicate is a coroutine function.
     """
 
-    def look() -> str | None:
+    def condition() -> str | None:
         value = predicate()
         if inspect.isawaitable(value):
             if inspect.iscoroutine(value):
@@ -56,22 +56,22 @@ def holds(predicate: Callable[[], object]) -> Look:
             raise TypeError("the condition must be a plain function, not `async def`")
         return None if value else "the condition is still false"
 
-    return look
+    return condition
 
 
 def group_has_members(
-    cluster: Observed,
+    cluster: ConditionSource,
     name: str,
     members: int,
     unread: Callable[[Group], list[str]] | None = None,
-) -> Look:
-    """Return a `Look` for a group with this many members and a stable assignment.
+) -> Condition:
+    """Return a `Condition` for a group with this many members and a stable assignment.
 
     Args:
         unread: returns the partitions in which a member has no position yet.
     """
 
-    def look() -> str | None:
+    def condition() -> str | None:
         group = cluster.group(name)
         if group.is_stable and len(group.members) == members:
             if unread is None or not (left := unread(group)):
@@ -88,13 +88,13 @@ def group_has_members(
             f"expected {wanted} and Stable"
         )
 
-    return look
+    return condition
 
 
-def group_has_consumed(cluster: Observed, name: str) -> Look:
-    """Return a `Look` for a group that has committed every record of its topics."""
+def group_has_consumed(cluster: ConditionSource, name: str) -> Condition:
+    """Return a `Condition` for a group that has committed every record of its topics."""
 
-    def look() -> str | None:
+    def condition() -> str | None:
         group = cluster.group(name)
         if group.kind == "share":
             raise ValueError(f"{name!r} is a share group, which commits no offsets")
@@ -113,25 +113,25 @@ def group_has_consumed(cluster: Observed, name: str) -> Look:
             return None
         return f"group {name!r} has not committed everything: {_listed(behind)}"
 
-    return look
+    return condition
 
 
-def topic_has_records(cluster: Observed, topic: str, count: int) -> Look:
-    """Return a `Look` for a topic with at least `count` records."""
+def topic_has_records(cluster: ConditionSource, topic: str, count: int) -> Condition:
+    """Return a `Condition` for a topic with at least `count` records."""
 
-    def look() -> str | None:
+    def condition() -> str | None:
         found = cluster.record_count(topic)
         if found >= count:
             return None
         return f"topic {topic!r} has {counted(found, 'record')}, expected {count:,}"
 
-    return look
+    return condition
 
 
-def all_in_sync(cluster: Observed, topic: str | None) -> Look:
-    """Return a `Look` for partitions that all have a leader and all replicas in sync."""
+def all_in_sync(cluster: ConditionSource, topic: str | None) -> Condition:
+    """Return a `Condition` for partitions that all have a leader and all replicas in sync."""
 
-    def look() -> str | None:
+    def condition() -> str | None:
         behind = []
         for state in cluster.partition_states(topic):
             missing = [str(each) for each in state.replicas if each not in state.isr]
@@ -142,7 +142,7 @@ def all_in_sync(cluster: Observed, topic: str | None) -> Look:
                 behind.append(f"{name} lacks {' and '.join(missing)}")
         return f"not all replicas are in sync: {_listed(behind)}" if behind else None
 
-    return look
+    return condition
 
 
 def _listed(items: list[str]) -> str:

@@ -128,7 +128,7 @@ def _internal(topic: TopicState) -> list[str]:
     return [f"{topic.name}: {len(topic.partitions)} partitions, {', '.join(problems)}"]
 
 
-class Reported(Protocol):
+class SummarySource(Protocol):
     """A cluster, as the report reads it."""
 
     @property
@@ -146,7 +146,7 @@ class Reported(Protocol):
         ...
 
 
-def failure_report(cluster: Reported) -> str:
+def failure_report(cluster: SummarySource) -> str:
     """Return the state of a cluster after a test has failed, in at most 40 lines."""
     faults = shortened([f"fault rule: {each}" for each in _faults(cluster)], _FAULTS_MAX)
     failed = [f"  {each!r}" for each in _last_failed(cluster.requests)]
@@ -160,7 +160,7 @@ def failure_report(cluster: Reported) -> str:
     return "\n".join(map(printable, [*faults, *shortened(state, room), *failed]))
 
 
-def _faults(cluster: Reported) -> Iterator[str]:
+def _faults(cluster: SummarySource) -> Iterator[str]:
     for each in cluster.faults:
         fired = "once" if each.fired == 1 else f"{each.fired} times"
         yield f"{each.rule!r}, applied {fired}"

@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.waiting import Countdown, Look, default_timeout_s
+from minikafka.cluster.waiting import Condition, Countdown, default_timeout_s
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
@@ -115,8 +115,8 @@ class Waits:
         Raises:
             TimeoutError: the message has the group's state.
         """
-        look = group_has_members(self._observed, name, members, self._observed.unread)
-        await self._wait_for(look, timeout)
+        condition = group_has_members(self._observed, name, members, self._observed.unread)
+        await self._wait_for(condition, timeout)
 
     async def wait_consumed(self, name: str, timeout: float | None = None) -> None:
         """Wait until a group has committed everything: no record of its topics is left.
@@ -174,9 +174,9 @@ class Waits:
         if timeout is not None:
             return timeout
         config = next(iter(self._brokers.configs.values()))
-        return default_timeout_s(config.whole("broker.session.timeout.ms"))
+        return default_timeout_s(config.get_int("broker.session.timeout.ms"))
 
-    async def _wait_for(self, look: Look, timeout: float | None) -> None:
+    async def _wait_for(self, condition: Condition, timeout: float | None) -> None:
         await self._changes.wait_until(
-            look, self.seconds(timeout), self.summary, self._brokers.hosting.time
+            condition, self.seconds(timeout), self.summary, self._brokers.hosting.time
         )

@@ -310,7 +310,7 @@ class BrokerConfig(Struct, frozen=True):
         """Return the typed value of any config of Kafka 4.4, by Kafka's name."""
         return _broker_value(name, self.text(name))
 
-    def whole(self, name: str) -> int:
+    def get_int(self, name: str) -> int:
         """Return the value of an integer config that has a default."""
         value = self.value(name)
         assert isinstance(value, int)

@@ -40,8 +40,8 @@ def check_reconfiguration(old: BrokerConfig, new: BrokerConfig) -> None:
         _check_local_retention(new, "ms", new.topic_default("retention.ms"))
         _check_local_retention(new, "bytes", new.topic_default("retention.bytes"))
         for name in ("max.connections", "max.connection.creation.rate"):
-            if new.whole(name) <= 0:
-                raise ConfigError(f"Invalid {name} {new.whole(name)}")
+            if new.get_int(name) <= 0:
+                raise ConfigError(f"Invalid {name} {new.get_int(name)}")
     except ConfigError as error:
         raise ConfigError(
             f"Invalid value org.apache.kafka.common.config.ConfigException: {error} "
@@ -52,7 +52,7 @@ def check_reconfiguration(old: BrokerConfig, new: BrokerConfig) -> None:
 def _check_pools(old: BrokerConfig, new: BrokerConfig) -> None:
     """Check that a number of threads at most doubles and at most halves."""
     for name in _POOLS:
-        before, after = old.whole(name), new.whole(name)
+        before, after = old.get_int(name), new.get_int(name)
         problem = (
             f"Dynamic thread count update validation failed for {name}={after}, value should"
         )
@@ -62,7 +62,7 @@ def _check_pools(old: BrokerConfig, new: BrokerConfig) -> None:
             raise ConfigError(
                 f"{problem} not be greater than double the current value {before}"
             )
-    before, after = old.whole(_CLEANERS), new.whole(_CLEANERS)
+    before, after = old.get_int(_CLEANERS), new.get_int(_CLEANERS)
     if after < before // 2:
         raise ConfigError(
             f"Log cleaner threads cannot be reduced to less than half the current value {before}"
@@ -78,7 +78,7 @@ def _check_local_retention(config: BrokerConfig, unit: str, retention_text: str 
     """Check the retention of local logs, and the delay of copies to the remote log."""
     retention = int(retention_text or -1)
     name = f"log.local.retention.{unit}"
-    local = config.whole(name)
+    local = config.get_int(name)
     if retention > -1 and local == -1:
         raise _refusal(
             name, local, f"not be -1 as log.retention.{unit} value is set as {retention}."
@@ -89,7 +89,7 @@ def _check_local_retention(config: BrokerConfig, unit: str, retention_text: str 
         )
     bound = retention if local == -2 else local
     lag_name = f"log.remote.copy.lag.{unit}"
-    lag = config.whole(lag_name)
+    lag = config.get_int(lag_name)
     if lag > 0 and 0 <= bound < lag:
         raise _refusal(lag_name, lag, f"not exceed {name} (effective value: {bound})")
 

@@ -160,7 +160,7 @@ def _bounds(broker: BrokerConfig, name: str) -> tuple[int | None, int | None]:
     kind, _, rest = name.partition(".")
     rest = rest.removeprefix("num.")
     names = (f"group.{kind}.min.{rest}", f"group.{kind}.max.{rest}")
-    low, high = (broker.whole(each) if each in BROKER_KEYS else None for each in names)
+    low, high = (broker.get_int(each) if each in BROKER_KEYS else None for each in names)
     return low, high
 
 

@@ -40,7 +40,7 @@ def address_values(servers: str) -> dict[str, str]:
     return {"address": address, "addresses": servers, "host": host, "port": port}
 
 
-def filled(
+def expand(
     text: str,
     values: Mapping[str, str],
     *,
@@ -53,7 +53,7 @@ def filled(
         foreign: True for code or a config file, which has braces of its own.
         quote: gets each value and the text before its placeholder, and returns what to insert.
 
-    >>> filled("-b {address} ${port} {{dir}} {other}", {"address": "a:1", "port": "1"})
+    >>> expand("-b {address} ${port} {{dir}} {other}", {"address": "a:1", "port": "1"})
     '-b a:1 ${port} {dir} {other}'
     """
 

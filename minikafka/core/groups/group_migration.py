@@ -127,7 +127,7 @@ def _member(
         client_id=member.client_id,
         client_host=member.client_host,
         topic_names=tuple(sorted(set(subscription.topics))),
-        assigned=_once(named(assignment.partitions, topics), taken),
+        assigned=_once(by_topic_id(assignment.partitions, topics), taken),
         classic=ClassicMemberMetadata(
             member.session_timeout_ms,
             tuple((each.name, each.metadata) for each in member.protocols),
@@ -135,7 +135,7 @@ def _member(
     )
 
 
-def named(pairs: Sequence[tuple[str, tuple[int, ...]]], topics: Topics) -> Partitions:
+def by_topic_id(pairs: Sequence[tuple[str, tuple[int, ...]]], topics: Topics) -> Partitions:
     """Return partitions that are given by topic names, without unknown topics."""
     return partitions_of(
         (topics.by_name[name].topic_id, numbers)

@@ -83,7 +83,7 @@ def create_token(
     """
     config = image.static_config
     _check_enabled(config)
-    lifetime_ms = config.whole("delegation.token.max.lifetime.ms")
+    lifetime_ms = config.get_int("delegation.token.max.lifetime.ms")
     if wanted.lifetime_ms > 0:
         lifetime_ms = min(lifetime_ms, wanted.lifetime_ms)
     until_ms = min(_TIME_MAX, now_ms + lifetime_ms)
@@ -92,7 +92,7 @@ def create_token(
         str(wanted.requester),
         tuple(map(str, wanted.renewers)),
         issued_ms=now_ms,
-        expires_ms=min(until_ms, now_ms + config.whole("delegation.token.expiry.time.ms")),
+        expires_ms=min(until_ms, now_ms + config.get_int("delegation.token.expiry.time.ms")),
         expires_ms_max=until_ms,
     )
     return Decision((DelegationTokenSet(token_id, *astuple(token)),), token)
@@ -116,7 +116,7 @@ def renew_token(
     if _has_expired(token, now_ms):
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_EXPIRED)
     _check_renewer(token, user)
-    longest_ms = image.static_config.whole("delegation.token.expiry.time.ms")
+    longest_ms = image.static_config.get_int("delegation.token.expiry.time.ms")
     period_ms = min(longest_ms, period_ms) if period_ms > 0 else longest_ms
     return _expiring(token_id, token, now_ms + period_ms)
 

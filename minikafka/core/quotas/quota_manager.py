@@ -17,8 +17,8 @@ from minikafka.core.quotas.quota_rate import QuotaWindow
 
 def quota_window(config: BrokerConfig, prefix: str = "quota") -> QuotaWindow:
     """Return the window of the quotas whose configs begin with `prefix`."""
-    seconds = config.whole(f"{prefix}.window.size.seconds")
-    return QuotaWindow(config.whole(f"{prefix}.window.num"), seconds * 1000)
+    seconds = config.get_int(f"{prefix}.window.size.seconds")
+    return QuotaWindow(config.get_int(f"{prefix}.window.num"), seconds * 1000)
 
 
 class ClientRate(Struct, frozen=True):

@@ -1,6 +1,6 @@
 """The leader of one partition: tracks its followers, the high watermark and the ISR.
 
-Does not send or wait: the broker wakes waiting requests, and sends the result of `isr_wish` to
+Does not send or wait: the broker wakes waiting requests, and sends the result of `isr_change` to
 the controller. Counterpart: kafka.cluster.Partition. KIP-497, KIP-903, KAFKA-15583.
 
 Rules of this file
@@ -31,7 +31,7 @@ from minikafka.core.replication.isr import (
 )
 
 
-class IsrWish(Struct, frozen=True):
+class IsrChange(Struct, frozen=True):
     """The ISR that a leader requests, and the broker epoch of each member's last fetch."""
 
     isr: tuple[BrokerId, ...]
@@ -223,7 +223,7 @@ class PartitionLeader:
             lowest = min(lowest, progress.log_start_offset)
         return lowest
 
-    def isr_wish(self, now_ms: int) -> IsrWish | None:
+    def isr_change(self, now_ms: int) -> IsrChange | None:
         """Return the ISR to request from the controller, or None if no change is needed.
 
         Only one request is pending at a time: the caller sets `pending_isr` when it sends one.
@@ -256,7 +256,7 @@ class PartitionLeader:
         isr = tuple(replica for replica in self.replicas if replica in epochs)
         if sorted(isr) == sorted(self.isr):
             return None
-        return IsrWish(
+        return IsrChange(
             isr=isr,
             broker_epochs=tuple(epochs[replica] for replica in isr),
             leader_epoch=self.leader_epoch,

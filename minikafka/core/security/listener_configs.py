@@ -63,7 +63,7 @@ class ListenerConfigs:
         """
         return BROKER_KEYS[name].parse(self.text(name, mechanism))
 
-    def whole(self, name: str, mechanism: str | None = None) -> int:
+    def get_int(self, name: str, mechanism: str | None = None) -> int:
         """Return the value of an integer config that has a default."""
         value = self.value(name, mechanism)
         if not isinstance(value, int):

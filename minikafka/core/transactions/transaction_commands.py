@@ -54,9 +54,9 @@ class TransactionLimits(Struct, frozen=True):
         """Return the limits of a broker."""
         return cls(
             config.transaction_max_timeout_ms,
-            config.whole("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
+            config.get_int("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
             config.transactional_id_expiration_ms,
-            config.whole("transaction.remove.expired.transaction.cleanup.interval.ms"),
+            config.get_int("transaction.remove.expired.transaction.cleanup.interval.ms"),
         )
 
 

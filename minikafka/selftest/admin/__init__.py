@@ -1,1 +1,1 @@
-"""The clients of the profile `admin`: short errands that use every API, in every version."""
+"""The clients of the profile `admin`: short scenarios that use every API, in every version."""

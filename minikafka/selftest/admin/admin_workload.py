@@ -1,4 +1,4 @@
-"""Runs errands during a trial, and checks at its end what the brokers have confirmed (A1)."""
+"""Runs scenarios during a trial, and checks at its end what the brokers have confirmed (A1)."""
 
 from __future__ import annotations
 
@@ -10,49 +10,49 @@ from typing import TYPE_CHECKING
 
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.errors import BrokerBug, KafkaError
-from minikafka.selftest.admin.cluster_errands import CLUSTER_ERRANDS
-from minikafka.selftest.admin.errand import Errand, Promise
-from minikafka.selftest.admin.group_errands import GROUP_ERRANDS
-from minikafka.selftest.admin.mistaken_errands import MISTAKEN_ERRANDS
-from minikafka.selftest.admin.share_errands import SHARE_ERRANDS
-from minikafka.selftest.admin.topic_errands import TOPIC_ERRANDS
-from minikafka.selftest.admin.transaction_errands import TRANSACTION_ERRANDS
+from minikafka.selftest.admin.admin_client import Admin, ConfirmedChange
+from minikafka.selftest.admin.cluster_scenarios import CLUSTER_SCENARIOS
+from minikafka.selftest.admin.group_scenarios import GROUP_SCENARIOS
+from minikafka.selftest.admin.mistaken_scenarios import MISTAKEN_SCENARIOS
+from minikafka.selftest.admin.share_scenarios import SHARE_SCENARIOS
+from minikafka.selftest.admin.topic_scenarios import TOPIC_SCENARIOS
+from minikafka.selftest.admin.transaction_scenarios import TRANSACTION_SCENARIOS
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
 
-ERRANDS = (
-    *TOPIC_ERRANDS,
-    *CLUSTER_ERRANDS,
-    *TRANSACTION_ERRANDS,
-    *GROUP_ERRANDS,
-    *SHARE_ERRANDS,
-    *MISTAKEN_ERRANDS,
+SCENARIOS = (
+    *TOPIC_SCENARIOS,
+    *CLUSTER_SCENARIOS,
+    *TRANSACTION_SCENARIOS,
+    *GROUP_SCENARIOS,
+    *SHARE_SCENARIOS,
+    *MISTAKEN_SCENARIOS,
 )
-"""Every errand, in a fixed order."""
+"""Every scenario, in a fixed order."""
 _AT_ONCE = 4
 _HOST = "admin"
 _LOOKS = 5
 
 
 class AdminWorkload:
-    """The errands of a trial.
+    """The scenarios of a trial.
 
     Attributes:
-        ended_early: why errands have ended before their last step, by name.
+        ended_early: why scenarios have ended before their last step, by name.
     """
 
     def __init__(self, simulation: Simulation) -> None:
         self._simulation = simulation
-        self._promises: list[Promise] = []
+        self._changes: list[ConfirmedChange] = []
         self._numbers = count()
         self._tasks: list[asyncio.Task[None]] = []
         self.ended_early: dict[str, str] = {}
 
     def start(self, end_s: float) -> None:
-        """Run errands in a drawn order, some at once, until a virtual time."""
+        """Run scenarios in a drawn order, some at once, until a virtual time."""
         draws = Random(f"{self._simulation.seed}:admin")  # noqa: S311 - reproducible
-        order = cycle(draws.sample(ERRANDS, len(ERRANDS)))
+        order = cycle(draws.sample(SCENARIOS, len(SCENARIOS)))
 
         async def work() -> None:
             while self._simulation.now < end_s:
@@ -62,20 +62,20 @@ class AdminWorkload:
         host = self._simulation.host(_HOST)
         self._tasks = [host.spawn(work(), name=_HOST) for _ in range(_AT_ONCE)]
 
-    async def run(self, steps: Callable[[Errand], Awaitable[None]]) -> None:
-        """Run one errand, up to its first request that fails."""
+    async def run(self, steps: Callable[[Admin], Awaitable[None]]) -> None:
+        """Run one scenario, up to its first request that fails."""
         name = f"{steps.__name__}-{next(self._numbers)}"
-        errand = Errand(self._simulation, name, self._promises)
+        admin = Admin(self._simulation, name, self._changes)
         try:
-            await steps(errand)
+            await steps(admin)
         except (KafkaError, ConnectionLost, TimeoutError) as error:
             self.ended_early[name] = repr(error)
             self._simulation.note(f"{name} ends early: {error!r}")
         finally:
-            await errand.close()
+            await admin.close()
 
     async def finish(self, patience_s: float) -> None:
-        """Let the errands end, and check what was confirmed after a restart of each broker."""
+        """Let the scenarios end, and check what was confirmed after a restart of each broker."""
         simulation = self._simulation
         for task in self._tasks:
             await task
@@ -88,17 +88,17 @@ class AdminWorkload:
         self._check_state()
 
     async def _check_promises(self) -> None:
-        for text, look, expected, errand in self._promises:
+        for text, read_back, expected, admin in self._changes:
             found: object = None
             for _ in range(_LOOKS):
                 try:
-                    found = await look()
+                    found = await read_back()
                     break
                 except (KafkaError, ConnectionLost) as error:
                     found = error
                     await asyncio.sleep(1)
                 finally:
-                    await errand.close()
+                    await admin.close()
             if found != expected and not self._simulation.invariants.model.may_have_lost:
                 self._simulation.violated(
                     "A1", f"{text}: {found!r}, but {expected!r} was confirmed"

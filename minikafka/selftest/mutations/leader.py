@@ -86,7 +86,9 @@ def _goes_on_leading(real: Any, self: Any, partition: Any, state: Any) -> None:
 
 
 @replacing(IsrChanges, "_answered")
-def _forgets_to_ask_again(self: Any, partition: Any, leader: Any, wish: Any, done: Any) -> None:
+def _forgets_to_ask_again(
+    self: Any, partition: Any, leader: Any, change: Any, done: Any
+) -> None:
     """Leave the ISR change in flight, regardless of the controller's response."""
     with suppress(Exception):
         done.result()

@@ -125,7 +125,7 @@ def wrapping(owner: Any, name: str, *importers: Any) -> _Planting:
     return lambda function: partial(patches, function)
 
 
-class StandIn:
+class Proxy:
     """Behaves like another object, except for the given attributes."""
 
     def __init__(self, real: Any, **attributes: Any) -> None:
@@ -135,7 +135,7 @@ class StandIn:
         return getattr(self._real, name)
 
 
-class UnflushedLog(StandIn):
+class UnflushedLog(Proxy):
     """A log that is not flushed."""
 
     def flush(self) -> None:

@@ -21,7 +21,7 @@ from minikafka.selftest.mutations.mutation import (
     ELECTING,
     Mutation,
     Patch,
-    StandIn,
+    Proxy,
     UnflushedLog,
     hasty,
     replacing,
@@ -69,7 +69,7 @@ def _would_vote_against_a_heard_leader(real: Any, request: Any, **known: Any) ->
 
 @wrapping(AppliedMetadata, "apply_committed")
 def _applies_what_is_not_committed(real: Any, self: Any) -> None:
-    committed = StandIn(self._log, high_watermark=self._log.log_end_offset)
+    committed = Proxy(self._log, high_watermark=self._log.log_end_offset)
     with patch.object(self, "_log", committed):
         real(self)
 

@@ -9,7 +9,7 @@ from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.metadata import leadership
 from minikafka.core.metadata.assignments import Assignment
 from minikafka.core.replication.selector import RACK_AWARE
-from minikafka.selftest.mutations.mutation import Mutation, StandIn, wrapping
+from minikafka.selftest.mutations.mutation import Mutation, Proxy, wrapping
 
 
 @wrapping(ReplicaManager, "_lead")
@@ -34,7 +34,7 @@ def _ends_moves_early(real: Any, partition: Any, assignment: Any, isr: Any) -> A
 
 @wrapping(replica_manager, "preferred_replica")
 def _sends_consumers_to_laggards(real: Any, leader: Any, *arguments: Any) -> Any:
-    all_in_sync: Any = StandIn(leader, isr=leader.replicas)
+    all_in_sync: Any = Proxy(leader, isr=leader.replicas)
     return real(all_in_sync, *arguments)
 
 

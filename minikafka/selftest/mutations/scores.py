@@ -46,7 +46,7 @@ class RecordedSeed(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Found:
+class SearchResult:
     """The result of the search for one planted bug.
 
     Args:
@@ -80,7 +80,7 @@ class Found:
         return found
 
     @classmethod
-    def from_dict(cls, data: Mapping[str, object]) -> Found:
+    def from_dict(cls, data: Mapping[str, object]) -> SearchResult:
         """Return the result from the output of `as_dict`."""
         others = tuple(str(name) for name in cast("Iterable[object]", data.get("others", ())))
         rule = str(data["rule"])
@@ -101,7 +101,7 @@ def oracle_of(rule: str) -> Oracle:
     return "rule" if _RULE.fullmatch(rule) else "history"
 
 
-def scored(reports: Iterable[Report], expected: Iterable[str]) -> Found:
+def score_reports(reports: Iterable[Report], expected: Iterable[str]) -> SearchResult:
     """Read reports until one violates an expected rule."""
     wanted = tuple(expected)
     count = 0
@@ -111,9 +111,9 @@ def scored(reports: Iterable[Report], expected: Iterable[str]) -> Found:
         for name in report.violations:
             if name in wanted:
                 replay = RecordedSeed(report.seed, name, round(report.virtual_s, 2))
-                return Found(count, name, oracle_of(name), tuple(others), replay)
+                return SearchResult(count, name, oracle_of(name), tuple(others), replay)
             others[name] = None
-    return Found(count, "", "", tuple(others))
+    return SearchResult(count, "", "", tuple(others))
 
 
 def soonest(
@@ -130,11 +130,11 @@ def soonest(
 
 def score(
     mutation_id: str, mutation: Mutation, *, seeds_max: int, jobs: int | None = 1
-) -> Found:
+) -> SearchResult:
     """Run seeds from 0 until a rule finds the bug, then search for an earlier violation."""
     options: dict[str, Any] = {"seconds": SECONDS, "mutate": mutation_id}
     with closing(run_seeds(_job(options), range(seeds_max), jobs=jobs)) as reports:
-        found = scored(reports, mutation.caught_by)
+        found = score_reports(reports, mutation.caught_by)
     first = found.replay
     if first is None or found.oracle == "liveness":
         return found  # every seed detects a liveness bug only when the time limit expires
@@ -166,9 +166,9 @@ To run a bug yourself: `minikafka trials --seeds 0:200 --seconds {seconds:g} --m
 """
 
 
-def score_document(mutations: Mapping[str, Mutation], found: Mapping[str, Found]) -> str:
+def score_document(mutations: Mapping[str, Mutation], found: Mapping[str, SearchResult]) -> str:
     """Return the text of docs/maintainers/mutations.md."""
-    results = {name: found.get(name, Found(0)) for name in sorted(mutations)}
+    results = {name: found.get(name, SearchResult(0)) for name in sorted(mutations)}
     caught = {name: result for name, result in results.items() if result.caught}
     seeds = sorted(result.seeds for result in caught.values()) or [0]
     first = [name for name in results if mutations[name].tier == 1]
@@ -206,7 +206,9 @@ seeds each. The present ones, some of which were written for one of these bugs, 
 """
 
 
-def _planted_first(mutations: Mapping[str, Mutation], results: Mapping[str, Found]) -> str:
+def _planted_first(
+    mutations: Mapping[str, Mutation], results: Mapping[str, SearchResult]
+) -> str:
     """Return the table of the bugs that are older than the rules which find them."""
     chosen = {name: found for name, found in results.items() if found.before}
     if not chosen:
@@ -222,7 +224,7 @@ def _planted_first(mutations: Mapping[str, Mutation], results: Mapping[str, Foun
     return text
 
 
-def _row(name: str, mutation: Mutation, result: Found) -> str:
+def _row(name: str, mutation: Mutation, result: SearchResult) -> str:
     faults = ", ".join(f"`{kind}`" for kind in mutation.kinds) or "any"
     rule = f"{result.rule} ({result.oracle})" if result.caught else "–"
     seeds = str(result.seeds) if result.caught else f"> {result.seeds}"

@@ -29,7 +29,7 @@ from minikafka.core.base.ids import TopicPartition, short_id
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
 from minikafka.core.wire.shapes import by_topic
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.workloads.heartbeats import Heartbeats, over
+from minikafka.selftest.workloads.heartbeats import Heartbeats, wait_cancelled
 from minikafka.selftest.workloads.member_views import MemberViews
 from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, TIMEOUT_S, CoordinatorLink
 
@@ -263,7 +263,7 @@ class ConsumerProtocolClient(GroupClient):
             beating.cancel()
             self._views.clear(self._name)
             await self._cluster.close()
-        if not await over(beating):
+        if not await wait_cancelled(beating):
             await self._leave()
         await self._link.forget()
 

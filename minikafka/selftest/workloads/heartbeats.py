@@ -84,7 +84,7 @@ class Heartbeats:
             return
 
 
-async def over(beating: asyncio.Task[None]) -> bool:
+async def wait_cancelled(beating: asyncio.Task[None]) -> bool:
     """Wait for the end of cancelled heartbeats; return True if they had ended before.
 
     Raises:

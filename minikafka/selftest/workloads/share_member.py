@@ -25,7 +25,7 @@ from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.workloads.consumer_member import GroupClient
-from minikafka.selftest.workloads.heartbeats import over
+from minikafka.selftest.workloads.heartbeats import wait_cancelled
 
 _WAIT_MS = 400
 _RECORDS = 50
@@ -79,7 +79,7 @@ class ShareGroupClient(GroupClient):
             await self._work(beating)
         finally:
             beating.cancel()
-        await over(beating)
+        await wait_cancelled(beating)
         await self._leave()
         await self._cluster.close()
         await self._link.forget()

@@ -39,7 +39,7 @@ from minikafka.selftest.workloads.transaction_ledger import (
 )
 from minikafka.sim.clients.coordinator_link import CoordinatorLink
 from minikafka.sim.clients.own_producer import OwnProducer, Sent, committed_offsets
-from minikafka.sim.rules.read_committed_rules import scanned
+from minikafka.sim.rules.read_committed_rules import scan_transactions
 from minikafka.sim.rules.subjects import Subject
 
 if TYPE_CHECKING:
@@ -171,7 +171,7 @@ class TransactionWorkload:
             if model.partition(log).may_have_lost:
                 continue  # a marker may be lost, and no coordinator writes it again
             if log.last_stable_offset < log.high_watermark:
-                return f"the last stable offset of {place} is {log.last_stable_offset}: {scanned(log)}"
+                return f"the last stable offset of {place} is {log.last_stable_offset}: {scan_transactions(log)}"
         return None if self.may_have_lost else self._lag()
 
     def _lag(self) -> str | None:

@@ -22,7 +22,7 @@ from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.own_producer import OwnProducer
 from minikafka.sim.model.log_chains import LogView
-from minikafka.sim.rules.invariants import Upkept
+from minikafka.sim.rules.invariants import MaintenanceEvent
 
 if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
@@ -50,7 +50,7 @@ _ALL = 0.2
 """The probability that a DeleteRecords request deletes all records."""
 _HOST = "upkeep"
 _AGAIN_S = 1.0
-LOOK_S = 0.5
+POLL_S = 0.5
 """Virtual seconds between two checks of the logs."""
 
 
@@ -175,7 +175,7 @@ class UpkeepWorkload:
 
 
 async def watch_upkeep(simulation: Simulation) -> None:
-    """Check rules S5 and P8 every `LOOK_S` seconds. Cancellation: ends the checks."""
+    """Check rules S5 and P8 every `POLL_S` seconds. Cancellation: ends the checks."""
     seen: dict[tuple[int, str], tuple[int, LogView]] = {}
     while True:
         now: dict[tuple[int, str], tuple[int, LogView]] = {}
@@ -192,12 +192,12 @@ async def watch_upkeep(simulation: Simulation) -> None:
                     simulation.invariants.run("upkept", _event(living, before))
                 now[key] = leader.leader_epoch, LogView.of(log)
         seen = now
-        await simulation.sleep(LOOK_S)
+        await simulation.sleep(POLL_S)
 
 
-def _event(living: Broker, before: LogView) -> Upkept:
+def _event(living: Broker, before: LogView) -> MaintenanceEvent:
     expiration_ms = living.image.broker_config().producer_id_expiration_ms
-    return Upkept(living.node_id, before, living.clock.wall_ms(), expiration_ms)
+    return MaintenanceEvent(living.node_id, before, living.clock.wall_ms(), expiration_ms)
 
 
 def overdue(simulation: Simulation) -> str | None:

@@ -27,7 +27,7 @@ from minikafka.core.wire.shapes import Shape, by_topic
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, TIMEOUT_S, CoordinatorLink
 
-PATIENCE_S = 15.0
+RETRY_FOR_S = 15.0
 """Seconds for which the producer retries one request."""
 _PRODUCE_TIMEOUT_MS = 2_000
 _NAMED = 9  # the last version of OffsetFetch with topic names
@@ -279,9 +279,9 @@ class OwnProducer:
         return await self._tried(ask)
 
     async def _tried(self, step: Callable[[], Any]) -> Any:
-        """Retry a step after retriable errors for `PATIENCE_S`; then raise its last error."""
+        """Retry a step after retriable errors for `RETRY_FOR_S`; then raise its last error."""
         backoff, loop = Backoff(self._draws), asyncio.get_running_loop()
-        deadline = loop.time() + PATIENCE_S
+        deadline = loop.time() + RETRY_FOR_S
         while True:
             try:
                 return await step()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 
 
-class Draws(random.Random):
+class SeededRandom(random.Random):
     """A random generator of the simulator, seeded by the run's seed and a name."""
 
     def __init__(self, seed: int | str, name: str) -> None:

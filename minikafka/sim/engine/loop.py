@@ -24,7 +24,7 @@ from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import Any, NoReturn
 
-from minikafka.sim.engine.chance import Draws
+from minikafka.sim.engine.chance import SeededRandom
 from minikafka.sim.engine.futures import SimFuture, SimTask
 from minikafka.sim.engine.hosts import HOST, NS, Incarnation, SimHandle
 from minikafka.sim.engine.servers import SimServer
@@ -90,8 +90,8 @@ class SimLoop(base_events.BaseEventLoop):
         self.unhandled: list[tuple[str, str, BaseException | None]] = []
         self.situations: dict[str, bool] = {}
         self.trace = Trace(keep=keep_trace)
-        self._random = Draws(seed, "schedule").random
-        self._lengths = Draws(seed, "steps").random
+        self._random = SeededRandom(seed, "schedule").random
+        self._lengths = SeededRandom(seed, "steps").random
         self._numbers = self._sequence = 0
         self.lag_ns = 0
         # (time, number, handle, None), or (time, number, action of `at_ns`, its arguments).

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from minikafka.sim.engine.chance import Draws
+from minikafka.sim.engine.chance import SeededRandom
 from minikafka.sim.engine.plugs import LoadedModules, Patches
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ _GLOBAL_FUNCTIONS = (
 
 def plug_chance(loop: SimLoop, patches: Patches) -> None:
     """Let every random source of Python return values drawn from the run's seed."""
-    entropy = Draws(loop.seed, "entropy")
+    entropy = SeededRandom(loop.seed, "entropy")
     _plug_entropy(patches, entropy)
     _plug_generators(loop, patches, entropy)
     replacements: dict[Any, Any] = {}

@@ -23,7 +23,7 @@ from minikafka.faults import (
     Reset,
     SetLink,
 )
-from minikafka.sim.engine.chance import Draws
+from minikafka.sim.engine.chance import SeededRandom
 from minikafka.sim.engine.hosts import HOST, NS, Host, Incarnation
 from minikafka.sim.engine.servers import Address, SimServer
 from minikafka.sim.engine.sim_errors import SimError
@@ -85,7 +85,7 @@ class SimNetwork:
         self.on_fault: list[Callable[[Fault], None]] = []
         self.taps: list[Callable[[int, int, bytes], None]] = []
         self.connection_taps: list[Callable[[int, int], None]] = []
-        self.random = Draws(loop.seed, "network").random
+        self.random = SeededRandom(loop.seed, "network").random
         self._by_ip: dict[str, Host] = {}
         self._links: dict[tuple[str, str], Link] = {}
         self._free_at_ns: dict[tuple[str, str], int] = {}

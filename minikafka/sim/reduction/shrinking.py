@@ -123,7 +123,7 @@ class NotRepeated(RuntimeError):
     """The calls of the faults do not make the run fail alike."""
 
 
-class Shrunk(NamedTuple):
+class ShrinkResult(NamedTuple):
     """The result of a reduction.
 
     Args:
@@ -156,7 +156,7 @@ def shrink(
     edits: Sequence[Edit] = (),
     budget: Budget = DEFAULT_BUDGET,
     jobs: int | None = None,
-) -> Shrunk:
+) -> ShrinkResult:
     """Return the smallest test found that fails in the same way as a seed of a job.
 
     Ctrl-C ends the search, and the smallest test until then is returned.
@@ -190,7 +190,7 @@ def shrink(
             cluster = {name: each for name, each in test.cluster.items() if name != "mutate"}
             if cluster != test.cluster and runs.passes(replace(test, cluster=cluster).source()):
                 test = replace(test, why=f"{test.why}\n\n{_WITHOUT_BUG}")
-            return Shrunk(test, search.report, len(faults), runs.count, is_complete)
+            return ShrinkResult(test, search.report, len(faults), runs.count, is_complete)
 
 
 def _recorded(

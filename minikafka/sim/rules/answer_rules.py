@@ -14,7 +14,7 @@ from minikafka.core.records.batch import Batch, split_batches, stamp
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.log_chains import Chain, Entry
 from minikafka.sim.model.partition_model import PartitionModel
-from minikafka.sim.rules.invariants import Answer, Failed, check
+from minikafka.sim.rules.invariants import Answer, FailureEvent, check
 from minikafka.sim.rules.subjects import Problem
 
 ALL = -1
@@ -38,7 +38,7 @@ def acknowledged(answer: Answer) -> Iterator[tuple[Partition, int, memoryview]]:
 
 
 @check("W4", "failed")
-def _handlers_raise_errors_of_kafka(failed: Failed) -> str | None:
+def _handlers_raise_errors_of_kafka(failed: FailureEvent) -> str | None:
     """A handler rejects a request only with a Kafka error, and raises no other exception."""
     name = next(key.name for key in ApiKey if key == failed.api_key)
     return f"broker {failed.broker}: the handler of {name} failed with {failed.error!r}"

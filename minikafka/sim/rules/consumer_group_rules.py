@@ -39,17 +39,17 @@ from minikafka.sim.model.consumer_group_model import (
     owners,
 )
 from minikafka.sim.rules.group_rules import LATE_MS
-from minikafka.sim.rules.invariants import Answer, Commanded, Coordinated, check, responder_of
+from minikafka.sim.rules.invariants import Answer, CommandEvent, GroupEvent, check, responder_of
 from minikafka.sim.rules.subjects import Problem
 
 _HEARTBEATS = (ConsumerHeartbeat, StreamsHeartbeat)
 
 
-def _groups(event: Coordinated) -> tuple[Group, ...]:
+def _groups(event: GroupEvent) -> tuple[Group, ...]:
     return modern_groups(event.groups.coordinator.table)
 
 
-def _changed(event: Coordinated) -> Iterator[tuple[SeenConsumers, Group]]:
+def _changed(event: GroupEvent) -> Iterator[tuple[SeenConsumers, Group]]:
     """Yield each group before and after a step of its coordinator."""
     for group in _groups(event):
         before = event.offsets.consumers.seen.get(group.group_id)
@@ -57,7 +57,7 @@ def _changed(event: Coordinated) -> Iterator[tuple[SeenConsumers, Group]]:
             yield before, group
 
 
-def _session_ms(event: Coordinated, group: Group) -> int:
+def _session_ms(event: GroupEvent, group: Group) -> int:
     table = event.groups.coordinator.table
     if isinstance(group, StreamsGroup):
         return table.streams_settings(group.group_id).session_timeout_ms
@@ -68,7 +68,7 @@ def _session_ms(event: Coordinated, group: Group) -> int:
 
 
 @check("G1", "coordinated")
-def _epochs_only_grow(event: Coordinated) -> str | None:
+def _epochs_only_grow(event: GroupEvent) -> str | None:
     """The epochs of a group and of its members never decrease.
 
     A static member that has left temporarily is exempt: its epoch is negative.
@@ -93,7 +93,7 @@ def _epochs_only_grow(event: Coordinated) -> str | None:
 
 
 @check("G1", "coordinated")
-def _coordinators_begin_with_the_true_group(event: Coordinated) -> str | None:
+def _coordinators_begin_with_the_true_group(event: GroupEvent) -> str | None:
     """A new coordinator has loaded exactly the groups of the committed log."""
     if not event.first or not event.latest:
         return None
@@ -122,7 +122,7 @@ def _state(group: Group | TrueGroup) -> tuple[int, dict[str, object]]:
 
 
 @check("G3", "commanded")
-def _only_owners_commit(event: Commanded) -> str | None:
+def _only_owners_commit(event: CommandEvent) -> str | None:
     """A member commits in its epoch, or in an older one for partitions that it has kept since.
 
     Other clients may commit while the group has no members.
@@ -185,7 +185,7 @@ def _contains(assigned: Partitions | AssignedTasks | TargetTasks, place: Place) 
 
 
 @check("G5", "coordinated")
-def _partitions_are_given_up_first(event: Coordinated) -> str | None:
+def _partitions_are_given_up_first(event: GroupEvent) -> str | None:
     """A partition or task has one owner, until that member confirms the revocation or leaves.
 
     This is the invariant NoDoubleClientAssignment.
@@ -213,7 +213,7 @@ def _partitions_are_given_up_first(event: Coordinated) -> str | None:
     return None
 
 
-def _gave_up(event: Coordinated, group: Group, member_id: str, place: Place) -> bool:
+def _gave_up(event: GroupEvent, group: Group, member_id: str, place: Place) -> bool:
     """Return True if a member has left, even temporarily, or now confirms the revocation."""
     member = group.members.get(member_id)
     if member is None or member.epoch < 0:
@@ -228,7 +228,7 @@ def _gave_up(event: Coordinated, group: Group, member_id: str, place: Place) -> 
 
 
 @check("G6", "coordinated")
-def _members_are_not_removed_early(event: Coordinated) -> str | None:
+def _members_are_not_removed_early(event: GroupEvent) -> str | None:
     """The coordinator removes a member only if its session or its revocation has timed out."""
     if not event.latest:
         return None
@@ -253,7 +253,7 @@ def _members_are_not_removed_early(event: Coordinated) -> str | None:
     return None
 
 
-def _classic_may_go(event: Coordinated, known: SeenConsumer) -> bool:
+def _classic_may_go(event: GroupEvent, known: SeenConsumer) -> bool:
     """Return True if a classic member has left, or may have missed one of its own timeouts."""
     member, command = known.member, event.offsets.command
     classic = getattr(member, "classic", None)
@@ -275,7 +275,7 @@ def _is_late(known: SeenConsumer, now_ms: int, more_ms: int = 0) -> bool:
 
 
 @check("L7", "coordinated")
-def _revocations_end_in_time(event: Coordinated) -> str | None:
+def _revocations_end_in_time(event: GroupEvent) -> str | None:
     """A member revokes its partitions within its rebalance timeout, or is removed.
 
     The rule does not apply while the log accepts no writes, because a removal needs a record.
@@ -299,7 +299,7 @@ def _revocations_end_in_time(event: Coordinated) -> str | None:
 
 
 @check("L7", "coordinated")
-def _silent_members_go(event: Coordinated) -> str | None:
+def _silent_members_go(event: GroupEvent) -> str | None:
     """A member is removed soon after its session expires, if the log accepts writes."""
     if not event.latest or event.groups.waiting_count:
         return None
@@ -324,7 +324,7 @@ def _silent_members_go(event: Coordinated) -> str | None:
 
 
 @check("G8", "coordinated")
-def _offsets_of_members_do_not_expire(event: Coordinated) -> str | None:
+def _offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
     """The coordinator deletes no offset of a topic to which members are subscribed."""
     if event.decision is None or not event.latest or event.model.image is None:
         return None

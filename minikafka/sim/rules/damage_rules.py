@@ -9,11 +9,18 @@ from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.log.set_aside import DIRECTORY
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
-from minikafka.sim.rules.invariants import Applied, Filled, Opened, Replica, Started, check
+from minikafka.sim.rules.invariants import (
+    ApplyEvent,
+    OpenEvent,
+    RepairEvent,
+    Replica,
+    StartEvent,
+    check,
+)
 
 
 @check("S6", "opened")
-def _damage_shortens_no_log(opened: Opened) -> str | None:
+def _damage_shortens_no_log(opened: OpenEvent) -> str | None:
     """After a clean shutdown a log has its end offset, whatever has happened to its files.
 
     A shorter log that leads makes the other replicas remove their records.
@@ -28,7 +35,7 @@ def _damage_shortens_no_log(opened: Opened) -> str | None:
 
 
 @check("S6", "started")
-def _damage_leaves_a_shutdown_clean(started: Started) -> str | None:
+def _damage_leaves_a_shutdown_clean(started: StartEvent) -> str | None:
     """A broker with a damaged log registers as after the clean shutdown that it had.
 
     Otherwise it leaves the ELR of its intact partitions, whose last good copy it may have.
@@ -42,7 +49,7 @@ def _damage_leaves_a_shutdown_clean(started: Started) -> str | None:
 
 
 @check("S6", "filled")
-def _repair_restores_the_same_batches(filled: Filled) -> str | None:
+def _repair_restores_the_same_batches(filled: RepairEvent) -> str | None:
     """A repair copies the batches that the log had, and none of another history."""
     for batch in filled.batches:
         is_compacted = batch.base_offset < filled.expected.compacted_below
@@ -56,7 +63,7 @@ def _repair_restores_the_same_batches(filled: Filled) -> str | None:
 
 @check("S7", "applied")
 @check("S7", "truncated")
-def _files_of_users_stay(event: Applied | Replica) -> str | None:
+def _files_of_users_stay(event: ApplyEvent | Replica) -> str | None:
     """A broker deletes and changes only files that it has written."""
     for name, (size, present_size) in event.model.user_files.get(event.broker, {}).items():
         if present_size() != size:

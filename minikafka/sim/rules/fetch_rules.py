@@ -71,7 +71,7 @@ def _latest_offsets(answer: Answer) -> Iterator[tuple[Partition, int]]:
                     yield partition, result["offset"]
 
 
-class Asked:
+class FollowerSession:
     """The partitions that one follower fetches from one leader in a fetch session."""
 
     __slots__ = ("partitions",)
@@ -103,7 +103,7 @@ def _followers_read_what_continues_their_log(answer: Answer) -> str | None:
         key = (answer.broker.node_id, request.replica_id, answer.response.session_id)
     known = sessions.get(key)
     if known is None:
-        known = sessions[key] = Asked()
+        known = sessions[key] = FollowerSession()
     if request.topics or request.forgotten or request.session_epoch <= 0:
         known.record(request)
     for topic in answer.response.topics:

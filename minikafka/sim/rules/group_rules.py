@@ -16,14 +16,14 @@ from minikafka.core.groups.state.classic_group import ClassicGroup, GroupState
 from minikafka.core.groups.state.group_table import NEW_MEMBER_JOIN_TIMEOUT_MS
 from minikafka.sim.model.consumer_group_model import modern_group
 from minikafka.sim.model.group_model import SeenGroup, SeenMember
-from minikafka.sim.rules.invariants import Commanded, Coordinated, check
+from minikafka.sim.rules.invariants import CommandEvent, GroupEvent, check
 from minikafka.sim.rules.subjects import Problem
 
 LATE_MS = 10_000
 """How much later than its timers a coordinator may act: a fault can pause its process."""
 
 
-def _changed(event: Coordinated) -> Iterator[tuple[SeenGroup, ClassicGroup]]:
+def _changed(event: GroupEvent) -> Iterator[tuple[SeenGroup, ClassicGroup]]:
     """Yield each group of a coordinator before and after its step."""
     for group in event.groups.coordinator.groups():
         before = event.offsets.seen.get(group.group_id)
@@ -32,7 +32,7 @@ def _changed(event: Coordinated) -> Iterator[tuple[SeenGroup, ClassicGroup]]:
 
 
 @check("G1", "coordinated")
-def _generations_only_grow(event: Coordinated) -> str | None:
+def _generations_only_grow(event: GroupEvent) -> str | None:
     """Each rebalance ends in a later generation.
 
     A new coordinator does not start below a generation whose assignment a member has received.
@@ -63,7 +63,7 @@ def _generations_only_grow(event: Coordinated) -> str | None:
 
 
 @check("G3", "commanded")
-def _only_the_present_generation_commits(event: Commanded) -> str | None:
+def _only_the_present_generation_commits(event: CommandEvent) -> str | None:
     """Only members of the current generation commit offsets.
 
     A client may commit with generation -1 if the group has no members, or in a transaction
@@ -93,7 +93,7 @@ def _only_the_present_generation_commits(event: Commanded) -> str | None:
 
 
 @check("G5", "coordinated")
-def _members_have_joined_their_generation(event: Coordinated) -> str | None:
+def _members_have_joined_their_generation(event: GroupEvent) -> str | None:
     """Each member of a new generation has joined it, and so has revoked its partitions.
 
     Static members are exempt: they stay in the group without joining (KIP-345).
@@ -119,7 +119,7 @@ def _members_have_joined_their_generation(event: Coordinated) -> str | None:
 
 
 @check("G6", "coordinated")
-def _members_are_not_removed_early(event: Coordinated) -> str | None:
+def _members_are_not_removed_early(event: GroupEvent) -> str | None:
     """A member is removed only if its session expired, or it did not join or sync in time."""
     if not event.latest:
         return None
@@ -137,7 +137,7 @@ def _members_are_not_removed_early(event: Coordinated) -> str | None:
 
 
 def _has_gone(
-    event: Coordinated, group: ClassicGroup, member_id: str, member: SeenMember
+    event: GroupEvent, group: ClassicGroup, member_id: str, member: SeenMember
 ) -> bool:
     """Return True if a member has left, or a new member has taken over its instance id."""
     command = event.offsets.command
@@ -153,7 +153,7 @@ def _has_gone(
     return member.instance_id is not None and member.instance_id in group.static_members
 
 
-def _too_early(event: Coordinated, before: SeenGroup, member: SeenMember) -> str | None:
+def _too_early(event: GroupEvent, before: SeenGroup, member: SeenMember) -> str | None:
     """Return why a member's removal is too early; None if one of its timeouts has expired."""
     now_ms = event.now_ms
     silent_ms = now_ms - member.heard_ms
@@ -175,7 +175,7 @@ def _too_early(event: Coordinated, before: SeenGroup, member: SeenMember) -> str
 
 
 @check("G7", "coordinated")
-def _instance_ids_have_one_holder(event: Coordinated) -> str | None:
+def _instance_ids_have_one_holder(event: GroupEvent) -> str | None:
     """No two members have the same group.instance.id (KIP-345)."""
     if not event.latest:
         return None
@@ -196,7 +196,7 @@ def _instance_ids_have_one_holder(event: Coordinated) -> str | None:
 
 
 @check("G7", "commanded")
-def _replaced_members_are_fenced(event: Commanded) -> str | None:
+def _replaced_members_are_fenced(event: CommandEvent) -> str | None:
     """The coordinator rejects heartbeats and commits of an instance id's previous holder."""
     command = event.command
     if not event.latest or not isinstance(command, (Heartbeat, CommitOffsets)):
@@ -211,7 +211,7 @@ def _replaced_members_are_fenced(event: Commanded) -> str | None:
 
 
 @check("G8", "coordinated")
-def _offsets_of_members_do_not_expire(event: Coordinated) -> str | None:
+def _offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
     """A group with members loses no offset of a subscribed topic, and none in a rebalance."""
     if event.decision is None or not event.latest:
         return None
@@ -235,7 +235,7 @@ def _offsets_of_members_do_not_expire(event: Coordinated) -> str | None:
 
 
 @check("G8", "coordinated")
-def _offsets_stay_for_their_retention(event: Coordinated) -> str | None:
+def _offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
     """Offsets expire only after their group has been empty for the retention time (KIP-211)."""
     decision = event.decision
     if decision is None or decision.result is not None or not event.latest:
@@ -266,7 +266,7 @@ def _offsets_stay_for_their_retention(event: Coordinated) -> str | None:
 
 
 @check("L7", "coordinated")
-def _assignments_arrive_in_time(event: Coordinated) -> str | None:
+def _assignments_arrive_in_time(event: GroupEvent) -> str | None:
     """A generation gets its assignment within the rebalance timeout (KAFKA-12890)."""
     if not event.latest or event.groups.waiting_count:
         return None

@@ -26,21 +26,21 @@ from minikafka.sim.model.metadata_history import note_election
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.invariants import (
     Answer,
-    Applied,
-    Commanded,
+    ApplyEvent,
+    CommandEvent,
     CompactedLog,
-    Coordinated,
-    Failed,
-    Filled,
+    FailureEvent,
+    GroupEvent,
     Hook,
     Invariants,
     IsrConsidered,
-    Opened,
-    Produced,
+    OpenEvent,
+    ProduceEvent,
+    RepairEvent,
     Replica,
-    Snapshotted,
-    Started,
-    Transacted,
+    SnapshotEvent,
+    StartEvent,
+    TransactionEvent,
 )
 
 if TYPE_CHECKING:
@@ -55,7 +55,7 @@ if TYPE_CHECKING:
     from minikafka.core.metadata.image import MetadataImage
     from minikafka.core.metadata.image_parts import MetadataDelta
     from minikafka.core.quorum.snapshots import SnapshotId
-    from minikafka.core.replication.leader import IsrWish, PartitionLeader
+    from minikafka.core.replication.leader import IsrChange, PartitionLeader
     from minikafka.core.transactions.transaction_commands import EndTransaction
 
 
@@ -82,7 +82,7 @@ class InvariantObserver:
         self._model.brokers[self._id] = broker
         self._model.disks[self._id] = broker.directory_id
         self._model.started(self._id, broker.lifecycle.incarnation_id)
-        self._run("started", Started(broker, self._model))
+        self._run("started", StartEvent(broker, self._model))
         self._model.damaged.pop(self._id, None)
 
     def stopped(self) -> None:
@@ -104,7 +104,7 @@ class InvariantObserver:
             chain.resume(old, log.log_end_offset)
             if chain.end >= old.end:
                 chain.disk_losses -= 1
-        self._run("opened", Opened(self._id, log, expected, chain, old))
+        self._run("opened", OpenEvent(self._id, log, expected, chain, old))
         expected.kept.pop(self._id, None)
         if old is not None and chain.end < old.end:
             expected.note_loss(self._id, chain.end, old.end)
@@ -207,7 +207,7 @@ class InvariantObserver:
         elif topic == TRANSACTIONS_TOPIC:
             model.transactions.note_loss(may_have_lost=is_lossy)
             for step in model.transactions.committed(log, end):
-                self._run("transacted", Transacted(*step[:4], model, step.idle_ms))
+                self._run("transacted", TransactionEvent(*step[:4], model, step.idle_ms))
 
     def _note_promise(self, expected: PartitionModel, log: PartitionLog) -> None:
         broker = self._broker
@@ -240,7 +240,7 @@ class InvariantObserver:
         batches = [each for each in inside if each.base_offset >= start]
         batches = [each for each in batches if not is_placeholder(each)]
         chain.thin(start, end, [batch.base_offset for batch in batches])
-        self._run("filled", Filled(self._id, expected, chain, batches))
+        self._run("filled", RepairEvent(self._id, expected, chain, batches))
 
     def deleted(self, log: PartitionLog) -> None:
         """Remove a replica that was reassigned. If it returns, it starts with an empty log."""
@@ -260,7 +260,7 @@ class InvariantObserver:
     def snapshotted(self, snapshot: SnapshotId, image: MetadataImage) -> None:
         """Check a metadata snapshot."""
         assert self._broker is not None, "only a running broker writes snapshots"
-        event = Snapshotted(
+        event = SnapshotEvent(
             self._broker, snapshot, image, self._model, self._invariants.history
         )
         self._run("snapshot", event)
@@ -297,20 +297,25 @@ class InvariantObserver:
             note_election(recorded)
             self._run("recorded", recorded)
         self._run(
-            "applied", Applied(self._id, image, delta, model, newest, known if newest else None)
+            "applied",
+            ApplyEvent(self._id, image, delta, model, newest, known if newest else None),
         )
 
     def produced(self, partition: Partition, acks: int) -> None:
         """Check the ISR of a leader that has appended a producer's batch."""
         assert partition.leader is not None
-        self._run("produced", Produced(self._id, partition.leader, acks))
+        self._run("produced", ProduceEvent(self._id, partition.leader, acks))
 
     def isr_considered(
-        self, partition: Partition, leader: PartitionLeader, wish: IsrWish | None, now_ms: int
+        self,
+        partition: Partition,
+        leader: PartitionLeader,
+        change: IsrChange | None,
+        now_ms: int,
     ) -> None:
         """Check the ISR that a leader requests."""
         expected = self._model.partition(partition.log)
-        event = IsrConsidered(self._id, expected, leader, wish, now_ms, self._model)
+        event = IsrConsidered(self._id, expected, leader, change, now_ms, self._model)
         self._run("isr", event)
 
     def end_asked(self, command: EndTransaction) -> None:
@@ -327,7 +332,7 @@ class InvariantObserver:
     ) -> None:
         """Check a command that a group coordinator accepts, and store it for the next step."""
         offsets, latest, _ = self._coordinates(groups)
-        self._run("commanded", Commanded(self._id, groups, offsets, command, now.ms, latest))
+        self._run("commanded", CommandEvent(self._id, groups, offsets, command, now.ms, latest))
         if latest:
             offsets.commanded(command, groups.coordinator.groups(), now.ms)
 
@@ -348,7 +353,7 @@ class InvariantObserver:
             offsets.refused_ms = now_ms
         self._run(
             "coordinated",
-            Coordinated(
+            GroupEvent(
                 self._id, groups, offsets, now_ms, latest, first, decision, answer, self._model
             ),
         )
@@ -404,7 +409,7 @@ class InvariantObserver:
 
     def failed(self, api_key: int, error: Exception) -> None:
         """Report an exception of a request handler."""
-        self._run("failed", Failed(self._id, api_key, error))
+        self._run("failed", FailureEvent(self._id, api_key, error))
 
     def _run(self, hook: Hook, event: object) -> None:
         self._invariants.run(hook, event)

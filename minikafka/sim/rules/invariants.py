@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from minikafka.core.metadata.image_parts import MetadataDelta
     from minikafka.core.quorum.snapshots import SnapshotId
     from minikafka.core.records.batch import Batch
-    from minikafka.core.replication.leader import IsrWish, PartitionLeader
+    from minikafka.core.replication.leader import IsrChange, PartitionLeader
     from minikafka.core.transactions.metadata import TransactionMetadata
 
 Hook: TypeAlias = Literal[
@@ -136,7 +136,7 @@ class CompactedLog:
 
 
 @dataclass(frozen=True)
-class Filled:
+class RepairEvent:
     """The batches that a repair has just copied into a hole of a log."""
 
     broker: BrokerId
@@ -146,7 +146,7 @@ class Filled:
 
 
 @dataclass(frozen=True)
-class Started:
+class StartEvent:
     """A broker that has opened its logs and done nothing else yet."""
 
     broker: Broker
@@ -154,7 +154,7 @@ class Started:
 
 
 @dataclass(frozen=True)
-class Opened:
+class OpenEvent:
     """A log that a broker has just opened.
 
     Args:
@@ -169,7 +169,7 @@ class Opened:
 
 
 @dataclass(frozen=True)
-class Produced:
+class ProduceEvent:
     """A producer's batch that a leader has just appended."""
 
     broker: BrokerId
@@ -179,18 +179,18 @@ class Produced:
 
 @dataclass(frozen=True)
 class IsrConsidered:
-    """The ISR that a leader is about to request; `wish` is None if it requests no change."""
+    """The ISR that a leader is about to request; `change` is None if it requests no change."""
 
     broker: BrokerId
     expected: PartitionModel
     leader: PartitionLeader
-    wish: IsrWish | None
+    change: IsrChange | None
     now_ms: int
     model: ClusterModel
 
 
 @dataclass(frozen=True)
-class Applied:
+class ApplyEvent:
     """Metadata that a broker has just applied.
 
     Args:
@@ -208,7 +208,7 @@ class Applied:
 
 
 @dataclass(frozen=True)
-class Snapshotted:
+class SnapshotEvent:
     """A new metadata snapshot of a broker, and the image that it contains."""
 
     broker: Broker
@@ -218,7 +218,7 @@ class Snapshotted:
     history: MetadataHistory
 
 
-class Commanded(NamedTuple):
+class CommandEvent(NamedTuple):
     """A command that a coordinator has accepted; `latest` if there is no later coordinator."""
 
     broker: BrokerId
@@ -229,7 +229,7 @@ class Commanded(NamedTuple):
     latest: bool
 
 
-class Coordinated(NamedTuple):
+class GroupEvent(NamedTuple):
     """A step of a coordinator. `offsets` still holds the state of its groups before the step.
 
     Args:
@@ -249,7 +249,7 @@ class Coordinated(NamedTuple):
     model: ClusterModel
 
 
-class Transacted(NamedTuple):
+class TransactionEvent(NamedTuple):
     """One committed record of a transactional id; see `TransactionStep`."""
 
     transactional_id: str
@@ -311,7 +311,7 @@ def responder_of(answer: Answer, group_id: str) -> Responder | None:
     return None if offsets.may_have_lost else Responder(offsets, epoch)
 
 
-class Upkept(NamedTuple):
+class MaintenanceEvent(NamedTuple):
     """A log that a broker leads, with its state at the previous check.
 
     Args:
@@ -324,7 +324,7 @@ class Upkept(NamedTuple):
     expiration_ms: int
 
 
-class Failed(NamedTuple):
+class FailureEvent(NamedTuple):
     """An exception of a request handler that is not a Kafka error."""
 
     broker: BrokerId

@@ -15,7 +15,7 @@ from minikafka.core.records.batch import check_crc
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
-from minikafka.sim.rules.invariants import Answer, IsrConsidered, Opened, Replica, check
+from minikafka.sim.rules.invariants import Answer, IsrConsidered, OpenEvent, Replica, check
 from minikafka.sim.rules.subjects import Problem
 
 
@@ -259,7 +259,7 @@ def _leaders_know_their_epoch(event: IsrConsidered) -> str | None:
 
 
 @check("R15", "opened")
-def _epochs_are_recovered(opened: Opened) -> str | None:
+def _epochs_are_recovered(opened: OpenEvent) -> str | None:
     """The epoch cache of a recovered log matches its batches."""
     return _wrong_epochs(opened.broker, opened.log, led=False)
 
@@ -282,7 +282,7 @@ def _wrong_epochs(broker: BrokerId, log: PartitionLog, *, led: bool) -> str | No
 
 
 @check("R7", "opened")
-def _watermark_is_not_made_up(opened: Opened) -> str | None:
+def _watermark_is_not_made_up(opened: OpenEvent) -> str | None:
     """A restart does not raise the high watermark of a replica."""
     log = opened.log
     known = 0 if opened.old is None else opened.old.log.high_watermark
@@ -295,7 +295,7 @@ def _watermark_is_not_made_up(opened: Opened) -> str | None:
 
 
 @check("C11", "opened")
-def _files_are_those_of_the_topic(opened: Opened) -> str | None:
+def _files_are_those_of_the_topic(opened: OpenEvent) -> str | None:
     """A broker opens only records that it has written under the same topic id (KIP-516)."""
     if opened.old is None and opened.chain.entries:
         return (
@@ -307,7 +307,7 @@ def _files_are_those_of_the_topic(opened: Opened) -> str | None:
 
 
 @check("S2", "opened")
-def _recovered_batches_are_valid(opened: Opened) -> str | None:
+def _recovered_batches_are_valid(opened: OpenEvent) -> str | None:
     """A broker loads no torn or corrupt batch from its disk."""
     for segment in opened.log.segments:
         for batch in segment.all_batches():
@@ -322,7 +322,7 @@ def _recovered_batches_are_valid(opened: Opened) -> str | None:
 
 
 @check("S3", "opened")
-def _written_batches_survive_a_restart(opened: Opened) -> str | None:
+def _written_batches_survive_a_restart(opened: OpenEvent) -> str | None:
     """A process that ends loses nothing it has written, unless its disk does."""
     old, chain = opened.old, opened.chain
     if old is not None and chain.end < old.end and chain.disk_losses == old.disk_losses:

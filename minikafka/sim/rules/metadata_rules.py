@@ -9,7 +9,7 @@ from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.metadata_records import PartitionChanged, PartitionCreated
-from minikafka.sim.rules.invariants import Applied, check
+from minikafka.sim.rules.invariants import ApplyEvent, check
 
 if TYPE_CHECKING:
     from minikafka.sim.model.metadata_history import Recorded
@@ -48,7 +48,7 @@ def _leader_isr_and_elr_fit(recorded: Recorded) -> str | None:
 
 
 @check("C3", "applied")
-def _isr_is_alive(applied: Applied) -> str | None:
+def _isr_is_alive(applied: ApplyEvent) -> str | None:
     """No member of an ISR is fenced or shutting down, not even the last one."""
     for name, partition in _looked_at(applied):
         dead = [member for member in partition.isr if not _is_alive(applied.image, member)]
@@ -60,7 +60,7 @@ def _isr_is_alive(applied: Applied) -> str | None:
     return None
 
 
-def _looked_at(applied: Applied) -> Iterator[tuple[TopicPartition, PartitionImage]]:
+def _looked_at(applied: ApplyEvent) -> Iterator[tuple[TopicPartition, PartitionImage]]:
     """Yield the partitions that changed; all partitions if a broker changed."""
     image, delta = applied.image, applied.delta
     names = delta.partitions_changed

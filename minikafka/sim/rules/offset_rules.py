@@ -19,7 +19,7 @@ from minikafka.core.wire.primitives import FrameError, read_legacy_count, read_l
 from minikafka.core.wire.shapes import optional
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.group_model import OffsetsModel
-from minikafka.sim.rules.invariants import Answer, Coordinated, Responder, check, responder_of
+from minikafka.sim.rules.invariants import Answer, GroupEvent, Responder, check, responder_of
 from minikafka.sim.rules.subjects import Problem
 
 _INDEX = struct.Struct(">i")
@@ -154,7 +154,7 @@ def _has_static_members(responder: Responder, group_id: str) -> bool:
 
 
 @check("G4", "coordinated")
-def _coordinators_begin_with_the_true_offsets(event: Coordinated) -> str | None:
+def _coordinators_begin_with_the_true_offsets(event: GroupEvent) -> str | None:
     """A new coordinator has loaded exactly the offsets of the committed log."""
     if not event.first or not event.latest:
         return None
@@ -172,7 +172,7 @@ def _coordinators_begin_with_the_true_offsets(event: Coordinated) -> str | None:
 
 
 @check("G4", "coordinated")
-def _only_what_is_committed_is_shown(event: Coordinated) -> str | None:
+def _only_what_is_committed_is_shown(event: GroupEvent) -> str | None:
     """The offsets that a coordinator would return now are in the committed log."""
     if not event.latest or event.decision is None or not event.decision.records:
         return None
@@ -196,7 +196,7 @@ def _as_stored(value: CommittedOffset) -> CommittedOffset:
 
 
 @check("G4", "coordinated")
-def _answers_wait_for_the_log(event: Coordinated) -> str | None:
+def _answers_wait_for_the_log(event: GroupEvent) -> str | None:
     """A successful response waits until the log is committed up to its decision."""
     answer, log = event.answer, event.groups.partition.log
     if answer is None or not answer.done or log.high_watermark >= log.log_end_offset:

@@ -18,7 +18,7 @@ from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.answer_rules import acknowledged
-from minikafka.sim.rules.invariants import Answer, Opened, Replica, check
+from minikafka.sim.rules.invariants import Answer, OpenEvent, Replica, check
 
 WINDOW = 5
 """The number of a producer's latest batches whose duplicates a leader recognizes."""
@@ -160,7 +160,7 @@ def _producers_are_those_of_the_log(replica: Replica) -> str | None:
 
 
 @check("P4", "opened")
-def _producers_are_recovered(opened: Opened) -> str | None:
+def _producers_are_recovered(opened: OpenEvent) -> str | None:
     """The producer state of a recovered log matches its batches."""
     if opened.expected.internal:
         return None

@@ -21,11 +21,11 @@ from minikafka.core.quorum.voters import Voter, VoterSet
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.invariants import (
     Answer,
-    Applied,
-    Opened,
+    ApplyEvent,
+    OpenEvent,
     Replica,
-    Snapshotted,
-    Started,
+    SnapshotEvent,
+    StartEvent,
     check,
 )
 
@@ -216,7 +216,7 @@ def _voters_are_those_of_the_log(replica: Replica) -> str | None:
 
 
 @check("K14", "snapshot")
-def _snapshot_matches_its_records(made: Snapshotted) -> str | None:
+def _snapshot_matches_its_records(made: SnapshotEvent) -> str | None:
     """A snapshot ends between log start offset and high watermark.
 
     It contains the state of the committed records below its end.
@@ -256,7 +256,7 @@ def _log_begins_with_a_snapshot(replica: Replica) -> str | None:
 
 
 @check("K14", "opened")
-def _snapshots_are_whole(opened: Opened) -> str | None:
+def _snapshots_are_whole(opened: OpenEvent) -> str | None:
     """After any crash, a file with the name of a snapshot is a complete snapshot."""
     log = opened.log
     if not opened.expected.internal:
@@ -305,7 +305,7 @@ def _leaders_have_a_vote(answer: Answer) -> str | None:
 
 
 @check("K9", "started")
-def _epochs_outlast_processes(started: Started) -> str | None:
+def _epochs_outlast_processes(started: StartEvent) -> str | None:
     """A node does not restart in a lower epoch than it has reported."""
     machine = started.broker.quorum.machine
     known = started.model.quorum_epochs.get(machine.node_id, 0)
@@ -325,7 +325,7 @@ def _epochs_never_fall(answer: Answer) -> str | None:
 
 
 @check("C8", "applied")
-def _applied_is_committed(applied: Applied) -> str | None:
+def _applied_is_committed(applied: ApplyEvent) -> str | None:
     """Brokers act on committed metadata only."""
     living = applied.model.brokers.get(applied.broker)
     if living is None:

@@ -45,7 +45,7 @@ class ScannedTransactions:
         return None if is_committed else marker
 
 
-def scanned(log: PartitionLog) -> ScannedTransactions:
+def scan_transactions(log: PartitionLog) -> ScannedTransactions:
     """Read the transactions of a log."""
     found = ScannedTransactions(log.high_watermark)
     started: dict[ProducerId, Offset] = {}
@@ -89,7 +89,7 @@ def _only_what_is_decided_is_read(answer: Answer) -> str | None:
     That is the first offset of a transaction that is open, or whose marker is not committed.
     """
     for partition, result in _results(answer):
-        stable = scanned(partition.log).stable
+        stable = scan_transactions(partition.log).stable
         # The high watermark may have moved since the read, but that only raises `stable`.
         if result.last_stable_offset > stable:
             return Problem(
@@ -120,7 +120,7 @@ def _aborted_transactions_are_listed(answer: Answer) -> str | None:
         if end is None:
             continue
         start = _batches(result)[0].base_offset
-        found, listed = scanned(partition.log), result.aborted_transactions or []
+        found, listed = scan_transactions(partition.log), result.aborted_transactions or []
         # Compaction or retention may have removed the first batches of a listed transaction, or all.
         whole_from = max(partition.log.gaps_below, partition.log.segments[0].base_offset)
         thinned = {each: found.abort_after(*each) for each in listed if each[1] < whole_from}

@@ -12,13 +12,13 @@ from typing import TypeAlias
 from minikafka.core.base.ids import BrokerId, TopicPartition
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.sim.model.partition_model import PartitionModel
-from minikafka.sim.rules.invariants import Applied, check
+from minikafka.sim.rules.invariants import ApplyEvent, check
 
 _Step: TypeAlias = tuple[TopicPartition, PartitionImage, PartitionImage, PartitionModel | None]
 """The name of a partition, its old and its new state, and its model."""
 
 
-def _steps(applied: Applied) -> Iterator[_Step]:
+def _steps(applied: ApplyEvent) -> Iterator[_Step]:
     before, model = applied.before, applied.model
     if before is None:
         return
@@ -42,7 +42,7 @@ def _lacks(expected: PartitionModel | None, broker: BrokerId) -> bool:
 
 
 @check("C9", "applied")
-def _moves_end_complete(applied: Applied) -> str | None:
+def _moves_end_complete(applied: ApplyEvent) -> str | None:
     """A reassignment ends when all targets are in sync and one has every committed record."""
     for name, old, new, expected in _steps(applied):
         gone = [each for each in old.replicas if each not in new.replicas]
@@ -64,7 +64,7 @@ def _moves_end_complete(applied: Applied) -> str | None:
 
 
 @check("R9", "applied")
-def _members_hold_the_committed(applied: Applied) -> str | None:
+def _members_hold_the_committed(applied: ApplyEvent) -> str | None:
     """A new member of the ISR has every committed record, unless its disk has lost it since."""
     for name, old, new, expected in _steps(applied):
         for member in new.isr:

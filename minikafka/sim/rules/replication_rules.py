@@ -11,7 +11,13 @@ from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
-from minikafka.sim.rules.invariants import Applied, IsrConsidered, Produced, Replica, check
+from minikafka.sim.rules.invariants import (
+    ApplyEvent,
+    IsrConsidered,
+    ProduceEvent,
+    Replica,
+    check,
+)
 from minikafka.sim.rules.subjects import Problem
 
 ALL = -1
@@ -46,7 +52,7 @@ def _candidates_hold_what_becomes_committed(replica: Replica) -> str | None:
 
 
 @check("R4", "applied")
-def _candidates_hold_what_is_committed(applied: Applied) -> str | None:
+def _candidates_hold_what_is_committed(applied: ApplyEvent) -> str | None:
     """After a change of a partition, every member of ISR and ELR has every committed record."""
     if not applied.newest:
         return None
@@ -105,7 +111,7 @@ def _replication_quorum_covers_election_quorum(replica: Replica) -> str | None:
 
 
 @check("R5", "applied")
-def _maximal_isr_covers_new_candidates(applied: Applied) -> str | None:
+def _maximal_isr_covers_new_candidates(applied: ApplyEvent) -> str | None:
     """The controller makes no replica electable that is outside the leader's maximal ISR."""
     if not applied.newest:
         return None
@@ -221,8 +227,8 @@ def _counted_by_another_registration(replica: Replica, leader: PartitionLeader) 
 @check("R9", "isr")
 def _new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
     """A new ISR member has all records up to the high watermark and the epoch's start."""
-    wish, leader, expected = event.wish, event.leader, event.expected
-    if wish is None or leader.leader_epoch < expected.generation:
+    change, leader, expected = event.change, event.leader, event.expected
+    if change is None or leader.leader_epoch < expected.generation:
         return None  # an unclean election has ended this leader's history
     own = expected.chains[event.broker]
     needed = max(leader.log.high_watermark, leader.leader_epoch_start_offset)
@@ -230,7 +236,7 @@ def _new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
     log = leader.log
     state = event.model.state(log.topic_id, log.partition.partition)
     last = own.between(own.root, needed)
-    for member, epoch in zip(wish.isr, wish.broker_epochs, strict=True):
+    for member, epoch in zip(change.isr, change.broker_epochs, strict=True):
         if member in leader.isr:
             continue
         broker = living.image.brokers.get(member)
@@ -262,7 +268,7 @@ def _new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
 @check("R10", "isr")
 def _only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
     """The leader removes a follower exactly if it was behind for replica.lag.time.max.ms."""
-    leader, wish, log = event.leader, event.wish, event.leader.log
+    leader, change, log = event.leader, event.change, event.leader.log
     ends = event.expected.ends.setdefault(leader.leader_epoch, [])
     epochs = {member: progress.broker_epoch for member, progress in leader.progress.items()}
     ends.append((event.now_ms, log.log_end_offset, epochs))
@@ -270,7 +276,7 @@ def _only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
         del ends[0]
     if leader.pending_isr is not None:
         return None
-    kept = leader.isr if wish is None else wish.isr
+    kept = leader.isr if change is None else change.isr
     then_ms, then_end, then_epochs = ends[0]
     for member in leader.isr:
         progress = leader.progress.get(member)
@@ -328,7 +334,7 @@ def _unrecorded(
 
 
 @check("R12", "produced")
-def _nothing_is_written_under_min_isr(event: Produced) -> str | None:
+def _nothing_is_written_under_min_isr(event: ProduceEvent) -> str | None:
     """With acks=all nothing is written while the ISR is under min.insync.replicas."""
     leader = event.leader
     needed = min(leader.log.config.min_insync_replicas, len(leader.replicas))

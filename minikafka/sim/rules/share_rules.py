@@ -19,7 +19,7 @@ from minikafka.core.shares.share_partition import RENEW
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import FINAL_EPOCH, next_epoch
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.model.share_model import Hold, TrueShare
+from minikafka.sim.model.share_model import Acquisition, TrueShare
 from minikafka.sim.rules.invariants import Answer, check
 from minikafka.sim.rules.subjects import Problem
 
@@ -142,7 +142,7 @@ def _records_have_one_holder(answer: Answer) -> str | None:
             return _finding(answer, text, each.key, each.offset)
         member_id = answer.request.member_id
         session = _session(answer, member_id)
-        hold = Hold(member_id, each.live, session, each.deadline_ms)
+        hold = Acquisition(member_id, each.live, session, each.deadline_ms)
         each.share.holds[each.offset] = hold
     return None
 
@@ -194,7 +194,7 @@ def _deliveries_are_counted(answer: Answer) -> str | None:
     # A group can lower its limit after a delivery, so only a higher limit counts.
     own = answer.broker.image.configs.get((GROUP_RESOURCE, answer.request.group_id), {})
     limit = max(
-        answer.broker.config.whole("group.share.delivery.count.limit"),
+        answer.broker.config.get_int("group.share.delivery.count.limit"),
         int(own.get("share.delivery.count.limit", 0)),
     )
     for each in _given(answer):

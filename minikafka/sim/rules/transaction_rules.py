@@ -14,8 +14,8 @@ from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.transactions.metadata import PREPARED, TransactionMetadata, TransactionState
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.model.transaction_model import Decided
-from minikafka.sim.rules.invariants import Answer, Replica, Transacted, check
+from minikafka.sim.model.transaction_model import Decision
+from minikafka.sim.rules.invariants import Answer, Replica, TransactionEvent, check
 from minikafka.sim.rules.producer_rules import earlier_batches, unexpired_batches
 
 _S = TransactionState
@@ -34,7 +34,7 @@ _FOLLOWS = {
 
 
 @check("T1", "transacted")
-def _states_follow_each_other(step: Transacted) -> str | None:
+def _states_follow_each_other(step: TransactionEvent) -> str | None:
     """The committed states of a transactional id follow the valid transitions."""
     before, after = step.before, step.after
     if before is None:
@@ -49,7 +49,7 @@ def _states_follow_each_other(step: Transacted) -> str | None:
 
 
 @check("T2", "transacted")
-def _commits_are_asked_for(step: Transacted) -> str | None:
+def _commits_are_asked_for(step: TransactionEvent) -> str | None:
     """A transaction commits only if its producer requested the commit."""
     after = step.after
     if step.asked or after is None or after.state is not _S.PREPARE_COMMIT:
@@ -58,7 +58,7 @@ def _commits_are_asked_for(step: Transacted) -> str | None:
 
 
 @check("T11", "transacted")
-def _forced_aborts_fence_the_producer(step: Transacted) -> str | None:
+def _forced_aborts_fence_the_producer(step: TransactionEvent) -> str | None:
     """An abort that the producer did not request increases its epoch (KAFKA-6119)."""
     before, after = step.before, step.after
     if step.asked or after is None or before is None or after.state is not _S.PREPARE_ABORT:
@@ -69,7 +69,7 @@ def _forced_aborts_fence_the_producer(step: Transacted) -> str | None:
 
 
 @check("T9", "transacted")
-def _epochs_never_fall(step: Transacted) -> str | None:
+def _epochs_never_fall(step: TransactionEvent) -> str | None:
     """The epoch of a producer id never decreases, and increases by at most one.
 
     So a fenced producer stays fenced, and a record that was never written uses up no epoch.
@@ -137,7 +137,7 @@ def _markers_match_their_decision(replica: Replica) -> str | None:
     return None
 
 
-def _decided(replica: Replica, batch: Batch) -> Decided | None:
+def _decided(replica: Replica, batch: Batch) -> Decision | None:
     """Return the committed decision about the transaction that a marker ends, or None."""
     identity = batch.producer_id, batch.producer_epoch
     return replica.model.transactions.decided.get(identity)
@@ -195,7 +195,7 @@ def _batches_are_part_of_a_transaction(replica: Replica) -> str | None:
     return f"{where} after the end of its transaction: {known}"
 
 
-def _has_its_marker(log: PartitionLog, batch: Batch, decided: Decided | None) -> bool:
+def _has_its_marker(log: PartitionLog, batch: Batch, decided: Decision | None) -> bool:
     """Return True if a log has the decision's marker before `batch`.
 
     The marker of a previous leader may be lost if it was not committed.
@@ -207,7 +207,7 @@ def _has_its_marker(log: PartitionLog, batch: Batch, decided: Decided | None) ->
 
 
 @check("T3", "transacted")
-def _transactions_end_everywhere(step: Transacted) -> str | None:
+def _transactions_end_everywhere(step: TransactionEvent) -> str | None:
     """A complete transaction's marker is its producer's last batch in each partition."""
     before, after, model = step.before, step.after, step.model
     if before is None or after is None or before.state not in PREPARED:

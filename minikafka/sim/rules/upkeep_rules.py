@@ -5,12 +5,12 @@ Retention and expiry may remove only data that has exceeded its limit.
 
 from __future__ import annotations
 
-from minikafka.sim.rules.invariants import Transacted, Upkept, check
+from minikafka.sim.rules.invariants import MaintenanceEvent, TransactionEvent, check
 from minikafka.sim.rules.subjects import Problem
 
 
 @check("S5", "upkept")
-def _retention_takes_only_what_is_too_much(event: Upkept) -> str | None:
+def _retention_takes_only_what_is_too_much(event: MaintenanceEvent) -> str | None:
     """A segment is deleted only if it is too old, or if retention.bytes remain without it."""
     log, before = event.before.log, event.before
     config = log.config
@@ -35,7 +35,7 @@ def _retention_takes_only_what_is_too_much(event: Upkept) -> str | None:
 
 
 @check("P8", "upkept")
-def _producers_are_forgotten_when_they_are_silent(event: Upkept) -> str | None:
+def _producers_are_forgotten_when_they_are_silent(event: MaintenanceEvent) -> str | None:
     """A producer expires only after producer.id.expiration.ms without a write.
 
     A producer with an open transaction does not expire.
@@ -57,7 +57,7 @@ def _producers_are_forgotten_when_they_are_silent(event: Upkept) -> str | None:
 
 
 @check("T14", "transacted")
-def _transactional_ids_expire_when_they_are_unused(step: Transacted) -> str | None:
+def _transactional_ids_expire_when_they_are_unused(step: TransactionEvent) -> str | None:
     """A transactional id expires after transactional.id.expiration.ms without a step."""
     image = step.model.image
     if step.after is not None or step.before is None or image is None:

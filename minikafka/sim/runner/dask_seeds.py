@@ -22,7 +22,7 @@ from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
 CONNECT_S = 10.0
-LOOK_S = 0.5
+POLL_S = 0.5
 RETURN_S = 10.0
 """The time in which a cluster without workers must get one back; a nanny restarts its worker."""
 SHARES = 4
@@ -97,7 +97,7 @@ class DaskCluster:
     def check_workers(self) -> None:
         """Raise `WorkerFailed` if no worker is left. Dask would wait for one without a limit."""
         now_s = time.monotonic()  # noqa: TID251
-        if now_s - self._seen_s < LOOK_S:
+        if now_s - self._seen_s < POLL_S:
             return
         try:
             has_workers = bool(self.client.nthreads())
@@ -121,7 +121,7 @@ class DaskCluster:
         try:
             while waiting:
                 with suppress(TimeoutError, CancelledError), self.client.as_current():
-                    distributed.wait(list(waiting), LOOK_S, "FIRST_COMPLETED")
+                    distributed.wait(list(waiting), POLL_S, "FIRST_COMPLETED")
                 self.check_workers()
                 for future in [each for each in waiting if each.done()]:
                     yield waiting.pop(future), self.result(future)

@@ -20,7 +20,13 @@ from typing import Any
 
 from minikafka import system
 from minikafka.sim.runner.job import Report
-from minikafka.sim.runner.worker import crashed, patience_s, run_seed, take_job, unanswered
+from minikafka.sim.runner.worker import (
+    crash_report,
+    patience_s,
+    run_seed,
+    take_job,
+    timeout_report,
+)
 
 
 class SpawnedSeed:
@@ -48,7 +54,7 @@ class SpawnedSeed:
             stdout=subprocess.PIPE,
             stderr=2,
             env=order["environment"],
-            **system.apart(),
+            **system.detached(),
         )
         self._reader = threading.Thread(
             target=self._read, args=(order, asked, on_end), daemon=True
@@ -94,7 +100,11 @@ class SpawnedSeed:
         """Return the report of a process that has ended."""
         with suppress(ValueError):
             return Report.from_dict(json.loads(self._output.strip().rpartition(b"\n")[2]))
-        return unanswered(self._seed) if self._is_late else crashed(self._seed, self.close())
+        return (
+            timeout_report(self._seed)
+            if self._is_late
+            else crash_report(self._seed, self.close())
+        )
 
 
 def main() -> None:

@@ -174,9 +174,9 @@ def _watch(
     _, status = os.waitpid(child, 0)
     code = os.waitstatus_to_exitcode(status)
     if not events:
-        stream.sendall(report_line(unanswered(seed)))
+        stream.sendall(report_line(timeout_report(seed)))
     elif code != 0:
-        stream.sendall(report_line(crashed(seed, code)))
+        stream.sendall(report_line(crash_report(seed, code)))
 
 
 def patience_s(wall_limit_s: float) -> float:
@@ -184,13 +184,13 @@ def patience_s(wall_limit_s: float) -> float:
     return _LIMITS_REAL * wall_limit_s + _GRACE_S
 
 
-def unanswered(seed: int) -> Report:
+def timeout_report(seed: int) -> Report:
     """Return the report of a seed whose process was killed after `patience_s`."""
     text = "it used up its real time and did not say where: killed"
     return Report(seed, violations=["wall-clock"], text=text)
 
 
-def crashed(seed: int, code: int) -> Report:
+def crash_report(seed: int, code: int) -> Report:
     """Return the report of a seed whose process has ended without a report."""
     text = f"the process ended without a report: {system.how_it_ended(code)}"
     return Report(seed, violations=["crash"], text=text)

@@ -30,12 +30,12 @@ from minikafka.faults import BrokerFault, Crash, Exit, FailedStart, Fault, Resta
 from minikafka.sim.rules.answer_rules import acknowledged
 from minikafka.sim.rules.invariants import (
     Answer,
-    Applied,
-    Coordinated,
+    ApplyEvent,
+    GroupEvent,
     Invariants,
-    Opened,
+    OpenEvent,
     Replica,
-    Transacted,
+    TransactionEvent,
 )
 from minikafka.sim.rules.share_rules import ENDING_TYPES, share_acknowledgements
 
@@ -196,7 +196,7 @@ class ClusterRecorder:
                 epoch=event.epoch,
             )
 
-    def _opened(self, event: Opened) -> None:
+    def _opened(self, event: OpenEvent) -> None:
         old = event.old
         if old is not None and event.chain.end < old.end:
             self._add(
@@ -219,7 +219,7 @@ class ClusterRecorder:
             isr=event.isr,
         )
 
-    def _applied(self, event: Applied) -> None:
+    def _applied(self, event: ApplyEvent) -> None:
         if not event.newest:
             return
         for name in event.delta.partitions_changed:
@@ -248,7 +248,7 @@ class ClusterRecorder:
 
     # --- groups and transactions ---------------------------------------------------------------
 
-    def _coordinated(self, event: Coordinated) -> None:
+    def _coordinated(self, event: GroupEvent) -> None:
         if not event.latest:
             return
         coordinator = event.groups.coordinator
@@ -268,7 +268,7 @@ class ClusterRecorder:
                 place = event.groups.partition.topic_partition
                 self._add("group", event.broker, partition=place, name=name, text=text)
 
-    def _transacted(self, event: Transacted) -> None:
+    def _transacted(self, event: TransactionEvent) -> None:
         after = event.after
         text = (
             "expired" if after is None else f"{after.state.text}, epoch {after.producer_epoch}"

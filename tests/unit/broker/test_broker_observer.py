@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from minikafka import AsyncCluster
 from minikafka.broker.broker import BrokerObserver
 from minikafka.broker.net.network import Network
-from minikafka.cluster.hosting import Place
+from minikafka.cluster.hosting import BrokerLocation
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.local_hosting import LocalHosting
 from minikafka.core.base.clock import LoopClock
@@ -52,7 +52,7 @@ class Watched(LocalHosting):
         super().__init__(Network(loop, "tcp"), clock, Seeds(1))
         self.listeners: dict[int, Listener] = {}
 
-    def place(self, broker: int, listeners: ClusterListeners) -> Place:
+    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return the usual place."""
         listener: Any = self.listeners.setdefault(broker, Listener())
         observer: BrokerObserver = listener

@@ -4,7 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.envelope import enclosed, enclosed_response, opened, opened_response
+from minikafka.broker.envelope import (
+    enclosed_response,
+    opened_response,
+    unwrap_request,
+    wrap_request,
+)
 from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
@@ -18,7 +23,12 @@ def test_request_response_and_client_arrive_unchanged() -> None:
     key, version = ApiKey.DELETE_TOPICS, 6
     client = ForwardedClient("c", Principal("ä:b", "Group"), "fe80::1", True)
     request = build_request(key, version, {"topics": [{"name": "t"}], "timeout": 5})
-    assert opened(enclosed(key, version, request, client)) == (key, version, request, client)
+    assert unwrap_request(wrap_request(key, version, request, client)) == (
+        key,
+        version,
+        request,
+        client,
+    )
     response = build_response(key, version, {"responses": [{"name": "t", "error_code": 29}]})
     envelope = build_response(ApiKey.ENVELOPE, 0, enclosed_response(key, version, response))
     assert opened_response(key, version, envelope) == response

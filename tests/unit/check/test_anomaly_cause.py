@@ -8,7 +8,13 @@ import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause, cures_of
 from minikafka.check.application_anomalies import application_anomalies
-from minikafka.check.application_run import CLEAN_END, ApplicationRun, Habits, Position, RunStep
+from minikafka.check.application_run import (
+    CLEAN_END,
+    ApplicationRun,
+    KafkaUsage,
+    Position,
+    RunStep,
+)
 
 ORDER, RESULT, OTHER = Position("orders", 0, 0), Position("inv", 0, 0), Position("inv", 0, 1)
 RECEIVED = RunStep(1, "received", ("order-1",), ORDER)
@@ -17,18 +23,20 @@ COMMITTED = RunStep(3, "committed", position=ORDER._replace(offset=1))
 STORED = RunStep(4, "acknowledged", ("order-1",), RESULT, number=1)
 KILLED = RunStep(5, "killed")
 
-of_process = partial(Habits, sees_calls=False)
+of_process = partial(KafkaUsage, sees_calls=False)
 
 
-def cause(steps: list[RunStep], habits: Habits, outputs: dict[str, list[Position]]) -> object:
+def cause(
+    steps: list[RunStep], usage: KafkaUsage, outputs: dict[str, list[Position]]
+) -> object:
     """Return the cause of the only anomaly of a run with one record."""
-    run = ApplicationRun(steps, {"order-1": ORDER}, outputs, habits=habits)
+    run = ApplicationRun(steps, {"order-1": ORDER}, outputs, usage=usage)
     (anomaly,) = application_anomalies(run)
     return anomaly.cause
 
 
 @pytest.mark.parametrize(
-    ("steps", "habits", "expected"),
+    ("steps", "usage", "expected"),
     [
         ([RECEIVED, COMMITTED, KILLED], of_process(), AnomalyCause.COMMITTED_EARLY),
         ([RECEIVED, SENT, COMMITTED, KILLED], of_process(), AnomalyCause.COMMITTED_EARLY),
@@ -61,10 +69,10 @@ def cause(steps: list[RunStep], habits: Habits, outputs: dict[str, list[Position
     ],
 )
 def test_cause_of_a_lost_record(
-    steps: list[RunStep], habits: Habits, expected: AnomalyCause
+    steps: list[RunStep], usage: KafkaUsage, expected: AnomalyCause
 ) -> None:
     """The brokers do not see what the program works on when it commits."""
-    assert cause(steps, habits, {}) is expected
+    assert cause(steps, usage, {}) is expected
 
 
 @pytest.mark.parametrize(
@@ -82,8 +90,8 @@ def test_result_that_was_taken_for_a_copy(steps: list[RunStep]) -> None:
 def test_result_that_was_stored_twice(idempotent: bool, expected: AnomalyCause) -> None:
     """An idempotent producer repeats a result only if it gives it another sequence number."""
     outputs = {"order-1": [RESULT, OTHER]}
-    habits = of_process(idempotent=idempotent)
-    assert cause([RECEIVED, SENT, STORED, COMMITTED], habits, outputs) is expected
+    usage = of_process(idempotent=idempotent)
+    assert cause([RECEIVED, SENT, STORED, COMMITTED], usage, outputs) is expected
 
 
 def test_cures_fit_the_results() -> None:
@@ -137,8 +145,8 @@ def test_later_record_that_overtook(results: list[Position], expected: AnomalyCa
     later = ORDER._replace(offset=1)
     commit = COMMITTED._replace(position=ORDER._replace(offset=2))
     steps = [RECEIVED, RunStep(1, "received", ("order-2",), later), commit, KILLED]
-    inputs, habits = {"order-1": ORDER, "order-2": later}, of_process(commit_s=5)
-    run = ApplicationRun(steps, inputs, {"order-2": results}, habits=habits)
+    inputs, usage = {"order-1": ORDER, "order-2": later}, of_process(commit_s=5)
+    run = ApplicationRun(steps, inputs, {"order-2": results}, usage=usage)
     assert application_anomalies(run)[0].cause is expected
 
 

@@ -9,7 +9,7 @@ from minikafka.check.application_anomalies import application_anomalies
 from minikafka.check.application_run import (
     CLEAN_END,
     ApplicationRun,
-    Habits,
+    KafkaUsage,
     Position,
     RunStep,
     StepKind,
@@ -125,14 +125,14 @@ def test_record_that_is_set_aside_is_lost_only_with_its_commit(
     """Otherwise the next process receives it again."""
     given = steps(RECEIVED, ("forwarded", "order-1"), *commits)
     given[1] = given[1]._replace(position=Position("parked", 0, 0))
-    run = ApplicationRun(given, INPUTS, {"order-2": [RESULT]}, habits=Habits(commits=1))
+    run = ApplicationRun(given, INPUTS, {"order-2": [RESULT]}, usage=KafkaUsage(commits=1))
     assert causes(run) == [(anomaly, "order-1", AnomalyCause.SET_ASIDE)]
 
 
 def test_record_without_a_commit_is_stuck() -> None:
     """It is not lost: a new process would receive it."""
     run = ApplicationRun(
-        steps(RECEIVED), INPUTS, {"order-2": [RESULT]}, habits=Habits(commits=1)
+        steps(RECEIVED), INPUTS, {"order-2": [RESULT]}, usage=KafkaUsage(commits=1)
     )
     assert causes(run) == [("stuck", "order-1", AnomalyCause.NOT_REACHED)]
 
@@ -188,7 +188,7 @@ def test_avoidable_repetition_is_not_blamed_on_a_kill(
         for step in steps(RECEIVED, SENT, *end, *again)  # type: ignore[arg-type]
     ]
     outputs = {"order-1": [RESULT, OTHER], "order-2": [RESULT]}
-    run = ApplicationRun(given, INPUTS, outputs, habits=Habits(sees_calls=False))
+    run = ApplicationRun(given, INPUTS, outputs, usage=KafkaUsage(sees_calls=False))
     assert causes(run) == [("duplicated", "order-1", cause)]
 
 
@@ -196,7 +196,7 @@ def test_application_that_ignores_copies_has_forgotten_a_record() -> None:
     """Only a restart lets it process the record again."""
     given = steps(RECEIVED, SENT, ("killed", None), ("resumed", 0), RECEIVED, SENT)
     outputs = {"order-1": [RESULT, OTHER], "order-2": [RESULT]}
-    run = ApplicationRun(given, INPUTS, outputs, habits=Habits(ignores_copies=True))
+    run = ApplicationRun(given, INPUTS, outputs, usage=KafkaUsage(ignores_copies=True))
     assert causes(run) == [("duplicated", "order-1", AnomalyCause.FORGOTTEN)]
 
 
@@ -240,7 +240,9 @@ def test_only_the_process_that_met_a_failure_has_dropped_the_write(
 ) -> None:
     """A process that ends after the failure does the right thing, and its successor does not."""
     given = steps(RECEIVED, ("failed", None), *restart, COMMITTED)
-    run = ApplicationRun(given, INPUTS, {"order-2": [OTHER]}, habits=Habits(sees_calls=False))
+    run = ApplicationRun(
+        given, INPUTS, {"order-2": [OTHER]}, usage=KafkaUsage(sees_calls=False)
+    )
     assert causes(run) == [("lost", "order-1", cause)]
 
 
@@ -258,7 +260,7 @@ def test_timer_is_not_blamed_for_a_commit_that_may_be_that_of_close(
     given: list[tuple[StepKind, object]], is_timed: bool
 ) -> None:
     """A consumer with auto-commit also commits when an error or SIGTERM closes it."""
-    habits = Habits(sees_calls=False, commits=1, commit_s=5.0)
-    run = ApplicationRun(steps(RECEIVED, *given), {"order-1": FIRST}, {}, habits=habits)
+    usage = KafkaUsage(sees_calls=False, commits=1, commit_s=5.0)
+    run = ApplicationRun(steps(RECEIVED, *given), {"order-1": FIRST}, {}, usage=usage)
     cause = AnomalyCause.COMMITTED_BY_TIMER if is_timed else AnomalyCause.COMMITTED_EARLY
     assert causes(run) == [("lost", "order-1", cause)]

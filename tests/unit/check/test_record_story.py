@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.check.application_anomalies import application_anomalies
-from minikafka.check.application_run import ApplicationRun, Habits, Position, RunStep
+from minikafka.check.application_run import ApplicationRun, KafkaUsage, Position, RunStep
 from minikafka.check.record_story import record_story
 from minikafka.harness.story import STORY_LINES_MAX
 
@@ -16,7 +16,7 @@ def story(steps: list[RunStep], results: int = 0, *, sees_calls: bool = True) ->
     """Return the story of the only record."""
     places = [Position("invoices", 0, offset) for offset in range(results)]
     run = ApplicationRun(
-        steps, {"order-37": ORDER}, {"order-37": places}, habits=Habits(sees_calls)
+        steps, {"order-37": ORDER}, {"order-37": places}, usage=KafkaUsage(sees_calls)
     )
     (anomaly,) = application_anomalies(run)
     return record_story(run, anomaly, "worker")

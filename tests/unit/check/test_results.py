@@ -12,7 +12,7 @@ from minikafka.check.application_run import Position
 from minikafka.check.registry_client import RegistryClient
 from minikafka.check.results import LOGS, AppResult, LogResults, ResultDecoder
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.schema_registry.record_encoding import framed
+from minikafka.schema_registry.record_encoding import add_schema_id
 
 
 async def test_errors_are_no_results() -> None:
@@ -76,9 +76,9 @@ async def test_values_are_decoded_as_the_registry_decodes_them() -> None:
                 Position("out", 0, 0), SimpleNamespace(key=None, value=value, headers=headers)
             )
             for value, headers in [
-                (framed(number, data), []),
+                (add_schema_id(number, data), []),
                 (data, [("__value_schema_id", b"\1" + guid.bytes)]),
-                (framed(number, data[:-1]), []),
+                (add_schema_id(number, data[:-1]), []),
             ]
         ]
     assert [each.value for each in results[:2]] == ['{"id":"order-1","sum":{"cents":50}}'] * 2

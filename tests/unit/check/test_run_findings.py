@@ -9,7 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_run import Habits, Position, RunStep
+from minikafka.check.application_run import KafkaUsage, Position, RunStep
 from minikafka.check.baseline_reading import baseline_of
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.observed_run import ObservedRun
@@ -27,7 +27,7 @@ def run(values: Iterable[str], steps: list[RunStep], **more: Any) -> ObservedRun
     results = [
         AppResult(Position("totals", 0, n), "shop", each) for n, each in enumerate(values)
     ]
-    return ObservedRun(steps, INPUTS, results, Habits(sees_calls=False, commits=1), **more)
+    return ObservedRun(steps, INPUTS, results, KafkaUsage(sees_calls=False, commits=1), **more)
 
 
 def judged(
@@ -100,7 +100,7 @@ def test_record_that_latest_skips_is_lost_and_not_stuck() -> None:
 def test_client_library_as_the_cause(error: str, transactional: bool, cause: str) -> None:
     """The application is not blamed for what its client does after a refusal."""
     calm = run(INPUTS, KILLED)
-    calm.habits.transactional = transactional
+    calm.usage.transactional = transactional
     steps = [
         *RECEIVED,
         RunStep(2, "sent", number=1),
@@ -112,7 +112,7 @@ def test_client_library_as_the_cause(error: str, transactional: bool, cause: str
     ]
 
 
-def in_topics(habits: Habits | None = None, **topics: str) -> ObservedRun:
+def in_topics(usage: KafkaUsage | None = None, **topics: str) -> ObservedRun:
     """Return a killed run. Each topic has the orders whose numbers are the digits of its text."""
     results = [
         AppResult(Position(topic, 0, offset), None, f"order-{number}")
@@ -121,8 +121,8 @@ def in_topics(habits: Habits | None = None, **topics: str) -> ObservedRun:
     ]
     sent = dict(enumerate(results, 1))
     steps = [RunStep(2, "acknowledged", position=r.position, number=n) for n, r in sent.items()]
-    habits = replace(habits or Habits(), sees_calls=False, commits=1, written=list(topics))
-    return ObservedRun([*RECEIVED, *steps, *KILLED[-2:]], INPUTS, results, habits, sent)
+    usage = replace(usage or KafkaUsage(), sees_calls=False, commits=1, written=list(topics))
+    return ObservedRun([*RECEIVED, *steps, *KILLED[-2:]], INPUTS, results, usage, sent)
 
 
 @pytest.mark.parametrize("name", ["declined", "failed", "errors", "dlq", "retry"])
@@ -132,7 +132,7 @@ def test_name_of_a_topic_changes_no_verdict(name: str) -> None:
     assert judged(in_topics(invoices="01", **{name: "2"}), outcomes) == [
         ("lost", "order-3", "COMMITTED_EARLY")
     ]
-    retried = in_topics(Habits(fetched=[name]), invoices="0123", **{name: "23"})
+    retried = in_topics(KafkaUsage(fetched=[name]), invoices="0123", **{name: "23"})
     assert judged(in_topics(invoices="012", **{name: "23"}), retried) == [
         ("lost", "order-3", "LOST_ON_THE_WAY")
     ]
@@ -183,7 +183,7 @@ def test_record_needs_all_its_results() -> None:
 
 def test_topic_that_is_read_back_is_judged_if_records_end_there() -> None:
     """The program reads its own invoices, and writes only some orders to another topic."""
-    calm = in_topics(Habits(fetched=["invoices"]), invoices="0123", audit="0")
+    calm = in_topics(KafkaUsage(fetched=["invoices"]), invoices="0123", audit="0")
     findings = judged(in_topics(invoices="012", audit="0"), calm)
     assert [finding[:2] for finding in findings] == [("lost", "order-3")]
 

@@ -53,7 +53,7 @@ def test_only_some_records_can_take_a_detour() -> None:
 def test_record_that_vanished_from_a_retry_topic_was_lost_by_the_brokers() -> None:
     """The consumer of that topic could not have written a result."""
     calm, faulty = recorded_runs("retry-topic")
-    calm.habits.waits_for_replicas = False
+    calm.usage.waits_for_replicas = False
     baseline = baseline_of(options_of("retry-topic"), ["orders"], [calm])
     faulty.results = [each for each in faulty.results if each.place != "orders-retry"]
     (finding,) = run_findings(faulty, baseline, "worker", 0)

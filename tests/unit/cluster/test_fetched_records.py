@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.fetched_records import committed, consumer_records, whole_batches
+from minikafka.cluster.fetched_records import consumer_records, whole_batches, without_aborted
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import build_batch
@@ -73,7 +73,7 @@ def test_aborted_transaction_is_dropped_and_the_next_of_that_producer_kept() -> 
         marker(5, producer_id=7),
         marker(6, producer_id=8),
     ]
-    kept = [each.base_offset for each in committed(fetched, [(7, 0)])]
+    kept = [each.base_offset for each in without_aborted(fetched, [(7, 0)])]
     assert kept == [1, 2, 4]
 
 
@@ -85,4 +85,4 @@ def test_abort_that_begins_later_leaves_what_is_before_it() -> None:
         batch(2, b"aborted", producer_id=7),
         marker(3, producer_id=7),
     ]
-    assert [each.base_offset for each in committed(fetched, [(7, 2)])] == [0]
+    assert [each.base_offset for each in without_aborted(fetched, [(7, 2)])] == [0]

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from minikafka import AsyncCluster
 from minikafka.broker.net.network import Network
-from minikafka.cluster.hosting import Place
+from minikafka.cluster.hosting import BrokerLocation
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.local_hosting import LocalHosting
 from minikafka.core.base.addresses import ClientListener
@@ -44,7 +44,7 @@ class Apart(LocalHosting):
         self.starts: list[int] = []
         self.heard: dict[str, set[str]] = {}
 
-    def place(self, broker: int, listeners: ClusterListeners) -> Place:
+    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return the usual place, but apart from the others."""
         self.starts.append(broker)
         name = f"b{broker}"

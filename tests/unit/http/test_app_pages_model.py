@@ -12,7 +12,7 @@ import pytest
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, ReplicaState
-from minikafka.http.changes import changes, moved
+from minikafka.http.changes import changes, offsets_event
 from tests.house.tree import ROOT
 
 MODEL = ROOT / "minikafka" / "http" / "console" / "model.js"
@@ -101,7 +101,7 @@ def test_model_follows_what_the_feed_tells() -> None:
     topic = TopicState("orders", "id", False, {}, (partition,), ({},))
     before = Overview("c", None, 1, brokers, {}, 0)
     now = Overview("c", 2, 2, brokers, {"orders": topic}, 0)
-    told = [*changes(before, now), moved(before, now)]
+    told = [*changes(before, now), offsets_event(before, now)]
     events = [(each.kind, {"time_ms": 0, **each.data}) for each in told if each is not None]
     state = """(({ leader, leaderEpoch, replicas, isr, highWatermark, underReplicated }) =>
         [leader, leaderEpoch, replicas, isr, highWatermark, underReplicated])(

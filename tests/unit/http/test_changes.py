@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, ReplicaState
-from minikafka.http.changes import changes, moved
+from minikafka.http.changes import changes, offsets_event
 
 PARTITION = PartitionState(
     topic="orders",
@@ -93,20 +93,20 @@ def test_replicas_that_move_elsewhere_are_told() -> None:
 
 def test_offsets_of_all_that_moved_are_one_event() -> None:
     """The first event has all offsets, later ones only the changed offsets."""
-    first = moved(None, BEFORE)
+    first = offsets_event(None, BEFORE)
     assert first is not None
     ends = {"1": 5, "2": 5}
     line = {"partition": 0, "high_watermark": 5, "log_end_offsets": ends}
     assert (first.kind, first.data) == ("offsets", {"topics": {"orders": [line]}})
-    assert moved(BEFORE, BEFORE) is None
+    assert offsets_event(BEFORE, BEFORE) is None
     states = {1: ReplicaState(0, 7, 5, 5), 2: ReplicaState(0, 5, 5, 5)}
-    after = moved(BEFORE, with_partition(replica_states=states))
+    after = offsets_event(BEFORE, with_partition(replica_states=states))
     assert after is not None
     assert after.data["topics"]["orders"][0]["log_end_offsets"] == {"1": 7, "2": 5}
 
 
 def test_offsets_of_a_new_leader_are_told_without_a_record() -> None:
     """A new leader has another high watermark; without a leader it is None."""
-    after = moved(BEFORE, with_partition(leader=None))
+    after = offsets_event(BEFORE, with_partition(leader=None))
     assert after is not None
     assert after.data["topics"]["orders"][0]["high_watermark"] is None

@@ -183,7 +183,7 @@ async def read_body(request: web.BaseRequest, limits: Limits) -> bytes:
     return bytes(data)
 
 
-def reported(name: str, error: Exception) -> HttpError:
+def report_error(name: str, error: Exception) -> HttpError:
     """Report an error that no client has caused; return its response."""
     context = {"message": f"{name} failed", "exception": error}
     asyncio.get_running_loop().call_exception_handler(context)

@@ -147,7 +147,7 @@ def _is_cross_origin(method: str, headers: Mapping[str, str], host: str) -> bool
     return site in ("cross-site", "same-site") and not followed
 
 
-def negotiated(accept: str | None, offered: Sequence[str]) -> str | None:
+def negotiate_type(accept: str | None, offered: Sequence[str]) -> str | None:
     """Return the content type that an Accept header prefers, or None if it allows none.
 
     Of equal ones, the header's first wins, and then the first that is offered.

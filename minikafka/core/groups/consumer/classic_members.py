@@ -31,10 +31,10 @@ from minikafka.core.groups.group_commands import (
     SyncGroup,
 )
 from minikafka.core.groups.group_migration import (
+    by_topic_id,
     classic_records,
     classic_resumes,
     may_downgrade,
-    named,
     with_names,
 )
 from minikafka.core.groups.records.consumer_group_records import ClassicMemberMetadata
@@ -92,7 +92,7 @@ def _join(
         and may_downgrade(table, group, (holder.member_id,), joining=1)
     )
     change = Change(table, group, member, updated, records, now, command.may_describe)
-    owned = named(subscription.owned, table.topics)
+    owned = by_topic_id(subscription.owned, table.topics)
     rebalances = downgrades and group.assignment_epoch < change.next_epoch()
     if not downgrades:
         updated = change.carry_out(owned)

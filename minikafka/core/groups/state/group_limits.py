@@ -38,20 +38,20 @@ class StreamsSettings(Struct, frozen=True):
     def of(cls, value: Callable[[str], ConfigValue]) -> StreamsSettings:
         """Return the configs; `value` takes the names without the prefix of streams groups."""
 
-        def whole(name: str) -> int:
+        def get_int(name: str) -> int:
             found = value(name)
             assert isinstance(found, int)
             return found
 
         tags = value("rack.aware.assignment.tags")
         return cls(
-            whole("session.timeout.ms"),
-            whole("heartbeat.interval.ms"),
-            whole("num.standby.replicas"),
-            whole("initial.rebalance.delay.ms"),
-            whole("assignment.interval.ms"),
-            whole("task.offset.interval.ms"),
-            whole("acceptable.recovery.lag"),
+            get_int("session.timeout.ms"),
+            get_int("heartbeat.interval.ms"),
+            get_int("num.standby.replicas"),
+            get_int("initial.rebalance.delay.ms"),
+            get_int("assignment.interval.ms"),
+            get_int("task.offset.interval.ms"),
+            get_int("acceptable.recovery.lag"),
             tags if isinstance(tags, tuple) else (),
         )
 
@@ -82,21 +82,21 @@ class GroupTimes(Struct, frozen=True):
         """Return the timeouts of a group with configs of its own."""
         values = resolve_group_config(broker, overrides)
 
-        def whole(name: str) -> int:
+        def get_int(name: str) -> int:
             value = values[name]
             assert isinstance(value, int)
             return value
 
         return cls(
-            whole("consumer.session.timeout.ms"),
-            whole("consumer.heartbeat.interval.ms"),
+            get_int("consumer.session.timeout.ms"),
+            get_int("consumer.heartbeat.interval.ms"),
             cls(
-                whole("share.session.timeout.ms"),
-                whole("share.heartbeat.interval.ms"),
-                assignment_interval_ms=whole("share.assignment.interval.ms"),
+                get_int("share.session.timeout.ms"),
+                get_int("share.heartbeat.interval.ms"),
+                assignment_interval_ms=get_int("share.assignment.interval.ms"),
             ),
             StreamsSettings.of(lambda name: values[f"streams.{name}"]),
-            whole("consumer.assignment.interval.ms"),
+            get_int("consumer.assignment.interval.ms"),
         )
 
 
@@ -125,14 +125,14 @@ class ConsumerLimits(Struct, frozen=True):
         _check_between(config, "group.consumer.", "assignment.interval.ms")
         policy = str(config.value("group.consumer.migration.policy")).lower()
         return cls(
-            config.whole("group.consumer.session.timeout.ms"),
-            config.whole("group.consumer.heartbeat.interval.ms"),
-            config.whole("group.consumer.max.size"),
+            config.get_int("group.consumer.session.timeout.ms"),
+            config.get_int("group.consumer.heartbeat.interval.ms"),
+            config.get_int("group.consumer.max.size"),
             _assignors(config),
             policy in ("upgrade", "bidirectional"),
             policy in ("downgrade", "bidirectional"),
-            config.whole("group.consumer.regex.refresh.interval.ms"),
-            config.whole("group.consumer.assignment.interval.ms"),
+            config.get_int("group.consumer.regex.refresh.interval.ms"),
+            config.get_int("group.consumer.assignment.interval.ms"),
         )
 
 
@@ -161,11 +161,11 @@ class ShareGroupLimits(Struct, frozen=True):
         ):
             raise ConfigError("group.share.assignors must be simple, the only share assignor")
         return cls(
-            config.whole("group.share.session.timeout.ms"),
-            config.whole("group.share.heartbeat.interval.ms"),
-            config.whole("group.share.max.size"),
-            config.whole("group.share.initialize.retry.interval.ms"),
-            config.whole("group.share.assignment.interval.ms"),
+            config.get_int("group.share.session.timeout.ms"),
+            config.get_int("group.share.heartbeat.interval.ms"),
+            config.get_int("group.share.max.size"),
+            config.get_int("group.share.initialize.retry.interval.ms"),
+            config.get_int("group.share.assignment.interval.ms"),
         )
 
 
@@ -204,7 +204,7 @@ class GroupLimits(Struct, frozen=True):
             ConsumerLimits.of(config),
             ShareGroupLimits.of(config),
             _streams_settings(config),
-            config.whole("group.streams.max.size"),
+            config.get_int("group.streams.max.size"),
         )
 
 
@@ -236,14 +236,14 @@ def _check_times(config: BrokerConfig, prefix: str) -> None:
     interval, timeout = "heartbeat.interval.ms", "session.timeout.ms"
     _check_between(config, prefix, timeout)
     _check_between(config, prefix, interval)
-    if config.whole(prefix + interval) >= config.whole(prefix + timeout):
+    if config.get_int(prefix + interval) >= config.get_int(prefix + timeout):
         raise ConfigError(f"{prefix}{interval} must be less than {prefix}{timeout}")
 
 
 def _check_between(config: BrokerConfig, prefix: str, name: str) -> None:
     key, lowest, highest = (f"{prefix}{part}{name}" for part in ("", "min.", "max."))
     for greater, less in ((highest, lowest), (key, lowest)):
-        if config.whole(greater) < config.whole(less):
+        if config.get_int(greater) < config.get_int(less):
             raise ConfigError(f"{greater} must be greater than or equal to {less}")
-    if config.whole(key) > config.whole(highest):
+    if config.get_int(key) > config.get_int(highest):
         raise ConfigError(f"{key} must be less than or equal to {highest}")

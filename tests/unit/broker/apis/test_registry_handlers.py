@@ -10,7 +10,7 @@ import pytest
 
 from minikafka.broker.apis import registry
 from minikafka.broker.apis.registry import REGISTERED
-from minikafka.broker.envelope import enclosed
+from minikafka.broker.envelope import wrap_request
 from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import ANONYMOUS
@@ -48,7 +48,7 @@ def of_state(**fields: Any) -> dict[str, Any]:
 def in_an_envelope() -> dict[str, Any]:
     """Return a request that a broker has forwarded for a client."""
     request = build_request(19, 7, {"topics": [], "timeout": 9})
-    envelope = enclosed(19, 7, request, ForwardedClient("c", ANONYMOUS, "10.0.0.1"))
+    envelope = wrap_request(19, 7, request, ForwardedClient("c", ANONYMOUS, "10.0.0.1"))
     names = ("request_data", "request_principal", "client_host_address")
     return {name: getattr(envelope, name) for name in names}
 

@@ -69,4 +69,4 @@ def test_it_never_wishes_for_another_isr() -> None:
     """However long nobody fetches."""
     leader, _, _ = leading(min_insync_replicas=2)
     leader.on_fetch(OBSERVER, 0, -1)
-    assert leader.isr_wish(LONG_AFTER_MS) is None
+    assert leader.isr_change(LONG_AFTER_MS) is None

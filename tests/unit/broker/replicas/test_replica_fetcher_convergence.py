@@ -89,13 +89,13 @@ class Replication(RuleBasedStateMachine):
         leader = self.cell[now.leader].partition().leader
         if leader is None or leader.partition_epoch != now.partition_epoch:
             return
-        wish = leader.isr_wish(self.cell.loop.clock.monotonic_ms())
-        if wish is not None:
-            leader.pending_isr = wish.isr
+        wanted = leader.isr_change(self.cell.loop.clock.monotonic_ms())
+        if wanted is not None:
+            leader.pending_isr = wanted.isr
             self.cell.change(
                 leader=now.leader,
                 leader_epoch=now.leader_epoch,
-                isr=wish.isr,
+                isr=wanted.isr,
                 partition_epoch=now.partition_epoch + 1,
                 run=False,
             )

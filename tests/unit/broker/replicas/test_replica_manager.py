@@ -191,13 +191,13 @@ def test_unfenced_follower_is_considered_at_once(cell: Cell) -> None:
     leader = cell[1].partition().leader
     assert leader is not None
     now_ms = cell.loop.clock.monotonic_ms()
-    assert leader.isr_wish(now_ms) is None, "the controller would refuse it"
+    assert leader.isr_change(now_ms) is None, "the controller would refuse it"
     cell[1].wishes.clear()
     cell.write(BrokerUnfenced(3, BROKER_EPOCH + 3))
     assert cell[1].wishes == [cell[1].partition()]
-    wish = leader.isr_wish(now_ms)
-    assert wish is not None
-    assert wish.isr == (1, 2, 3)
+    wanted = leader.isr_change(now_ms)
+    assert wanted is not None
+    assert wanted.isr == (1, 2, 3)
 
 
 def test_leaders_are_looked_at_for_lag(cell: Cell) -> None:

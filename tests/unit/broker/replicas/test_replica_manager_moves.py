@@ -45,9 +45,9 @@ def test_added_replica_follows_in_the_same_leader_epoch(cell: Cell) -> None:
     assert cell[1].partition().leader is leader
     assert cell[4].partition().log.log_end_offset == 1
     assert cell[1].wishes
-    wish = leader.isr_wish(cell.loop.clock.monotonic_ms()) if leader else None
-    assert wish is not None
-    assert wish.isr == (1, 2, 3, 4)
+    wanted = leader.isr_change(cell.loop.clock.monotonic_ms()) if leader else None
+    assert wanted is not None
+    assert wanted.isr == (1, 2, 3, 4)
 
 
 def test_removed_replica_deletes_its_log(cell: Cell) -> None:
@@ -76,7 +76,7 @@ def test_removed_and_added_in_one_change_has_to_show_what_it_holds(cell: Cell) -
     leader = cell[1].partition().leader
     assert leader is not None
     assert leader.progress[3].log_end_offset == -1
-    assert leader.isr_wish(cell.loop.clock.monotonic_ms()) is None
+    assert leader.isr_change(cell.loop.clock.monotonic_ms()) is None
 
 
 def test_produce_that_waits_outlives_a_new_epoch_of_the_same_leader(cell: Cell) -> None:

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from minikafka.broker.requests.fault_rule import FaultRule
-from minikafka.check.application_run import Habits, Position
+from minikafka.check.application_run import KafkaUsage, Position
 from minikafka.check.process.broker_view import DELIVERIES_MAX, BrokerView
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.core.base.errors import ErrorCode
@@ -29,7 +29,7 @@ LOST: Any = [SimpleNamespace(rule=FaultRule("Produce", drop=True, after=True))]
 def fresh() -> tuple[StepRecorder, BrokerView]:
     """Return the steps of a program that reads `orders`; a second passes with each look."""
     seconds = count(1.0)
-    steps = StepRecorder(lambda: next(seconds), ["orders"], habits=Habits(sees_calls=False))
+    steps = StepRecorder(lambda: next(seconds), ["orders"], usage=KafkaUsage(sees_calls=False))
     return steps, BrokerView(steps)
 
 
@@ -69,8 +69,8 @@ def test_each_result_of_a_request_has_its_own_offset() -> None:
         (b"hello", Position("invoices", 0, 1)),
         (b"order-2", Position("invoices", 0, 2)),
     ]
-    assert steps.habits.written == ["invoices"]
-    assert not steps.habits.idempotent
+    assert steps.usage.written == ["invoices"]
+    assert not steps.usage.idempotent
 
 
 def test_retry_after_a_lost_response_is_the_same_result() -> None:

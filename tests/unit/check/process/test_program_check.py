@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_run import Habits
+from minikafka.check.application_run import KafkaUsage
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
@@ -24,7 +24,7 @@ def check_after(run: ObservedRun, *findings: Finding, serves: bool = False) -> P
     """Return the check of a program without input, whose first seed has ended."""
     options = CheckOptions(program=("worker",))
     check = ProgramCheck(options, lambda *_: None, asyncio.run)
-    check._baseline = Baseline([], ["orders"], habits=Habits(serves_requests=serves))
+    check._baseline = Baseline([], ["orders"], usage=KafkaUsage(serves_requests=serves))
     check._choice = FaultChoice(options, CheckInput(), check._baseline, is_single=False)
     check._runs[0] = run, list(findings)
     return check

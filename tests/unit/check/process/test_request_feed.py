@@ -10,7 +10,7 @@ from aiohttp import web
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import InputSource, input_of
 from minikafka.check.process.request_feed import RequestFeed
-from minikafka.check.process.run_surroundings import surroundings
+from minikafka.check.process.run_context import run_context
 from minikafka.check.step_recorder import StepRecorder
 
 
@@ -32,12 +32,12 @@ async def test_request_counts_if_it_got_a_2xx() -> None:
     application.router.add_put("/orders", handle)
     runner = web.AppRunner(application)
     await runner.setup()
-    async with surroundings(options, "1") as around:
-        feed = RequestFeed(around, recorder, records)
+    async with run_context(options, "1") as context:
+        feed = RequestFeed(context, recorder, records)
         await feed.write(4)
         while not feed.last_failure:  # noqa: ASYNC110
             await asyncio.sleep(0)
-        await web.TCPSite(runner, "127.0.0.1", int(around.values_of(0)["free_port"])).start()
+        await web.TCPSite(runner, "127.0.0.1", int(context.values_of(0)["free_port"])).start()
         while feed.is_busy:  # noqa: ASYNC110
             await asyncio.sleep(0)
         await feed.close()

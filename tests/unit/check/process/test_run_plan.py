@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.check.application_run import Habits
+from minikafka.check.application_run import KafkaUsage
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.input_records import input_of
@@ -20,12 +20,12 @@ STORE_FAULTS = {"slow-result", "store-down", "store-cut"}
 
 
 def choice(
-    *places: str, fault: tuple[str, ...] = (), env: tuple[str, ...] = (), **habits: Any
+    *places: str, fault: tuple[str, ...] = (), env: tuple[str, ...] = (), **usage: Any
 ) -> FaultChoice:
     """Return the faults for a member of a group with results in these places."""
     options = CheckOptions(program=("worker",), fault=fault, env=env)
-    known = Habits(**{"groups": ["shop"], "commits": 9, **habits})
-    baseline = Baseline(["orders"], list(places), habits=known)
+    known = KafkaUsage(**{"groups": ["shop"], "commits": 9, **usage})
+    baseline = Baseline(["orders"], list(places), usage=known)
     return FaultChoice(options, input_of(options, [], {"orders": 1}), baseline, is_single=False)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any
 
-from minikafka.check.application_run import Habits, Position
+from minikafka.check.application_run import KafkaUsage, Position
 from minikafka.check.baseline import Baseline
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.process.run_progress import DONE_S, LONG_S, SETTLE_S, SHORT_S, RunProgress
@@ -27,7 +27,9 @@ def progress(*done: str, late_s: float = 0) -> tuple[StepRecorder, BrokerView, R
     audit = AppResult(Position("audit", 0, 0), None, "order-1")
     results: Any = SimpleNamespace(version=1, results=[audit, *found])
     counts = {name: {"invoices": (1, 1)} for name in INPUTS}
-    baseline = Baseline(["orders"], ["invoices"], habits=Habits(located=[PLACE]), counts=counts)
+    baseline = Baseline(
+        ["orders"], ["invoices"], usage=KafkaUsage(located=[PLACE]), counts=counts
+    )
     return (
         steps,
         view,
@@ -81,7 +83,7 @@ def test_record_in_a_retry_topic_is_awaited_until_its_commit() -> None:
 
 def test_first_run_waits_for_a_program_that_has_committed_nothing() -> None:
     """It may write its batch rarely. A program that has committed all has nothing left to write."""
-    steps = StepRecorder(lambda: 0.0, ["orders"], habits=Habits(groups=["shop"]))
+    steps = StepRecorder(lambda: 0.0, ["orders"], usage=KafkaUsage(groups=["shop"]))
     steps.inputs |= INPUTS
     view = BrokerView(steps)
     view.positions[PLACE], view.ever_located = 2, {PLACE}

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from minikafka.broker.requests.fault_rule import FaultRule
-from minikafka.check.application_run import Habits, Position
+from minikafka.check.application_run import KafkaUsage, Position
 from minikafka.check.baseline import Baseline
 from minikafka.check.process.run_plan import ProgramFault, RunPlan, SinkName
 from minikafka.check.process.sink_faults import RefusedWrite
@@ -29,9 +29,9 @@ class IdleRun:
     """
 
     def __init__(self, *detours: int) -> None:
-        habits = Habits(fetched=["retry"], written=["retry"])
+        usage = KafkaUsage(fetched=["retry"], written=["retry"])
         names = {f"order-{number}" for number in detours}
-        baseline = Baseline(["orders"], [COMMAND], habits=habits, detours=names)
+        baseline = Baseline(["orders"], [COMMAND], usage=usage, detours=names)
         self.plan = RunPlan("1", baseline=baseline)
         self.recorder = StepRecorder(lambda: 0.0, ["orders"])
         left = deque(SimpleNamespace(name=f"order-{number}") for number in range(20))
@@ -88,7 +88,7 @@ async def test_record_with_a_detour_meets_the_fault_alone(
 async def test_detour_waits_for_the_timer_that_commits_its_input() -> None:
     """The response to the forwarded record comes one interval late."""
     run: Any = IdleRun(2)
-    run.plan.baseline.habits.commit_s = 2.0
+    run.plan.baseline.usage.commit_s = 2.0
     rules: list[FaultRule] = []
     run.cluster = SimpleNamespace(
         faults=SimpleNamespace(add=lambda rule: nullcontext(rules.append(rule)))

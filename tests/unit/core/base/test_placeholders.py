@@ -7,7 +7,7 @@ import pytest
 from minikafka.core.base.placeholders import (
     argument_remarks,
     check_placeholders,
-    filled,
+    expand,
     is_used,
 )
 
@@ -17,10 +17,10 @@ def test_braces_of_others_stay() -> None:
     text = '${port} %{port} {"a": 1}'
     check_placeholders(text, "--before")
     assert (
-        filled(text + " {dir} {{dir}}", {"port": "1", "dir": "{port}"})
+        expand(text + " {dir} {{dir}}", {"port": "1", "dir": "{port}"})
         == text + " {port} {dir}"
     )
-    assert filled("{{name}} {{port}}", {"port": "1"}, foreign=True) == "{{name}} {port}"
+    assert expand("{{name}} {{port}}", {"port": "1"}, foreign=True) == "{{name}} {port}"
 
 
 def test_unknown_placeholder_is_refused() -> None:

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.replication.leader import IsrWish, PartitionLeader
+from minikafka.core.replication.leader import IsrChange, PartitionLeader
 from tests.support.builders import NOW_TIMESTAMP_MS, append, batch_of, open_log
 
 LAG_MS = 30_000
@@ -107,9 +107,9 @@ def test_follower_of_another_registration_is_not_wished_into_the_isr() -> None:
     """Its fetches are from before a restart, and so is what it said it holds (KIP-903)."""
     leader = leader_of(isr=(1, 2))
     leader.on_follower_fetch(3, 0, 0, 99, 0)
-    assert leader.isr_wish(0) is None
+    assert leader.isr_change(0) is None
     fetched(leader, 3, 0)
-    assert leader.isr_wish(0) is not None
+    assert leader.isr_change(0) is not None
 
 
 def test_late_fetch_of_a_former_registration_says_nothing() -> None:
@@ -118,7 +118,7 @@ def test_late_fetch_of_a_former_registration_says_nothing() -> None:
     assert not leader.on_follower_fetch(3, 5, 0, 103, 10)
     leader.on_follower_fetch(3, 2, 0, 50, 20)
     assert leader.progress[3].log_end_offset == 5
-    wish = leader.isr_wish(30)
+    wish = leader.isr_change(30)
     assert wish is not None
     assert 3 in wish.isr
 
@@ -260,9 +260,9 @@ def test_follower_that_stays_behind_is_wished_out_of_the_isr() -> None:
     leader = leader_of()
     write(leader, 1)
     fetched(leader, 2, 1, now_ms=LAG_MS)
-    assert leader.isr_wish(LAG_MS) is None
-    wish = leader.isr_wish(LAG_MS + 1)
-    assert wish == IsrWish((1, 2), (-1, 102), EPOCH, 7)
+    assert leader.isr_change(LAG_MS) is None
+    wish = leader.isr_change(LAG_MS + 1)
+    assert wish == IsrChange((1, 2), (-1, 102), EPOCH, 7)
 
 
 def test_idle_follower_stays_in_the_isr() -> None:
@@ -270,14 +270,14 @@ def test_idle_follower_stays_in_the_isr() -> None:
     leader = leader_of()
     fetched(leader, 2, 0)
     fetched(leader, 3, 0)
-    assert leader.isr_wish(LAG_MS * 100) is None
+    assert leader.isr_change(LAG_MS * 100) is None
 
 
 def test_in_sync_follower_gets_a_full_lag_time_for_its_first_fetch() -> None:
     """A new leader does not throw out whom it has not heard yet."""
     leader = leader_of(written=1, now_ms=50_000)
-    assert leader.isr_wish(50_000 + LAG_MS) is None
-    wish = leader.isr_wish(50_001 + LAG_MS)
+    assert leader.isr_change(50_000 + LAG_MS) is None
+    wish = leader.isr_change(50_001 + LAG_MS)
     assert wish is not None
     assert wish.isr == (1,)
 
@@ -288,9 +288,9 @@ def test_follower_joins_only_at_the_watermark_and_the_start_of_this_epoch() -> N
     fetched(leader, 2, 2)
     assert leader.log.high_watermark == 2
     fetched(leader, 3, 2)
-    assert leader.isr_wish(0) is None, "at the watermark, below the start of the epoch"
+    assert leader.isr_change(0) is None, "at the watermark, below the start of the epoch"
     fetched(leader, 3, 4)
-    assert leader.isr_wish(0) == IsrWish((1, 2, 3), (-1, 102, 103), EPOCH, 7)
+    assert leader.isr_change(0) == IsrChange((1, 2, 3), (-1, 102, 103), EPOCH, 7)
 
 
 def test_follower_below_the_watermark_does_not_join() -> None:
@@ -299,12 +299,12 @@ def test_follower_below_the_watermark_does_not_join() -> None:
     write(leader, 4)
     fetched(leader, 2, 4)
     fetched(leader, 3, 3)
-    assert leader.isr_wish(0) is None
+    assert leader.isr_change(0) is None
 
 
 def test_follower_that_never_fetched_does_not_join() -> None:
     """Also an empty log is joined only by who has said that it follows."""
-    assert leader_of(isr=(1, 2)).isr_wish(0) is None
+    assert leader_of(isr=(1, 2)).isr_change(0) is None
 
 
 def test_dropped_follower_that_is_silent_does_not_join_again() -> None:
@@ -313,26 +313,26 @@ def test_dropped_follower_that_is_silent_does_not_join_again() -> None:
     for follower in (2, 3):
         fetched(leader, follower, 0)
     write(leader, 1)
-    wish = leader.isr_wish(LAG_MS + 1)
+    wish = leader.isr_change(LAG_MS + 1)
     assert wish is not None
     assert wish.isr == (1,)
     leader.on_partition_changed((1,), 8, LAG_MS + 1)
-    assert leader.isr_wish(LAG_MS + 1) is None
+    assert leader.isr_change(LAG_MS + 1) is None
     fetched(leader, 3, 0, now_ms=LAG_MS + 2)
-    assert leader.isr_wish(LAG_MS + 2) == IsrWish((1, 3), (-1, 103), EPOCH, 8)
+    assert leader.isr_change(LAG_MS + 2) == IsrChange((1, 3), (-1, 103), EPOCH, 8)
 
 
 def test_one_wish_is_in_flight_at_a_time() -> None:
     """Until the controller has answered there is no second one."""
     leader = leader_of(isr=(1,))
     fetched(leader, 2, 0)
-    wish = leader.isr_wish(0)
+    wish = leader.isr_change(0)
     assert wish is not None
     leader.pending_isr = wish.isr
     fetched(leader, 3, 0)
-    assert leader.isr_wish(0) is None
+    assert leader.isr_change(0) is None
     leader.on_partition_changed((1, 2), 8, 0)
-    following = leader.isr_wish(0)
+    following = leader.isr_change(0)
     assert following is not None
     assert (following.isr, following.partition_epoch) == ((1, 2, 3), 8)
 
@@ -342,7 +342,7 @@ def test_wish_keeps_the_order_of_the_replicas() -> None:
     leader = leader_of(isr=(3, 1))
     fetched(leader, 3, 0)
     fetched(leader, 2, 0)
-    wish = leader.isr_wish(0)
+    wish = leader.isr_change(0)
     assert wish is not None
     assert wish.isr == (1, 2, 3)
 
@@ -371,9 +371,9 @@ def test_lag_of_an_idle_follower_begins_with_the_next_record() -> None:
     leader = leader_of()
     for follower in (2, 3):
         fetched(leader, follower, 0)
-    assert leader.isr_wish(LAG_MS * 10) is None
+    assert leader.isr_change(LAG_MS * 10) is None
     write(leader, 1)
-    assert leader.isr_wish(LAG_MS * 11) is None
-    wish = leader.isr_wish(LAG_MS * 11 + 1)
+    assert leader.isr_change(LAG_MS * 11) is None
+    wish = leader.isr_change(LAG_MS * 11 + 1)
     assert wish is not None
     assert wish.isr == (1,)

@@ -17,9 +17,9 @@ def test_more_specific_configs_take_precedence() -> None:
         f"listener.name.out.plain.{name}": "4",
     }
     configs = ListenerConfigs("OUT", (dynamic, static))
-    assert [configs.whole(name), configs.whole(name, "PLAIN")] == [3, 4]
-    assert ListenerConfigs("OTHER", (dynamic, static)).whole(name) == 1
-    assert ListenerConfigs("OTHER", ({},)).whole(name) == 0
+    assert [configs.get_int(name), configs.get_int(name, "PLAIN")] == [3, 4]
+    assert ListenerConfigs("OTHER", (dynamic, static)).get_int(name) == 1
+    assert ListenerConfigs("OTHER", ({},)).get_int(name) == 0
 
 
 @pytest.mark.parametrize(

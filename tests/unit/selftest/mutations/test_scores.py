@@ -6,11 +6,11 @@ import pytest
 
 from minikafka.selftest.mutations.mutation import Mutation
 from minikafka.selftest.mutations.scores import (
-    Found,
     RecordedSeed,
+    SearchResult,
     oracle_of,
     score_document,
-    scored,
+    score_reports,
     soonest,
 )
 from minikafka.sim.runner.job import Report
@@ -40,8 +40,8 @@ def test_rules_are_told_by_their_names(rule: str, oracle: str) -> None:
 def test_search_ends_with_the_first_rule_that_is_meant() -> None:
     """Others are told, and do not count."""
     seeds = iter([report(0), report(1, "R1"), report(2, "R13"), report(3, "R13")])
-    found = Found(3, "R13", "rule", ("R1",), RecordedSeed(2, "R13", 9.0))
-    assert scored(seeds, ("R4", "R13")) == found
+    found = SearchResult(3, "R13", "rule", ("R1",), RecordedSeed(2, "R13", 9.0))
+    assert score_reports(seeds, ("R4", "R13")) == found
     assert next(seeds).seed == 3
 
 
@@ -62,14 +62,14 @@ def test_replay_is_the_seed_that_finds_it_soonest() -> None:
 
 def test_search_without_success_tells_how_far_it_went() -> None:
     """So many seeds, and nothing."""
-    found = scored([report(0), report(1)], ("R13",))
+    found = score_reports([report(0), report(1)], ("R13",))
     assert (found.seeds, found.caught) == (2, False)
 
 
 def test_results_survive_their_file() -> None:
     """What is written is read again."""
-    found = Found(3, "R13", "rule", ("R1",), RecordedSeed(4, "R4", 1.5))
-    assert Found.from_dict(found.as_dict()) == found
+    found = SearchResult(3, "R13", "rule", ("R1",), RecordedSeed(4, "R4", 1.5))
+    assert SearchResult.from_dict(found.as_dict()) == found
 
 
 def test_document_names_survivors_with_their_reason() -> None:
@@ -79,7 +79,9 @@ def test_document_names_survivors_with_their_reason() -> None:
         "b": Mutation("other", ("R2",), list, survives="nobody asks"),
         "c": Mutation("third", ("R2",), list),
     }
-    text = score_document(mutations, {"a": Found(2, "R1", "rule"), "b": Found(40)})
+    text = score_document(
+        mutations, {"a": SearchResult(2, "R1", "rule"), "b": SearchResult(40)}
+    )
     assert "**1 of 3 bugs are detected**, 1 of 1 of tier 1" in text
     assert "| `a` | 1 | one | – | `kill` | R1 (rule) | 2 |" in text
     assert "- `b`, in 40 seeds: nobody asks." in text

@@ -16,7 +16,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.consumer_group_model import modern_groups
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer, Commanded, Coordinated
+from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer, CommandEvent, GroupEvent
 from minikafka.sim.simulation import Simulation
 from tests.unit.core.groups.desk import Desk
 
@@ -54,7 +54,7 @@ class GroupCell:
 
     def hear(self, command: MemberCommand, now: Moment) -> None:
         """Let the rules look at a command that was not refused."""
-        event = Commanded(1, self._groups(), self.offsets, command, now.ms, True)
+        event = CommandEvent(1, self._groups(), self.offsets, command, now.ms, True)
         self._run("commanded", event)
         self.offsets.commanded(command, self.desk.coordinator.groups(), now.ms)
 
@@ -64,7 +64,7 @@ class GroupCell:
         """Let the rules look at what the coordinator has done."""
         self._fold()
         now_ms = self.desk.now_ms
-        event = Coordinated(
+        event = GroupEvent(
             1,
             self._groups(),
             self.offsets,

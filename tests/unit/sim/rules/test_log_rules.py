@@ -19,7 +19,7 @@ from minikafka.sim.model.partition_model import (
     PartitionModel,
 )
 from minikafka.sim.rules import log_rules
-from minikafka.sim.rules.invariants import REGISTERED, Hook, Opened, Replica
+from minikafka.sim.rules.invariants import REGISTERED, Hook, OpenEvent, Replica
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -299,10 +299,10 @@ def test_epochs_that_the_batches_do_not_have_break_r15() -> None:
     assert not broken("R15", "led", world.event(1, leads=True))
 
 
-def opened(world: World, broker: int, old: Chain | None = None) -> Opened:
+def opened(world: World, broker: int, old: Chain | None = None) -> OpenEvent:
     """Return the event that a broker finds its log."""
     chain = world.expected.chains[broker]
-    return Opened(broker, chain.log, world.expected, chain, old)
+    return OpenEvent(broker, chain.log, world.expected, chain, old)
 
 
 def test_watermark_that_nobody_had_told_breaks_r7() -> None:

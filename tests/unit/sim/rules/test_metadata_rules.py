@@ -19,7 +19,7 @@ from minikafka.core.metadata.metadata_records import PartitionChanged
 from minikafka.sim.model.metadata_history import Recorded
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules import metadata_rules
-from minikafka.sim.rules.invariants import REGISTERED, Applied
+from minikafka.sim.rules.invariants import REGISTERED, ApplyEvent
 
 PARTITION = TopicPartition("t", 0)
 
@@ -48,7 +48,7 @@ def wrong(
     record = PartitionChanged(topic.topic_id, 0, isr, leader, 0, 0, elr=elr)
     recorded = Recorded(ClusterModel(), 1, 0, record, image, image, image)
     delta = delta or MetadataDelta(partitions_changed=(PARTITION,))
-    events = {"recorded": recorded, "applied": Applied(1, image, delta)}
+    events = {"recorded": recorded, "applied": ApplyEvent(1, image, delta)}
     return [
         name
         for hook, event in events.items()

@@ -17,7 +17,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules import quorum_rules
-from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Hook, Opened
+from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Hook, OpenEvent
 from tests.support.builders import append, open_log, quorum_machine
 
 VOTERS = (1, 2, 3)
@@ -224,7 +224,7 @@ def test_snapshot_that_a_crash_has_torn_breaks_k14(kept: int) -> None:
     storage, snapshot = MemoryStorage(), SnapshotId(1, 1)
     log = open_log(storage)
     expected = PartitionModel("__cluster_metadata-0", internal=True)
-    event = Opened(1, log, expected, Chain(log), None)
+    event = OpenEvent(1, log, expected, Chain(log), None)
     store = SnapshotStore(storage, str(log.partition))
     store.write(snapshot, snapshot_bytes([b"x"], snapshot, 0))
     assert wrong("opened", event) == []
@@ -237,7 +237,7 @@ def test_log_that_begins_with_a_snapshot_that_is_gone_breaks_k14() -> None:
     log = open_log(MemoryStorage())
     log.truncate_fully(3)
     expected = PartitionModel("__cluster_metadata-0", internal=True)
-    assert wrong("opened", Opened(1, log, expected, Chain(log), None)) == ["K14"]
+    assert wrong("opened", OpenEvent(1, log, expected, Chain(log), None)) == ["K14"]
 
 
 def test_epoch_that_falls_breaks_k9() -> None:

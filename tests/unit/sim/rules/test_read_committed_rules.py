@@ -10,8 +10,8 @@ from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.log.txn_index import NEVER
 from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
 from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
-from minikafka.sim.model.transaction_model import Decided
-from minikafka.sim.rules.read_committed_rules import scanned
+from minikafka.sim.model.transaction_model import Decision
+from minikafka.sim.rules.read_committed_rules import scan_transactions
 from minikafka.sim.simulation import Simulation
 from tests.support.builders import producer_batch
 from tests.support.rule_runs import broken
@@ -27,7 +27,7 @@ async def begun(s: Simulation) -> PartitionLog:
         1, 1, 0, state=state, topic_partitions=(PLACE,)
     )
     transactions.of_producer[1] = "shop"
-    transactions.decided[1, 0] = Decided("shop", committed=False, partitions=(PLACE,))
+    transactions.decided[1, 0] = Decision("shop", committed=False, partitions=(PLACE,))
     leader = s.cluster.leader("t", 0)
     assert leader is not None
     broker = s.invariants.model.brokers[leader]
@@ -73,10 +73,10 @@ def test_sound_reads_break_nothing() -> None:
     async def scenario(s: Simulation) -> None:
         log = await begun(s)
         await read(s)
-        assert scanned(log).stable == 0
+        assert scan_transactions(log).stable == 0
         end(s)
         await read(s)
-        assert scanned(log).aborted == [(1, 0, 2)]
+        assert scan_transactions(log).aborted == [(1, 0, 2)]
 
     assert broken(scenario) is None
 

@@ -18,7 +18,7 @@ from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import ClusterModel, Loss, PartitionModel
 from minikafka.sim.rules import reassignment_rules
-from minikafka.sim.rules.invariants import REGISTERED, Applied
+from minikafka.sim.rules.invariants import REGISTERED, ApplyEvent
 
 NAME = TopicPartition("t", 0)
 TOPIC_ID = UUID(int=1)
@@ -60,7 +60,7 @@ def model(*holders: int, lost: tuple[int, ...] = ()) -> ClusterModel:
 def wrong(old: PartitionImage, new: PartitionImage, model: ClusterModel) -> list[str]:
     """Return the rules that the step from one state to the next breaks."""
     delta = MetadataDelta(partitions_changed=(NAME,))
-    event = Applied(1, image(9, new), delta, model, True, image(8, old))
+    event = ApplyEvent(1, image(9, new), delta, model, True, image(8, old))
     rules = [
         each
         for each in REGISTERED["applied"]

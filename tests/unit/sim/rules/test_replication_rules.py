@@ -11,16 +11,16 @@ from minikafka.core.metadata.image_parts import MetadataDelta, PartitionImage
 from minikafka.core.records.batch import Batch, stamp
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.core.replication.leader import IsrWish
+from minikafka.core.replication.leader import IsrChange
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import ClusterModel, Loss, PartitionModel
 from minikafka.sim.rules import replication_rules
 from minikafka.sim.rules.invariants import (
     REGISTERED,
-    Applied,
+    ApplyEvent,
     Hook,
     IsrConsidered,
-    Produced,
+    ProduceEvent,
     Replica,
 )
 
@@ -128,12 +128,12 @@ class World:
     def applied(self) -> list[str]:
         """Return what is broken when the newest record is applied."""
         delta = MetadataDelta(partitions_changed=(NAME,))
-        return wrong("applied", Applied(2, self.image, delta, self.model, newest=True))
+        return wrong("applied", ApplyEvent(2, self.image, delta, self.model, newest=True))
 
     def considered(self, *isr: int, now_ms: int = 0) -> list[str]:
         """Return what is broken when the leader asks for an ISR; for none if it is empty."""
         epochs = tuple(10 + broker for broker in isr)
-        wish = IsrWish(isr, epochs, 0, 0) if isr else None
+        wish = IsrChange(isr, epochs, 0, 0) if isr else None
         event = IsrConsidered(1, self.expected, self.leader, wish, now_ms, self.model)
         return wrong("isr", event)
 
@@ -267,8 +267,8 @@ def test_acks_all_written_under_min_isr_breaks_r12() -> None:
     """It is refused before it is written; acks=1 is not."""
     world = World()
     world.leader.isr = (1,)
-    assert wrong("produced", Produced(1, world.leader, -1)) == ["R12"]
-    assert wrong("produced", Produced(1, world.leader, 1)) == []
+    assert wrong("produced", ProduceEvent(1, world.leader, -1)) == ["R12"]
+    assert wrong("produced", ProduceEvent(1, world.leader, 1)) == []
 
 
 def test_records_that_the_leader_does_not_have_break_r17() -> None:

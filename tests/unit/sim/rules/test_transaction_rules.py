@@ -15,8 +15,8 @@ from minikafka.core.records.transaction_markers import EndTransactionMarker, bui
 from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.model.transaction_model import Decided
-from minikafka.sim.rules.invariants import REGISTERED, Answer, Transacted
+from minikafka.sim.model.transaction_model import Decision
+from minikafka.sim.rules.invariants import REGISTERED, Answer, TransactionEvent
 from minikafka.sim.simulation import Simulation
 from tests.support.builders import producer_batch
 from tests.support.rule_runs import broken, led
@@ -38,7 +38,7 @@ def wrong(
     asked: bool = True,
 ) -> list[str]:
     """Return the rules that a step breaks."""
-    step = Transacted("shop", before, after, asked, ClusterModel())
+    step = TransactionEvent("shop", before, after, asked, ClusterModel())
     return [name for name, rule in REGISTERED["transacted"] if rule(step) is not None]
 
 
@@ -62,9 +62,9 @@ def known(s: Simulation, state: TransactionMetadata) -> None:
     transactions.of_producer[1] = "shop"
 
 
-def decided(s: Simulation, place: TopicPartition = PLACE) -> Decided:
+def decided(s: Simulation, place: TopicPartition = PLACE) -> Decision:
     """Let it be committed that producer 1 commits."""
-    made = Decided("shop", committed=True, partitions=(place,))
+    made = Decision("shop", committed=True, partitions=(place,))
     s.invariants.model.transactions.decided[1, 3] = made
     return made
 
@@ -148,7 +148,7 @@ def test_a_transaction_in_its_place_breaks_nothing() -> None:
         written(s, marker())
         model = s.invariants.model
         before, after = at(S.PREPARE_COMMIT, 3, PLACE), at(S.COMPLETE_COMMIT)
-        step = Transacted("shop", before, after, asked=True, model=model)
+        step = TransactionEvent("shop", before, after, asked=True, model=model)
         s.invariants.run("transacted", step)
 
     assert broken(scenario) is None
@@ -191,7 +191,7 @@ def test_a_partition_without_its_marker_breaks_t3(last: str) -> None:
         elif last == "data":
             written(s, batch())
         before, after = at(S.PREPARE_COMMIT, 3, PLACE), at(S.COMPLETE_COMMIT)
-        step = Transacted("shop", before, after, True, s.invariants.model)
+        step = TransactionEvent("shop", before, after, True, s.invariants.model)
         s.invariants.run("transacted", step)
         await s.sleep(0.1)
 

@@ -10,7 +10,7 @@ from minikafka.core.transactions.metadata import TransactionMetadata
 from minikafka.sim.model.log_chains import LogView, SegmentView
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules import upkeep_rules  # noqa: F401 - registers the rules
-from minikafka.sim.rules.invariants import REGISTERED, Transacted, Upkept
+from minikafka.sim.rules.invariants import REGISTERED, MaintenanceEvent, TransactionEvent
 
 
 def wrong(
@@ -44,7 +44,7 @@ def wrong(
         producers=SimpleNamespace(entries={} if forgotten else {7: None}),
     )
     before = LogView(log, 1, (SegmentView(0, 1, 10, 0),), {7: (0, bool(config.get("is_open")))})
-    event = Upkept(1, before, now_ms, expiration_ms=100)
+    event = MaintenanceEvent(1, before, now_ms, expiration_ms=100)
     return [name for name, rule in REGISTERED["upkept"] if rule(event) is not None]
 
 
@@ -74,7 +74,7 @@ def test_transactional_id_that_expires_in_use_breaks_t14() -> None:
         [
             name
             for name, rule in REGISTERED["transacted"]
-            if rule(Transacted("shop", known, None, True, model, idle_ms)) is not None
+            if rule(TransactionEvent("shop", known, None, True, model, idle_ms)) is not None
         ]
         for idle_ms in (99, 100)
     ]

@@ -28,7 +28,7 @@ class _Change(NamedTuple):
     undo: Callable[[], Awaitable[object]]
 
 
-class Guest:
+class UndoLog:
     """The open changes of one run. On a cluster that ends with the run, it does nothing.
 
     Args:

@@ -8,8 +8,8 @@ import pytest
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.process.run_surroundings import surroundings
-from minikafka.core.base.placeholders import filled
+from minikafka.check.process.run_context import run_context
+from minikafka.core.base.placeholders import expand
 from minikafka.system import command_line
 
 pytestmark = pytest.mark.realtime
@@ -19,18 +19,18 @@ pytestmark = pytest.mark.realtime
 async def test_endless_results_are_refused(line: str) -> None:
     """Both the number of lines and their size have a limit."""
     endless = command_line([sys.executable, "-c", f"while True: print({line})"])
-    async with surroundings(CheckOptions(program=("worker",)), "1") as around:
+    async with run_context(CheckOptions(program=("worker",)), "1") as context:
         with pytest.raises(CheckImpossible, match="more than 200,000 lines or 32 MiB"):
-            await around.run_command("results", endless)
+            await context.run_command("results", endless)
 
 
 async def test_placeholders_of_one_server_share_its_relay() -> None:
     """The user's commands reach the server at a port that no fault disturbs."""
     program = ("worker", "{via:5432}", "{via_port:localhost:5432}", "{{via:6379}}")
-    async with surroundings(CheckOptions(program=program), "1") as around:
-        (relay,) = set(around.relays.values())
-        second, command = around.values_of(1), around.values_of(None)
-    assert [filled(word, second, foreign=True) for word in (*program[1:], "{instance}")] == [
+    async with run_context(CheckOptions(program=program), "1") as context:
+        (relay,) = set(context.relays.values())
+        second, command = context.values_of(1), context.values_of(None)
+    assert [expand(word, second, foreign=True) for word in (*program[1:], "{instance}")] == [
         f"127.0.0.1:{relay.port}",
         str(relay.port),
         "{via:6379}",

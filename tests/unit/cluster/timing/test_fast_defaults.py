@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.timing.sooner import sooner
+from minikafka.cluster.timing.fast_defaults import fast_defaults
 
 
 def test_given_config_ends_the_defaults_that_it_must_fit() -> None:
     """A session of the user beside a heartbeat of ours, or the reverse, could never hold."""
-    assert sooner({})["broker.session.timeout.ms"] == 600
-    kept = sooner({"broker.heartbeat.interval.ms": 5_000})
+    assert fast_defaults({})["broker.session.timeout.ms"] == 600
+    kept = fast_defaults({"broker.heartbeat.interval.ms": 5_000})
     assert "broker.session.timeout.ms" not in kept
     assert "broker.heartbeat.interval.ms" not in kept
     assert kept["controller.quorum.fetch.timeout.ms"] == 500

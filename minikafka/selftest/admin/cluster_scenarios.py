@@ -1,4 +1,4 @@
-"""Errands about the whole cluster: its description, users, tokens, quotas and permissions."""
+"""Scenarios about the whole cluster: its description, users, tokens, quotas and permissions."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from minikafka.core.metadata.image_parts import BROKER_RESOURCE, TOPIC_RESOURCE
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.admin.errand import (
+from minikafka.selftest.admin.admin_client import (
     TIMEOUT_MS,
+    Admin,
     Coordinator,
-    Errand,
     batch_of_keys,
     fetch_of,
     produce,
@@ -26,22 +26,22 @@ _LITERAL, _DENY, _ALLOW = 3, 2, 3
 _UNKNOWN_NODE = 99
 
 
-async def described_cluster(errand: Errand) -> None:
+async def described_cluster(admin: Admin) -> None:
     """Read the brokers, the quorum, the features and the configs, as tools do."""
-    broker = await errand.broker(None)
+    broker = await admin.broker(None)
     software = {"client_software_name": "trial", "client_software_version": "1"}
-    cluster_id = (await errand.ask(ApiKey.METADATA, {"topics": []}, broker, 2)).cluster_id
+    cluster_id = (await admin.ask(ApiKey.METADATA, {"topics": []}, broker, 2)).cluster_id
     reached = {"cluster_id": cluster_id, "node_id": broker}
-    await errand.ask(ApiKey.API_VERSIONS, software | reached, broker, 3)
+    await admin.ask(ApiKey.API_VERSIONS, software | reached, broker, 3)
     shape = {"include_cluster_authorized_operations": True, "include_fenced_brokers": True}
-    found = await errand.ask(ApiKey.DESCRIBE_CLUSTER, shape | {"endpoint_type": 1}, None, 2)
-    ids = [each.id for each in errand.simulation.brokers]
-    errand.require("the list of brokers", sorted(b.broker_id for b in found.brokers), ids)
+    found = await admin.ask(ApiKey.DESCRIBE_CLUSTER, shape | {"endpoint_type": 1}, None, 2)
+    ids = [each.id for each in admin.simulation.brokers]
+    admin.require("the list of brokers", sorted(b.broker_id for b in found.brokers), ids)
     topic = {"topic_name": METADATA_PARTITION.topic, "partitions": [{"partition_index": 0}]}
-    await errand.ask(ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
-    await errand.ask(ApiKey.LIST_CONFIG_RESOURCES, {"resource_types": []})
+    await admin.ask(ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
+    await admin.ask(ApiKey.LIST_CONFIG_RESOURCES, {"resource_types": []})
     everything = {"topics": [], "response_partition_limit": 5, "cursor": None}
-    await errand.ask(ApiKey.DESCRIBE_TOPIC_PARTITIONS, everything)
+    await admin.ask(ApiKey.DESCRIBE_TOPIC_PARTITIONS, everything)
     resources = [
         {"resource_type": kind, "resource_name": name, "configuration_keys": ["num.io.threads"]}
         for kind, name in (
@@ -50,98 +50,96 @@ async def described_cluster(errand: Errand) -> None:
             (_LOGGERS, str(broker)),
         )
     ]
-    await errand.ask(ApiKey.DESCRIBE_CONFIGS, {"resources": resources}, broker)
+    await admin.ask(ApiKey.DESCRIBE_CONFIGS, {"resources": resources}, broker)
     update = {"feature": "group.version", "max_version_level": 1, "upgrade_type": 1}
-    await errand.ask(
+    await admin.ask(
         ApiKey.UPDATE_FEATURES, {"feature_updates": [update], "timeout": TIMEOUT_MS}
     )
     unknown = ErrorCode.BROKER_ID_NOT_REGISTERED
-    await errand.refused(unknown, ApiKey.UNREGISTER_BROKER, {"broker_id": _UNKNOWN_NODE})
+    await admin.refused(unknown, ApiKey.UNREGISTER_BROKER, {"broker_id": _UNKNOWN_NODE})
     unknown = ErrorCode.CONTROLLER_ID_NOT_REGISTERED
-    await errand.refused(
-        unknown, ApiKey.UNREGISTER_CONTROLLER, {"controller_id": _UNKNOWN_NODE}
-    )
+    await admin.refused(unknown, ApiKey.UNREGISTER_CONTROLLER, {"controller_id": _UNKNOWN_NODE})
 
 
-async def client_metrics(errand: Errand) -> None:
+async def client_metrics(admin: Admin) -> None:
     """Subscribe to the metrics of a client, and push them."""
-    config = {"metrics": "*", "interval.ms": 1_000, "match": f"client_id={errand.name}"}
-    await errand.configure(_CLIENT_METRICS, errand.name, config)
+    config = {"metrics": "*", "interval.ms": 1_000, "match": f"client_id={admin.name}"}
+    await admin.configure(_CLIENT_METRICS, admin.name, config)
 
     async def is_listed() -> bool:
         shape = {"resource_types": [_CLIENT_METRICS]}
-        found = await errand.ask(ApiKey.LIST_CONFIG_RESOURCES, shape)
-        return any(each.resource_name == errand.name for each in found.config_resources)
+        found = await admin.ask(ApiKey.LIST_CONFIG_RESOURCES, shape)
+        return any(each.resource_name == admin.name for each in found.config_resources)
 
-    errand.promise("the subscription exists", is_listed, True)
-    await errand.spread()
-    broker = await errand.broker(None)
-    instance = {"client_instance_id": uuid.UUID(int=errand.draws.getrandbits(128))}
-    found = await errand.ask(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, instance, broker)
-    errand.require("the interval of the metrics", found.push_interval.total_seconds(), 1)
+    admin.confirm("the subscription exists", is_listed, True)
+    await admin.spread()
+    broker = await admin.broker(None)
+    instance = {"client_instance_id": uuid.UUID(int=admin.draws.getrandbits(128))}
+    found = await admin.ask(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, instance, broker)
+    admin.require("the interval of the metrics", found.push_interval.total_seconds(), 1)
     push = {"subscription_id": found.subscription_id, "terminating": True, "metrics": b""}
-    await errand.ask(ApiKey.PUSH_TELEMETRY, instance | push, broker)
+    await admin.ask(ApiKey.PUSH_TELEMETRY, instance | push, broker)
 
 
-async def quotas(errand: Errand) -> None:
+async def quotas(admin: Admin) -> None:
     """Limit a client, and exceed its limits."""
-    place = await errand.create_topic()
+    place = await admin.create_topic()
     limits = {
         "producer_byte_rate": 100.0,
         "consumer_byte_rate": 100.0,
         "request_percentage": 50.0,
         "controller_mutation_rate": 0.15,
     }
-    entity = [{"entity_type": "client-id", "entity_name": errand.name}]
+    entity = [{"entity_type": "client-id", "entity_name": admin.name}]
     ops = [{"key": key, "value": value} for key, value in limits.items()]
-    await errand.ask(ApiKey.ALTER_CLIENT_QUOTAS, {"entries": [{"entity": entity, "ops": ops}]})
+    await admin.ask(ApiKey.ALTER_CLIENT_QUOTAS, {"entries": [{"entity": entity, "ops": ops}]})
 
     async def stored() -> dict[str, float]:
-        match = {"entity_type": "client-id", "match_type": 0, "match": errand.name}
-        reader = errand.other("reader")
+        match = {"entity_type": "client-id", "match_type": 0, "match": admin.name}
+        reader = admin.other("reader")
         found = await reader.ask(ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [match]})
         return {each.key: each.value for entry in found.entries for each in entry.values}
 
-    errand.promise("the quotas", stored, limits)
-    await errand.spread()
+    admin.confirm("the quotas", stored, limits)
+    await admin.spread()
     for _ in range(2):
-        await produce(errand, place, batch_of_keys(errand, [b"k"], b"v" * 380))
+        await produce(admin, place, batch_of_keys(admin, [b"k"], b"v" * 380))
     for _ in range(2):
-        await errand.ask(ApiKey.FETCH, fetch_of(errand, place, 1, session_epoch=0), place, 8)
-    await errand.create_topic("-more", 2)
+        await admin.ask(ApiKey.FETCH, fetch_of(admin, place, 1, session_epoch=0), place, 8)
+    await admin.create_topic("-more", 2)
 
 
-async def scram_users(errand: Errand) -> None:
+async def scram_users(admin: Admin) -> None:
     """Store two credentials of a user, and delete one."""
     secret = {"iterations": 4_096, "salt": b"salt", "salted_password": b"p" * 32}
     key = ApiKey.ALTER_USER_SCRAM_CREDENTIALS
     for mechanism in (1, 2):
-        await errand.ask(
-            key, {"upsertions": [{"name": errand.name, "mechanism": mechanism, **secret}]}
+        await admin.ask(
+            key, {"upsertions": [{"name": admin.name, "mechanism": mechanism, **secret}]}
         )
-    await errand.ask(key, {"deletions": [{"name": errand.name, "mechanism": 1}]})
+    await admin.ask(key, {"deletions": [{"name": admin.name, "mechanism": 1}]})
 
     async def mechanisms() -> list[int]:
-        shape = {"users": errand.draws.choice((None, [{"name": errand.name}]))}
-        found = await errand.ask(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, shape)
-        own = [each for each in found.results if each.user == errand.name]
+        shape = {"users": admin.draws.choice((None, [{"name": admin.name}]))}
+        found = await admin.ask(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, shape)
+        own = [each for each in found.results if each.user == admin.name]
         return [info.mechanism for each in own for info in each.credential_infos]
 
-    errand.promise("the mechanisms of the user", mechanisms, [2])
+    admin.confirm("the mechanisms of the user", mechanisms, [2])
 
 
-async def delegation_tokens(errand: Errand) -> None:
+async def delegation_tokens(admin: Admin) -> None:
     """Log in, create two tokens, renew one, and let the other one expire."""
-    renewer = {"principal_type": "User", "principal_name": errand.name}
+    renewer = {"principal_type": "User", "principal_name": admin.name}
     create = {"renewers": [renewer], "max_lifetime": -1}
     anonymous = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
-    await errand.refused(anonymous, ApiKey.CREATE_DELEGATION_TOKEN, create)
+    await admin.refused(anonymous, ApiKey.CREATE_DELEGATION_TOKEN, create)
     try:
-        await errand.other("thief", password_login("PLAIN", "app", "wrong")).connection(1)
-        errand.require("the result of a wrong password", "a login", "an error")
+        await admin.other("thief", password_login("PLAIN", "app", "wrong")).connection(1)
+        admin.require("the result of a wrong password", "a login", "an error")
     except KafkaError as error:
-        errand.require("its error", error.code, ErrorCode.SASL_AUTHENTICATION_FAILED)
-    user = errand.other("user", password_login("PLAIN", "app", "secret"))
+        admin.require("its error", error.code, ErrorCode.SASL_AUTHENTICATION_FAILED)
+    user = admin.other("user", password_login("PLAIN", "app", "secret"))
     kept, gone = [await user.ask(ApiKey.CREATE_DELEGATION_TOKEN, create) for _ in range(2)]
     await user.ask(ApiKey.RENEW_DELEGATION_TOKEN, {"hmac": kept.hmac, "renew_period": 10**7})
     await user.ask(
@@ -149,19 +147,19 @@ async def delegation_tokens(errand: Errand) -> None:
     )
 
     async def tokens() -> set[str]:
-        shape = {"owners": errand.draws.choice((None, [renewer]))}
+        shape = {"owners": admin.draws.choice((None, [renewer]))}
         found = await user.ask(ApiKey.DESCRIBE_DELEGATION_TOKEN, shape)
         return {each.token_id for each in found.tokens} & {kept.token_id, gone.token_id}
 
-    errand.promise("the tokens", tokens, {kept.token_id})
+    admin.confirm("the tokens", tokens, {kept.token_id})
 
 
-async def permissions(errand: Errand) -> None:
+async def permissions(admin: Admin) -> None:
     """Deny all access to a topic, a group and a transactional id, and then allow the last one."""
-    place = await errand.create_topic()
+    place = await admin.create_topic()
     kinds = (ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID)
     denial = {"operation": Operation.ALL.value, "permission_type": _DENY}
-    acl = {"resource_name": errand.name, "resource_pattern_type": _LITERAL, **denial}
+    acl = {"resource_name": admin.name, "resource_pattern_type": _LITERAL, **denial}
     creations = [
         {"resource_type": kind.value, "principal": "User:*", "host": "*", **acl}
         for kind in kinds
@@ -176,46 +174,44 @@ async def permissions(errand: Errand) -> None:
     creations += [
         cluster | {"operation": each.value} for each in (Operation.CREATE, Operation.DELETE)
     ]
-    await errand.ask(ApiKey.CREATE_ACLS, {"creations": creations})
-    await errand.spread()
-    for key, request, version in _uses_of_topic(errand, place):
-        to = Coordinator(f"{errand.name}-free") if key is ApiKey.OFFSET_FETCH else None
-        await errand.refused(ErrorCode.TOPIC_AUTHORIZATION_FAILED, key, request, to, version)
-    for key, request, version in _uses_of_group(errand.name):
-        await errand.refused(ErrorCode.GROUP_AUTHORIZATION_FAILED, key, request, None, version)
+    await admin.ask(ApiKey.CREATE_ACLS, {"creations": creations})
+    await admin.spread()
+    for key, request, version in _uses_of_topic(admin, place):
+        to = Coordinator(f"{admin.name}-free") if key is ApiKey.OFFSET_FETCH else None
+        await admin.refused(ErrorCode.TOPIC_AUTHORIZATION_FAILED, key, request, to, version)
+    for key, request, version in _uses_of_group(admin.name):
+        await admin.refused(ErrorCode.GROUP_AUTHORIZATION_FAILED, key, request, None, version)
     code = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-    await errand.refused(
-        code, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": [errand.name]}
-    )
-    await errand.refused(code, ApiKey.ADD_PARTITIONS_TO_TXN, {
-        "v3_and_below_transactional_id": errand.name,
+    await admin.refused(code, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": [admin.name]})
+    await admin.refused(code, ApiKey.ADD_PARTITIONS_TO_TXN, {
+        "v3_and_below_transactional_id": admin.name,
         "v3_and_below_topics": [{"name": place.topic, "partitions": [0]}],
     }, None, (0, 3))  # fmt: skip
-    own = {"resource_name_filter": errand.name, "pattern_type_filter": _LITERAL, **denial}
+    own = {"resource_name_filter": admin.name, "pattern_type_filter": _LITERAL, **denial}
     last = {"resource_type_filter": kinds[-1].value, **own}
-    await errand.ask(ApiKey.DELETE_ACLS, {"filters": [last]})
+    await admin.ask(ApiKey.DELETE_ACLS, {"filters": [last]})
 
     async def denied() -> list[int]:
         shape = {"resource_type_filter": ResourceType.ANY.value, **own}
-        found = await errand.ask(ApiKey.DESCRIBE_ACLS, shape)
+        found = await admin.ask(ApiKey.DESCRIBE_ACLS, shape)
         return sorted(each.resource_type for each in found.resources)
 
-    errand.promise("the types of the denied resources", denied, list(kinds[:-1]))
+    admin.confirm("the types of the denied resources", denied, list(kinds[:-1]))
 
 
-def _uses_of_topic(errand: Errand, place: TopicPartition) -> list[tuple[ApiKey, object, int]]:
+def _uses_of_topic(admin: Admin, place: TopicPartition) -> list[tuple[ApiKey, object, int]]:
     """Return requests that need a permission for a topic, each with its oldest version."""
-    name, topic_id, group = place.topic, errand.topic_id(place.topic), f"{errand.name}-free"
+    name, topic_id, group = place.topic, admin.topic_id(place.topic), f"{admin.name}-free"
     parts = {"topics": [{"name": name, "partitions": [{"partition_index": 0}]}]}
     numbers = {"topics": [{"name": name, "partition_indexes": [0]}]}
     resources = {"resources": [{"resource_type": TOPIC_RESOURCE, "resource_name": name}]}
-    timeout, data = {"timeout": TIMEOUT_MS}, bytes(batch_of_keys(errand, [b"k"], b"v").view)
+    timeout, data = {"timeout": TIMEOUT_MS}, bytes(batch_of_keys(admin, [b"k"], b"v").view)
     committed = {"name": name, "topic_id": topic_id, "partitions": [{"partition_index": 0}]}
     fetched = {"name": name, "topic_id": topic_id, "partition_indexes": [0]}
     joining = {"group_id": group, "member_id": "m", "subscribed_topic_names": [name]}
     return [
-        (ApiKey.PRODUCE, produce_of(errand, place, data), 3),
-        (ApiKey.FETCH, fetch_of(errand, place, 0), 4),
+        (ApiKey.PRODUCE, produce_of(admin, place, data), 3),
+        (ApiKey.FETCH, fetch_of(admin, place, 0), 4),
         (ApiKey.LIST_OFFSETS, {"replica_id": -1, **parts}, 1),
         (ApiKey.METADATA, {"topics": [{"name": name}]}, 0),
         (ApiKey.DESCRIBE_TOPIC_PARTITIONS, {"topics": [{"name": name}], "cursor": None}, 0),
@@ -257,7 +253,7 @@ def _uses_of_group(name: str) -> list[tuple[ApiKey, Shape, int]]:
     ]
 
 
-CLUSTER_ERRANDS = (
+CLUSTER_SCENARIOS = (
     described_cluster,
     client_metrics,
     quotas,
@@ -265,4 +261,4 @@ CLUSTER_ERRANDS = (
     delegation_tokens,
     permissions,
 )
-"""Every errand of this file, in a fixed order."""
+"""Every scenario of this file, in a fixed order."""

@@ -49,7 +49,7 @@ _FAILOVER_SOONER: tuple[Mapping[str, ConfigInput], ...] = (
 """Groups of related configs. If the user sets one, the others keep Kafka's defaults."""
 
 
-def sooner(
+def fast_defaults(
     given: Mapping[str, ConfigInput], defaults: str | None = None, *, failover: bool = True
 ) -> dict[str, ConfigInput]:
     """Return the configs that replace Kafka's defaults.

@@ -1,4 +1,4 @@
-"""Errands with groups of consumers: their offsets, their migration, and their deletion."""
+"""Scenarios with groups of consumers: their offsets, their migration, and their deletion."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from minikafka.core.base.ids import TopicId
 from minikafka.core.groups.embedded_protocol import assignment_bytes
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.admin.errand import TIMEOUT_MS, Errand
+from minikafka.selftest.admin.admin_client import TIMEOUT_MS, Admin
 
 _ORDERS, _EVENTS = "orders", "events"
 _REBALANCE_MS = 5_000
@@ -48,9 +48,9 @@ class HeartbeatMember:
         assigned: its partitions, by topic id.
     """
 
-    def __init__(self, errand: Errand, key: ApiKey, name: str, **joining: object) -> None:
-        self._errand, self._key, self._joining = errand, key, joining
-        self.who: dict[str, Any] = {"group_id": errand.name, "member_id": name}
+    def __init__(self, admin: Admin, key: ApiKey, name: str, **joining: object) -> None:
+        self._admin, self._key, self._joining = admin, key, joining
+        self.who: dict[str, Any] = {"group_id": admin.name, "member_id": name}
         self.epoch = 0
         self.assigned: dict[TopicId, list[int]] = {}
 
@@ -65,7 +65,7 @@ class HeartbeatMember:
                 {"topic_id": topic_id, "partitions": numbers}
                 for topic_id, numbers in self.assigned.items()
             ]
-        found = await self._errand.ask(self._key, shape | changes, self._errand.group, 1)
+        found = await self._admin.ask(self._key, shape | changes, self._admin.group, 1)
         self.epoch = found.member_epoch
         if found.assignment is not None:
             topics = found.assignment.topic_partitions
@@ -75,10 +75,10 @@ class HeartbeatMember:
 class _ClassicMember:
     """A member of the classic protocol that subscribes to `orders`."""
 
-    def __init__(self, errand: Errand, instance_id: str | None = None) -> None:
-        self._errand = errand
+    def __init__(self, admin: Admin, instance_id: str | None = None) -> None:
+        self._admin = admin
         self.who: dict[str, Any] = {
-            "group_id": errand.name,
+            "group_id": admin.name,
             "member_id": "",
             "group_instance_id": instance_id,
         }
@@ -86,7 +86,7 @@ class _ClassicMember:
 
     async def join(self, topic: str = _ORDERS, *, syncs: bool = True) -> None:
         """Join without partitions and sync. As the leader, take the first partition."""
-        errand, name = self._errand, topic.encode()
+        admin, name = self._admin, topic.encode()
         subscription = struct.pack(f">hih{len(name)}siii", 2, 1, len(name), name, -1, 0, -1)
         shape = {
             "session_timeout": 6_000,
@@ -96,8 +96,8 @@ class _ClassicMember:
         }
         required = (ErrorCode.MEMBER_ID_REQUIRED,)
         for allowed in (required, ()):
-            found = await errand.ask(
-                ApiKey.JOIN_GROUP, self.who | shape, errand.group, 5, allowed=allowed
+            found = await admin.ask(
+                ApiKey.JOIN_GROUP, self.who | shape, admin.group, 5, allowed=allowed
             )
             self.who["member_id"], self._generation = found.member_id, found.generation_id
             if not found.error_code:
@@ -119,115 +119,115 @@ class _ClassicMember:
         """Send a request of the member's generation. The group may be rebalancing."""
         shape = self.who | {"generation_id": self._generation} | more
         busy = (ErrorCode.REBALANCE_IN_PROGRESS,)
-        await self._errand.ask(key, shape, self._errand.group, 3, allowed=busy)
+        await self._admin.ask(key, shape, self._admin.group, 3, allowed=busy)
 
     async def leave(self) -> None:
         """Leave; a static member is removed by its instance id, as by an administrator."""
         instance_id = self.who["group_instance_id"]
         member_id = "" if instance_id else self.who["member_id"]
         members = [{"member_id": member_id, "group_instance_id": instance_id}]
-        shape = {"group_id": self._errand.name, "members": members}
-        await self._errand.ask(ApiKey.LEAVE_GROUP, shape, self._errand.group, 3)
+        shape = {"group_id": self._admin.name, "members": members}
+        await self._admin.ask(ApiKey.LEAVE_GROUP, shape, self._admin.group, 3)
 
 
-async def delete_group(errand: Errand) -> None:
-    """Delete the errand's group, which has no members."""
-    await errand.ask(ApiKey.DELETE_GROUPS, {"groups_names": [errand.name]}, errand.group)
+async def delete_group(admin: Admin) -> None:
+    """Delete the scenario's group, which has no members."""
+    await admin.ask(ApiKey.DELETE_GROUPS, {"groups_names": [admin.name]}, admin.group)
 
     async def is_listed() -> bool:
-        found = await errand.ask(ApiKey.LIST_GROUPS, {}, errand.group)
-        return any(each.group_id == errand.name for each in found.groups)
+        found = await admin.ask(ApiKey.LIST_GROUPS, {}, admin.group)
+        return any(each.group_id == admin.name for each in found.groups)
 
-    errand.promise("the deleted group is listed", is_listed, False)
-    errand.promise("its offsets", partial(_offsets, errand), {})
+    admin.confirm("the deleted group is listed", is_listed, False)
+    admin.confirm("its offsets", partial(_offsets, admin), {})
 
 
-async def _commit(errand: Errand, topics: list[str], who: Shape, oldest: int = 2) -> None:
+async def _commit(admin: Admin, topics: list[str], who: Shape, oldest: int = 2) -> None:
     part = {"partition_index": 0, "committed_offset": 7, "committed_leader_epoch": -1}
-    named = [{"name": each, "topic_id": errand.topic_id(each)} for each in topics]
+    named = [{"name": each, "topic_id": admin.topic_id(each)} for each in topics]
     shape = {
-        "group_id": errand.name,
+        "group_id": admin.name,
         "generation_id_or_member_epoch": -1,
-        "retention_time": errand.draws.choice((-1, 10**9)),
+        "retention_time": admin.draws.choice((-1, 10**9)),
         "topics": [each | {"partitions": [part]} for each in named],
         **who,
     }
-    await errand.ask(ApiKey.OFFSET_COMMIT, shape, errand.group, oldest)
+    await admin.ask(ApiKey.OFFSET_COMMIT, shape, admin.group, oldest)
 
 
-async def _offsets(errand: Errand) -> dict[TopicId, int]:
-    """Return the offsets of the errand's group in the first partition of each topic."""
-    group = {"group_id": errand.name, "topics": None}
-    found = await errand.ask(ApiKey.OFFSET_FETCH, group | {"groups": [group]}, errand.group, 2)
+async def _offsets(admin: Admin) -> dict[TopicId, int]:
+    """Return the offsets of the scenario's group in the first partition of each topic."""
+    group = {"group_id": admin.name, "topics": None}
+    found = await admin.ask(ApiKey.OFFSET_FETCH, group | {"groups": [group]}, admin.group, 2)
     return {
-        getattr(each, "topic_id", None) or errand.topic_id(each.name): (
+        getattr(each, "topic_id", None) or admin.topic_id(each.name): (
             each.partitions[0].committed_offset
         )
         for each in getattr(found, "groups", [found])[0].topics
     }
 
 
-async def deleted_offsets(errand: Errand) -> None:
+async def deleted_offsets(admin: Admin) -> None:
     """Commit offsets without a member, and delete some: by request, or with their topic."""
-    own = (await errand.create_topic()).topic
-    await _commit(errand, [_ORDERS, _EVENTS, own], {})
+    own = (await admin.create_topic()).topic
+    await _commit(admin, [_ORDERS, _EVENTS, own], {})
     topics = [{"name": each, "partitions": [{"partition_index": 0}]} for each in (_EVENTS, own)]
-    if errand.draws.random() < 0.5:
-        await errand.ask(
-            ApiKey.OFFSET_DELETE, {"group_id": errand.name, "topics": topics}, errand.group
+    if admin.draws.random() < 0.5:
+        await admin.ask(
+            ApiKey.OFFSET_DELETE, {"group_id": admin.name, "topics": topics}, admin.group
         )
-        errand.promise("the offsets", partial(_offsets, errand), {errand.topic_id(_ORDERS): 7})
+        admin.confirm("the offsets", partial(_offsets, admin), {admin.topic_id(_ORDERS): 7})
     else:
-        await delete_group(errand)
+        await delete_group(admin)
     shape = {"topics": [{"name": own}], "topic_names": [own], "timeout": TIMEOUT_MS}
-    await errand.ask(ApiKey.DELETE_TOPICS, shape)
+    await admin.ask(ApiKey.DELETE_TOPICS, shape)
 
 
-async def static_members(errand: Errand) -> None:
+async def static_members(admin: Admin) -> None:
     """Join a classic group twice with one instance id, and remove the member."""
-    first, second = (_ClassicMember(errand, "instance") for _ in range(2))
+    first, second = (_ClassicMember(admin, "instance") for _ in range(2))
     await first.join(_EVENTS, syncs=False)  # the next join changes the subscription (G16)
     await first.join()
     await first.join()
     await second.join()
     beat = first.who | {"generation_id": 1}
-    await errand.refused(ErrorCode.FENCED_INSTANCE_ID, ApiKey.HEARTBEAT, beat, errand.group, 3)
-    shape = {"groups": [errand.name], "include_authorized_operations": True}
-    [group] = (await errand.ask(ApiKey.DESCRIBE_GROUPS, shape, errand.group)).groups
-    errand.require("the protocol type", group.protocol_type, "consumer")
+    await admin.refused(ErrorCode.FENCED_INSTANCE_ID, ApiKey.HEARTBEAT, beat, admin.group, 3)
+    shape = {"groups": [admin.name], "include_authorized_operations": True}
+    [group] = (await admin.ask(ApiKey.DESCRIBE_GROUPS, shape, admin.group)).groups
+    admin.require("the protocol type", group.protocol_type, "consumer")
     await second.leave()
-    await delete_group(errand)
+    await delete_group(admin)
 
 
-async def migration(errand: Errand) -> None:
+async def migration(admin: Admin) -> None:
     """Upgrade a classic group with a member of the consumer protocol, and downgrade it again."""
-    classic = _ClassicMember(errand, errand.draws.choice((None, "instance")))
+    classic = _ClassicMember(admin, admin.draws.choice((None, "instance")))
     key = ApiKey.CONSUMER_GROUP_HEARTBEAT
-    modern = HeartbeatMember(errand, key, "modern", subscribed_topic_names=[_ORDERS, _EVENTS])
+    modern = HeartbeatMember(admin, key, "modern", subscribed_topic_names=[_ORDERS, _EVENTS])
     steps: list[Callable[[], Awaitable[None]]] = [classic.join, modern.beat]
-    for step in errand.draws.sample(steps, 2):
+    for step in admin.draws.sample(steps, 2):
         await step()
     for _ in range(2):
         await classic.ask(ApiKey.HEARTBEAT)
         await classic.join()
         await modern.beat()
         await asyncio.sleep(0.5)
-    await errand.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [errand.name]}, errand.group)
+    await admin.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
     leavings: list[Callable[[], Awaitable[None]]] = [
         classic.leave,
         partial(modern.beat, member_epoch=-1),
     ]
-    for leave in errand.draws.sample(leavings, 2):
+    for leave in admin.draws.sample(leavings, 2):
         await leave()
-    await delete_group(errand)
+    await delete_group(admin)
 
 
-async def subscriptions(errand: Errand) -> None:
+async def subscriptions(admin: Admin) -> None:
     """Subscribe by a regular expression, beside a static member with other topics."""
-    key, draws = ApiKey.CONSUMER_GROUP_HEARTBEAT, errand.draws
-    own = (await errand.create_topic(partitions=3)).topic
+    key, draws = ApiKey.CONSUMER_GROUP_HEARTBEAT, admin.draws
+    own = (await admin.create_topic(partitions=3)).topic
     member = partial(
-        HeartbeatMember, errand, key, server_assignor=draws.choice(("uniform", "range"))
+        HeartbeatMember, admin, key, server_assignor=draws.choice(("uniform", "range"))
     )
     topics = [_ORDERS, _EVENTS, own]
     static = member("static", subscribed_topic_names=topics, instance_id="instance")
@@ -237,28 +237,28 @@ async def subscriptions(errand: Errand) -> None:
         for each in (static, matching, plain):
             await each.beat()
         await asyncio.sleep(0.4)
-    others = matching.assigned.keys() - {errand.topic_id(_ORDERS)}
-    errand.require("the set of topics that do not match", others, set())
+    others = matching.assigned.keys() - {admin.topic_id(_ORDERS)}
+    admin.require("the set of topics that do not match", others, set())
     invalid = matching.who | {
         "member_epoch": matching.epoch,
         "subscribed_topic_regex": draws.choice(_INVALID_EXPRESSIONS),
     }
-    await errand.refused(ErrorCode.INVALID_REGULAR_EXPRESSION, key, invalid, errand.group, 1)
+    await admin.refused(ErrorCode.INVALID_REGULAR_EXPRESSION, key, invalid, admin.group, 1)
     await static.beat(subscribed_topic_names=[own])
     await static.beat(member_epoch=-2)
     returned = member("returned", subscribed_topic_names=[own], instance_id="instance")
     await returned.beat()
-    await errand.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [errand.name]}, errand.group)
+    await admin.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
     for each in (matching, plain, returned):
         await each.beat(member_epoch=-1)
-    await _commit(errand, [_ORDERS], {}, 9)
-    await delete_group(errand)
+    await _commit(admin, [_ORDERS], {}, 9)
+    await delete_group(admin)
 
 
-async def streams_application(errand: Errand) -> None:
+async def streams_application(admin: Admin) -> None:
     """Start an application that joins two topics, shut it down, and delete its group."""
-    left, right = [(await errand.create_topic(each, 2)).topic for each in ("-left", "-right")]
-    again = {"name": f"{errand.name}-again"}
+    left, right = [(await admin.create_topic(each, 2)).topic for each in ("-left", "-right")]
+    again = {"name": f"{admin.name}-again"}
     subtopologies = [
         {
             "subtopology_id": "0",
@@ -281,25 +281,31 @@ async def streams_application(errand: Errand) -> None:
     }
 
     async def beat(member: str, epoch: int, **more: object) -> int:
-        who = {"group_id": errand.name, "member_id": member, "instance_id": "instance"}
+        who = {"group_id": admin.name, "member_id": member, "instance_id": "instance"}
         shape = {
             **who,
             "member_epoch": epoch,
             "user_endpoint": None,
             **(unchanged if epoch else joining),
         }
-        found = await errand.ask(ApiKey.STREAMS_GROUP_HEARTBEAT, shape | more, errand.group)
+        found = await admin.ask(ApiKey.STREAMS_GROUP_HEARTBEAT, shape | more, admin.group)
         return int(found.member_epoch)
 
     await beat("first", await beat("first", 0))
     await beat("first", -2)
     epoch = await beat("second", await beat("second", 0), shutdown_application=True)
-    await errand.ask(ApiKey.STREAMS_GROUP_DESCRIBE, {"group_ids": [errand.name]}, errand.group)
+    await admin.ask(ApiKey.STREAMS_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
     await beat("second", epoch)
     await beat("second", -1)
-    await _commit(errand, [left], {}, 9)
-    await delete_group(errand)
+    await _commit(admin, [left], {}, 9)
+    await delete_group(admin)
 
 
-GROUP_ERRANDS = (deleted_offsets, static_members, migration, subscriptions, streams_application)
-"""Every errand of this file, in a fixed order."""
+GROUP_SCENARIOS = (
+    deleted_offsets,
+    static_members,
+    migration,
+    subscriptions,
+    streams_application,
+)
+"""Every scenario of this file, in a fixed order."""

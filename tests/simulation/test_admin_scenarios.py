@@ -1,22 +1,22 @@
-"""Without faults, each errand of the profile `admin` runs to its end."""
+"""Without faults, each scenario of the profile `admin` runs to its end."""
 
 from __future__ import annotations
 
 import pytest
 
-from minikafka.selftest.admin.admin_workload import ERRANDS, AdminWorkload
+from minikafka.selftest.admin.admin_workload import SCENARIOS, AdminWorkload
 from minikafka.selftest.profiles import ADMIN_CONFIG
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
 
 @pytest.mark.long
-def test_no_errand_ends_early() -> None:
-    """A trial ignores an errand that fails, so a wrong request would check nothing there."""
+def test_no_scenario_ends_early() -> None:
+    """A trial ignores a scenario that fails, so a wrong request would check nothing there."""
 
     async def scenario(s: Simulation) -> dict[str, str]:
         admin = AdminWorkload(s)
-        for task in [s.host("admin").spawn(admin.run(each)) for each in ERRANDS]:
+        for task in [s.host("admin").spawn(admin.run(each)) for each in SCENARIOS]:
             await task
         await admin.finish(60)
         return admin.ended_early

@@ -20,8 +20,8 @@ from minikafka.check.registry_client import RegistryClient
 from minikafka.check.user_files import read_text
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.placeholders import address_values, filled
-from minikafka.system import LOOK_S, shell_word
+from minikafka.core.base.placeholders import address_values, expand
+from minikafka.system import POLL_S, shell_word
 
 ADDRESS = "KAFKA_BOOTSTRAP_SERVERS"
 """The environment variable with the address of the cluster."""
@@ -43,7 +43,7 @@ _LENT_PORTS: deque[int] = deque(maxlen=256)
 """The system may offer a port again before the program has bound it."""
 
 
-class Finished(NamedTuple):
+class CompletedCommand(NamedTuple):
     """A command that has ended."""
 
     exit_code: int
@@ -52,9 +52,9 @@ class Finished(NamedTuple):
 
 
 @asynccontextmanager
-async def surroundings(
+async def run_context(
     options: CheckOptions, number: str, *, replicas: int = 1, voters: int = 1
-) -> AsyncIterator[Surroundings]:
+) -> AsyncIterator[RunContext]:
     """Start the cluster of a run; at the end, remove its processes and its folder.
 
     Args:
@@ -103,7 +103,7 @@ async def surroundings(
             tempfile.TemporaryDirectory(prefix="minikafka-", ignore_cleanup_errors=True)
         )
         has_registry = bool(registry or options.schema)
-        found = Surroundings(options, cluster, folder, number, has_registry=has_registry)
+        found = RunContext(options, cluster, folder, number, has_registry=has_registry)
         for relay in dict.fromkeys(found.relays.values()):
             stack.push_async_callback(relay.stop)
             await relay.start()
@@ -111,7 +111,7 @@ async def surroundings(
         yield found
 
 
-class Surroundings:
+class RunContext:
     """The cluster, the folder and the commands of one run.
 
     Attributes:
@@ -171,7 +171,7 @@ class Surroundings:
     def _write_files(self, values: Mapping[str, str]) -> None:
         for name in self.options.file:
             path = self.options.path(name)
-            text = filled(read_text(path, "--file"), values, foreign=True)
+            text = expand(read_text(path, "--file"), values, foreign=True)
             Path(values["dir"], path.name).write_text(text, "utf-8")
 
     async def begin(self) -> None:
@@ -194,7 +194,7 @@ class Surroundings:
         values = self.values_of(instance)
         if len(self._free_ports) > 1:
             self._write_files(values)
-        command = [filled(each, values, foreign=True) for each in self.options.program]
+        command = [expand(each, values, foreign=True) for each in self.options.program]
         return self._tree(command, values, on_line, may_detach=True)
 
     async def start_command(
@@ -203,7 +203,7 @@ class Surroundings:
         """Start a command of the user in the shell. Processes that it leaves end with the run."""
         values = self.values_of(None)
         tree = self._tree(
-            filled(command, values, quote=shell_word), values, on_line, may_detach
+            expand(command, values, quote=shell_word), values, on_line, may_detach
         )
         await tree.start()
         return tree
@@ -218,13 +218,15 @@ class Surroundings:
         variables = {
             ADDRESS: values["address"],
             "PYTHONUNBUFFERED": "1",  # a killed program has written its output, as in other languages
-            **{name: filled(value, values) for name, value in self.options.pairs("env")},
+            **{name: expand(value, values) for name, value in self.options.pairs("env")},
         }
         tree = ProcessTree(command, variables, self.options.folder, on_line, (1, 2), may_detach)
         self._trees.append(tree)
         return tree
 
-    async def run_command(self, option: str, command: str, *, keep: bool = False) -> Finished:
+    async def run_command(
+        self, option: str, command: str, *, keep: bool = False
+    ) -> CompletedCommand:
         """Run a command until it ends.
 
         Args:
@@ -258,7 +260,7 @@ class Surroundings:
                     "or raise --timeout",
                     [*lines[1], *lines[2]][-OUTPUT_LINES:],
                 )
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_S)
         code = tree.exit_code
         if code or not keep:
             await tree.kill()
@@ -268,7 +270,7 @@ class Surroundings:
                 f"--results printed more than {RESULT_LINES_MAX:,} lines or "
                 f"{RESULT_BYTES_MAX >> 20} MiB: select only the results of this run"
             )
-        return Finished(code, list(lines[1]), list(lines[2]))
+        return CompletedCommand(code, list(lines[1]), list(lines[2]))
 
     async def _run_option(self, option: str) -> None:
         command = getattr(self.options, option)

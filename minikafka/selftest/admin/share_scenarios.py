@@ -1,4 +1,4 @@
-"""Errands with share groups: dead letters, aborted records, and changes of their offsets."""
+"""Scenarios with share groups: dead letters, aborted records, and changes of their offsets."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image_parts import GROUP_RESOURCE
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.admin.errand import TIMEOUT_MS, Errand, batch_of_keys, produce
-from minikafka.selftest.admin.group_errands import HeartbeatMember, delete_group
-from minikafka.selftest.admin.transaction_errands import ErrandProducer
+from minikafka.selftest.admin.admin_client import TIMEOUT_MS, Admin, batch_of_keys, produce
+from minikafka.selftest.admin.group_scenarios import HeartbeatMember, delete_group
+from minikafka.selftest.admin.transaction_scenarios import ScenarioProducer
 
 _ACCEPT, _RELEASE, _REJECT, _RENEW = 1, 2, 3, 4
 _KEYS = [b"a", b"b", b"c"]
 
 
-async def _joined(errand: Errand, name: str, *topics: str) -> HeartbeatMember:
-    """Return a member of the errand's share group, after it has got partitions."""
+async def _joined(admin: Admin, name: str, *topics: str) -> HeartbeatMember:
+    """Return a member of the scenario's share group, after it has got partitions."""
     member = HeartbeatMember(
-        errand, ApiKey.SHARE_GROUP_HEARTBEAT, name, subscribed_topic_names=topics
+        admin, ApiKey.SHARE_GROUP_HEARTBEAT, name, subscribed_topic_names=topics
     )
     async with asyncio.timeout(10):
         await member.beat()
@@ -30,25 +30,25 @@ async def _joined(errand: Errand, name: str, *topics: str) -> HeartbeatMember:
     return member
 
 
-async def dead_letters(errand: Errand) -> None:
+async def dead_letters(admin: Admin) -> None:
     """Read committed records in small lots; reject some, and release others too often."""
-    place, draws = await errand.create_topic(), errand.draws
+    place, draws = await admin.create_topic(), admin.draws
     config = {
         "share.auto.offset.reset": draws.choice(("earliest", "by_duration:PT1H")),
         "share.isolation.level": "read_committed",
         "share.delivery.count.limit": 2,
-        "errors.deadletterqueue.topic.name": f"dlq.{errand.name}",
+        "errors.deadletterqueue.topic.name": f"dlq.{admin.name}",
         "errors.deadletterqueue.copy.record.enable": "true",
     }
-    await errand.configure(GROUP_RESOURCE, errand.name, config)
-    await errand.spread()
-    producer = ErrandProducer(errand, place)
+    await admin.configure(GROUP_RESOURCE, admin.name, config)
+    await admin.spread()
+    producer = ScenarioProducer(admin, place)
     await producer.initialize()
     _, hidden, _ = [
         await producer.transact(_KEYS, b"v", committed=each) for each in (True, False, True)
     ]
-    member = await _joined(errand, "member", place.topic)
-    leader, topic_id = await errand.broker(place), errand.topic_id(place.topic)
+    member = await _joined(admin, "member", place.topic)
+    leader, topic_id = await admin.broker(place), admin.topic_id(place.topic)
     limits = {"max_bytes": 10**6, "max_records": draws.choice((2, 20)), "batch_size": 2}
     fetch = member.who | limits | {"max_wait": 200, "share_acquire_mode": draws.randrange(2)}
     batches: list[dict[str, Any]] = []
@@ -58,7 +58,7 @@ async def dead_letters(errand: Errand) -> None:
             "share_session_epoch": epoch,
             "topics": [{"topic_id": topic_id, "partitions": [part]}],
         }
-        found = await errand.ask(ApiKey.SHARE_FETCH, fetch | shape, leader, 2)
+        found = await admin.ask(ApiKey.SHARE_FETCH, fetch | shape, leader, 2)
         parts = [each for topic in found.responses for each in topic.partitions]
         batches = [
             {
@@ -74,38 +74,38 @@ async def dead_letters(errand: Errand) -> None:
             for each in batches
             if each["first_offset"] < hidden + len(_KEYS) and each["last_offset"] >= hidden
         ]
-        errand.require("the list of aborted records that a member holds", aborted, [])
+        admin.require("the list of aborted records that a member holds", aborted, [])
     await member.beat(member_epoch=-1)
-    await delete_group(errand)
+    await delete_group(admin)
 
 
-async def share_offsets(errand: Errand) -> None:
+async def share_offsets(admin: Admin) -> None:
     """Let members with different topics leave, then set one start offset, and delete another."""
-    kept, gone = [await errand.create_topic(each, 2) for each in ("-kept", "-gone")]
-    await produce(errand, kept, batch_of_keys(errand, _KEYS, b"v"))
-    first = await _joined(errand, "first", kept.topic, gone.topic)
-    second = await _joined(errand, "second", kept.topic)
-    await errand.ask(ApiKey.SHARE_GROUP_DESCRIBE, {"group_ids": [errand.name]}, errand.group)
-    group = {"group_id": errand.name}
+    kept, gone = [await admin.create_topic(each, 2) for each in ("-kept", "-gone")]
+    await produce(admin, kept, batch_of_keys(admin, _KEYS, b"v"))
+    first = await _joined(admin, "first", kept.topic, gone.topic)
+    second = await _joined(admin, "second", kept.topic)
+    await admin.ask(ApiKey.SHARE_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
+    group = {"group_id": admin.name}
     part = {"partition_index": 0, "start_offset": 2}
     change = group | {"topics": [{"topic_name": kept.topic, "partitions": [part]}]}
-    await errand.refused(
-        ErrorCode.NON_EMPTY_GROUP, ApiKey.ALTER_SHARE_GROUP_OFFSETS, change, errand.group
+    await admin.refused(
+        ErrorCode.NON_EMPTY_GROUP, ApiKey.ALTER_SHARE_GROUP_OFFSETS, change, admin.group
     )
     for member in (first, second):
         await member.beat(member_epoch=-1)
-    await errand.ask(ApiKey.ALTER_SHARE_GROUP_OFFSETS, change, errand.group)
-    if errand.draws.random() < 0.5:
+    await admin.ask(ApiKey.ALTER_SHARE_GROUP_OFFSETS, change, admin.group)
+    if admin.draws.random() < 0.5:
         deletion = group | {"topics": [{"topic_name": gone.topic}]}
-        await errand.ask(ApiKey.DELETE_SHARE_GROUP_OFFSETS, deletion, errand.group)
+        await admin.ask(ApiKey.DELETE_SHARE_GROUP_OFFSETS, deletion, admin.group)
     else:
         names = {"topics": [{"name": gone.topic}], "topic_names": [gone.topic]}
-        await errand.ask(ApiKey.DELETE_TOPICS, names | {"timeout": TIMEOUT_MS})
+        await admin.ask(ApiKey.DELETE_TOPICS, names | {"timeout": TIMEOUT_MS})
 
     async def start_offsets() -> dict[TopicPartition, int]:
-        topics = errand.draws.choice((None, [{"topic_name": kept.topic, "partitions": [0]}]))
+        topics = admin.draws.choice((None, [{"topic_name": kept.topic, "partitions": [0]}]))
         shape = {"groups": [group | {"topics": topics}]}
-        found = await errand.ask(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, shape, errand.group)
+        found = await admin.ask(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, shape, admin.group)
         return {
             TopicPartition(topic.topic_name, 0): each.start_offset
             for topic in found.groups[0].topics
@@ -113,18 +113,18 @@ async def share_offsets(errand: Errand) -> None:
             if not each.partition_index
         }
 
-    errand.promise("the start offsets", start_offsets, {kept: 2})
+    admin.confirm("the start offsets", start_offsets, {kept: 2})
 
 
-async def deleted_under_a_member(errand: Errand) -> None:
+async def deleted_under_a_member(admin: Admin) -> None:
     """Acquire records of which an administrator deletes some; renew, and acknowledge too much."""
-    place = await errand.create_topic()
-    await errand.configure(GROUP_RESOURCE, errand.name, {"share.auto.offset.reset": "earliest"})
-    await errand.spread()
+    place = await admin.create_topic()
+    await admin.configure(GROUP_RESOURCE, admin.name, {"share.auto.offset.reset": "earliest"})
+    await admin.spread()
     for _ in range(2):
-        await produce(errand, place, batch_of_keys(errand, _KEYS, b"v"))
-    member = await _joined(errand, "member", place.topic)
-    leader, topic_id = await errand.broker(place), errand.topic_id(place.topic)
+        await produce(admin, place, batch_of_keys(admin, _KEYS, b"v"))
+    member = await _joined(admin, "member", place.topic)
+    leader, topic_id = await admin.broker(place), admin.topic_id(place.topic)
 
     def request(epoch: int, kind: int = 0, first: int = 0, last: int = 0) -> dict[str, Any]:
         batch = {"first_offset": first, "last_offset": last, "acknowledge_types": [kind]}
@@ -137,19 +137,19 @@ async def deleted_under_a_member(errand: Errand) -> None:
         }
 
     limits = {"max_bytes": 10**6, "max_records": 100, "batch_size": 100, "max_wait": 1_000}
-    await errand.ask(ApiKey.SHARE_FETCH, request(0) | limits, leader, 2)
+    await admin.ask(ApiKey.SHARE_FETCH, request(0) | limits, leader, 2)
     nothing = dict.fromkeys(limits, 0)
-    await errand.ask(ApiKey.SHARE_FETCH, request(1, _RENEW, 0, 5) | nothing, leader, 2)
-    await errand.ask(ApiKey.SHARE_ACKNOWLEDGE, request(2, _RELEASE, 0, 2), leader, 2)
+    await admin.ask(ApiKey.SHARE_FETCH, request(1, _RENEW, 0, 5) | nothing, leader, 2)
+    await admin.ask(ApiKey.SHARE_ACKNOWLEDGE, request(2, _RELEASE, 0, 2), leader, 2)
     deleted = {"name": place.topic, "partitions": [{"partition_index": 0, "offset": 2}]}
-    await errand.ask(ApiKey.DELETE_RECORDS, {"topics": [deleted], "timeout": TIMEOUT_MS}, place)
-    await errand.ask(ApiKey.SHARE_FETCH, request(3) | limits, leader, 2)
+    await admin.ask(ApiKey.DELETE_RECORDS, {"topics": [deleted], "timeout": TIMEOUT_MS}, place)
+    await admin.ask(ApiKey.SHARE_FETCH, request(3) | limits, leader, 2)
     wrong = (ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_RECORD_STATE)
-    await errand.ask(
+    await admin.ask(
         ApiKey.SHARE_ACKNOWLEDGE, request(4, _ACCEPT, 50, 60), leader, 2, allowed=wrong
     )
     await member.beat(member_epoch=-1)
 
 
-SHARE_ERRANDS = (dead_letters, deleted_under_a_member, share_offsets)
-"""Every errand of this file, in a fixed order."""
+SHARE_SCENARIOS = (dead_letters, deleted_under_a_member, share_offsets)
+"""Every scenario of this file, in a fixed order."""

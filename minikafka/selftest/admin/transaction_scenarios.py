@@ -1,4 +1,4 @@
-"""Errands with transactions: in a compacted topic, and for most of their timeout."""
+"""Scenarios with transactions: in a compacted topic, and for most of their timeout."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from typing import Any
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.admin.errand import (
+from minikafka.selftest.admin.admin_client import (
+    Admin,
     Coordinator,
-    Errand,
     batch_of_keys,
     produce_of,
     read_all,
@@ -25,14 +25,14 @@ _ABORTED = (
 )
 
 
-class ErrandProducer:
+class ScenarioProducer:
     """The only producer of a transactional id, with the requests before KIP-890."""
 
-    def __init__(self, errand: Errand, place: TopicPartition) -> None:
-        self._errand, self._place = errand, place
-        self.coordinator = Coordinator(errand.name, 1)
+    def __init__(self, admin: Admin, place: TopicPartition) -> None:
+        self._admin, self._place = admin, place
+        self.coordinator = Coordinator(admin.name, 1)
         self.who: dict[str, Any] = {
-            "transactional_id": errand.name,
+            "transactional_id": admin.name,
             "producer_id": -1,
             "producer_epoch": -1,
         }
@@ -41,7 +41,7 @@ class ErrandProducer:
     async def initialize(self) -> None:
         """Get a producer id, or the next epoch of the present one (KIP-360)."""
         shape = self.who | {"transaction_timeout": _TIMEOUT_MS}
-        found = await self._errand.ask(ApiKey.INIT_PRODUCER_ID, shape, self.coordinator, 3)
+        found = await self._admin.ask(ApiKey.INIT_PRODUCER_ID, shape, self.coordinator, 3)
         self.who |= {"producer_id": found.producer_id, "producer_epoch": found.producer_epoch}
         self._sequence = 0
 
@@ -49,91 +49,91 @@ class ErrandProducer:
         self, keys: list[bytes], value: bytes, *, committed: bool, open_s: float = 0.0
     ) -> int:
         """Write one batch in a transaction, and return its offset. Only its timeout may abort it (A2)."""
-        errand, place, begun_s = self._errand, self._place, self._errand.simulation.now
+        admin, place, begun_s = self._admin, self._place, self._admin.simulation.now
         added = {f"v3_and_below_{name}": each for name, each in self.who.items()}
         added["v3_and_below_topics"] = [{"name": place.topic, "partitions": [0]}]
         identity = {name: self.who[name] for name in ("producer_id", "producer_epoch")}
         batch = batch_of_keys(
-            errand, keys, value, base_sequence=self._sequence, transactional=True, **identity
+            admin, keys, value, base_sequence=self._sequence, transactional=True, **identity
         )
         self._sequence += len(keys)
-        request = produce_of(errand, place, bytes(batch.view), errand.name)
+        request = produce_of(admin, place, bytes(batch.view), admin.name)
         try:
-            await errand.ask(ApiKey.ADD_PARTITIONS_TO_TXN, added, self.coordinator, (0, 3))
-            written = await errand.ask(ApiKey.PRODUCE, request, place, (3, 11))
+            await admin.ask(ApiKey.ADD_PARTITIONS_TO_TXN, added, self.coordinator, (0, 3))
+            written = await admin.ask(ApiKey.PRODUCE, request, place, (3, 11))
             if open_s:
                 await self._describe()
                 await self._commit_offset()
                 await asyncio.sleep(open_s)
             shape = self.who | {"committed": committed}
-            await errand.ask(ApiKey.END_TXN, shape, self.coordinator, (0, 4))
+            await admin.ask(ApiKey.END_TXN, shape, self.coordinator, (0, 4))
         except KafkaError as error:
-            if error.code in _ABORTED and not errand.simulation.invariants.model.may_have_lost:
-                errand.require_patience("a transaction was aborted", begun_s, _TIMEOUT_MS)
+            if error.code in _ABORTED and not admin.simulation.invariants.model.may_have_lost:
+                admin.require_patience("a transaction was aborted", begun_s, _TIMEOUT_MS)
             raise
         return int(written.topics[0].partitions[0].base_offset)
 
     async def _commit_offset(self) -> None:
         """Commit an offset in the transaction; a consumer that requires stable offsets waits."""
-        errand, topic = self._errand, self._place.topic
-        shape = self.who | {"group_id": errand.name}
-        await errand.ask(ApiKey.ADD_OFFSETS_TO_TXN, shape, self.coordinator)
+        admin, topic = self._admin, self._place.topic
+        shape = self.who | {"group_id": admin.name}
+        await admin.ask(ApiKey.ADD_OFFSETS_TO_TXN, shape, self.coordinator)
         topics = [{"name": topic, "partitions": [{"committed_offset": self._sequence}]}]
         shape |= {"generation_id": -1, "topics": topics}
-        await errand.ask(ApiKey.TXN_OFFSET_COMMIT, shape, errand.group, (0, 4))
-        group = {"group_id": errand.name, "topics": [{"name": topic, "partition_indexes": [0]}]}
+        await admin.ask(ApiKey.TXN_OFFSET_COMMIT, shape, admin.group, (0, 4))
+        group = {"group_id": admin.name, "topics": [{"name": topic, "partition_indexes": [0]}]}
         shape = {"groups": [group], "require_stable": True}
         unstable = (ErrorCode.UNSTABLE_OFFSET_COMMIT,)
-        await errand.ask(ApiKey.OFFSET_FETCH, shape, errand.group, (8, 9), allowed=unstable)
+        await admin.ask(ApiKey.OFFSET_FETCH, shape, admin.group, (8, 9), allowed=unstable)
 
     async def _describe(self) -> None:
-        errand, producer_id = self._errand, self.who["producer_id"]
-        shape: dict[str, object] = {"transactional_ids": [errand.name]}
-        found = await errand.ask(ApiKey.DESCRIBE_TRANSACTIONS, shape, self.coordinator)
-        errand.require("the producer id", found.transaction_states[0].producer_id, producer_id)
+        admin, producer_id = self._admin, self.who["producer_id"]
+        shape: dict[str, object] = {"transactional_ids": [admin.name]}
+        found = await admin.ask(ApiKey.DESCRIBE_TRANSACTIONS, shape, self.coordinator)
+        admin.require("the producer id", found.transaction_states[0].producer_id, producer_id)
         shape = {
             "state_filters": ["Ongoing"],
             "producer_id_filters": [producer_id],
-            "transactional_id_pattern": errand.draws.choice((None, f"{errand.name}.*")),
+            "transactional_id_pattern": admin.draws.choice((None, f"{admin.name}.*")),
         }
-        await errand.ask(ApiKey.LIST_TRANSACTIONS, shape, self.coordinator)
+        await admin.ask(ApiKey.LIST_TRANSACTIONS, shape, self.coordinator)
         shape = {"topics": [{"name": self._place.topic, "partition_indexes": [0]}]}
-        found = await errand.ask(ApiKey.DESCRIBE_PRODUCERS, shape, self._place)
+        found = await admin.ask(ApiKey.DESCRIBE_PRODUCERS, shape, self._place)
         active = found.topics[0].partitions[0].active_producers
-        errand.require("the producers", [each.producer_id for each in active], [producer_id])
+        admin.require("the producers", [each.producer_id for each in active], [producer_id])
 
 
-async def long_transactions(errand: Errand) -> None:
+async def long_transactions(admin: Admin) -> None:
     """Run transactions that exceed their timeout only together."""
-    producer = ErrandProducer(errand, await errand.create_topic())
+    producer = ScenarioProducer(admin, await admin.create_topic())
     await producer.initialize()
     for _ in range(3):
         await producer.transact([b"k"], b"v", committed=True, open_s=1.5)
     await producer.initialize()
 
 
-async def compacted_transactions(errand: Errand) -> None:
+async def compacted_transactions(admin: Admin) -> None:
     """Commit and abort values of some keys, while the brokers compact their topic."""
     config = {
         "cleanup.policy": "compact",
         "internal.segment.bytes": 200,
         "min.cleanable.dirty.ratio": 0.01,
     }
-    place = await errand.create_topic(config=config)
-    producer = ErrandProducer(errand, place)
+    place = await admin.create_topic(config=config)
+    producer = ScenarioProducer(admin, place)
     await producer.initialize()
     newest: dict[bytes | None, bytes | None] = {}
     for number in range(6):
-        keys, value = errand.draws.sample([b"a", b"b", b"c", b"d"], 2), b"%d" % number
-        is_committed = errand.draws.random() < 0.6
+        keys, value = admin.draws.sample([b"a", b"b", b"c", b"d"], 2), b"%d" % number
+        is_committed = admin.draws.random() < 0.6
         await producer.transact(keys, value, committed=is_committed)
         newest |= dict.fromkeys(keys if is_committed else (), value)
 
     async def values() -> dict[bytes | None, bytes | None]:
-        return {each.key: each.value for each in (await read_all(errand, place)).values()}
+        return {each.key: each.value for each in (await read_all(admin, place)).values()}
 
-    errand.promise("the committed values", values, newest)
+    admin.confirm("the committed values", values, newest)
 
 
-TRANSACTION_ERRANDS = (long_transactions, compacted_transactions)
-"""Every errand of this file, in a fixed order."""
+TRANSACTION_SCENARIOS = (long_transactions, compacted_transactions)
+"""Every scenario of this file, in a fixed order."""

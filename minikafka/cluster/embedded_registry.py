@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 @checks_arguments
-class RegistryBeside:
+class EmbeddedRegistry:
     """The part of `AsyncCluster` that runs its schema registry.
 
     Args:

@@ -1,4 +1,4 @@
-"""Errands of clients that make the usual mistakes. Each mistake has one right error (A3)."""
+"""Scenarios of clients that make the usual mistakes. Each mistake has one right error (A3)."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image_parts import GROUP_RESOURCE, TOPIC_RESOURCE
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.admin.errand import (
+from minikafka.selftest.admin.admin_client import (
     TIMEOUT_MS,
+    Admin,
     Coordinator,
-    Errand,
     batch_of_keys,
     produce_of,
 )
-from minikafka.selftest.admin.group_errands import HeartbeatMember, delete_group
+from minikafka.selftest.admin.group_scenarios import HeartbeatMember, delete_group
 
 _JOIN: Shape = {
     "session_timeout": 6_000,
@@ -27,9 +27,9 @@ _JOIN: Shape = {
 _ORDERS = [{"name": "orders", "partitions": [{"partition_index": 0}]}]
 
 
-async def absent_things(errand: Errand) -> None:
+async def absent_things(admin: Admin) -> None:
     """Use a group, a topic and a transactional id that do not exist."""
-    name, group = errand.name, {"group_id": errand.name}
+    name, group = admin.name, {"group_id": admin.name}
     member = {**group, "member_id": "m", "generation_id": 1}
     beat = {**group, "member_id": "m", "member_epoch": 1}
     unchanged = dict.fromkeys(("topology", "active_tasks", "standby_tasks", "warmup_tasks"))
@@ -55,14 +55,14 @@ async def absent_things(errand: Errand) -> None:
         (unknown, ApiKey.JOIN_GROUP, {**group, "member_id": "m", **_JOIN}, 2),
     ]
     for code, key, request, oldest in of_group:
-        await errand.refused(code, key, request, errand.group, oldest)
-    topic_id = uuid.UUID(int=errand.draws.getrandbits(128))
+        await admin.refused(code, key, request, admin.group, oldest)
+    topic_id = uuid.UUID(int=admin.draws.getrandbits(128))
     by_id = [{"topic_id": topic_id, "partitions": [{"partition_index": 0}]}]
-    await errand.refused(
+    await admin.refused(
         ErrorCode.UNKNOWN_TOPIC_ID,
         ApiKey.OFFSET_COMMIT,
         {**group, "topics": by_id},
-        errand.group,
+        admin.group,
         10,
     )
     resource = {"resource_type": TOPIC_RESOURCE, "resource_name": name}
@@ -73,9 +73,9 @@ async def absent_things(errand: Errand) -> None:
         (ApiKey.OFFSET_FOR_LEADER_EPOCH, {"topics": [{"topic": name, "partitions": [{}]}]}),
     ]
     for key, request in of_topic:
-        await errand.refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, key, request)
+        await admin.refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, key, request)
     shape, to = {"transactional_ids": [name]}, Coordinator(name, 1)
-    await errand.refused(
+    await admin.refused(
         ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, ApiKey.DESCRIBE_TRANSACTIONS, shape, to
     )
     settings = {
@@ -83,14 +83,14 @@ async def absent_things(errand: Errand) -> None:
         "resource_name": name,
         "configuration_keys": None,
     }
-    await errand.ask(ApiKey.DESCRIBE_CONFIGS, {"resources": [settings]})
+    await admin.ask(ApiKey.DESCRIBE_CONFIGS, {"resources": [settings]})
 
 
-async def foreign_group(errand: Errand) -> None:
+async def foreign_group(admin: Admin) -> None:
     """Use a consumer group as one of another kind, with wrong epochs, or while it has members."""
-    key, group = ApiKey.CONSUMER_GROUP_HEARTBEAT, {"group_id": errand.name}
+    key, group = ApiKey.CONSUMER_GROUP_HEARTBEAT, {"group_id": admin.name}
     member = HeartbeatMember(
-        errand, key, "m", subscribed_topic_names=["orders"], instance_id="i"
+        admin, key, "m", subscribed_topic_names=["orders"], instance_id="i"
     )
     await member.beat()
     beat = {**group, "member_id": "other", "rebalance_timeout": 6_000, "topic_partitions": []}
@@ -112,33 +112,31 @@ async def foreign_group(errand: Errand) -> None:
             {**group, "topics": _ORDERS},
             0,
         ),
-        (ErrorCode.NON_EMPTY_GROUP, ApiKey.DELETE_GROUPS, {"groups_names": [errand.name]}, 0),
+        (ErrorCode.NON_EMPTY_GROUP, ApiKey.DELETE_GROUPS, {"groups_names": [admin.name]}, 0),
     ]
     for code, api, request, versions in requests:
         await member.beat()
-        await errand.refused(code, api, request, errand.group, versions)
+        await admin.refused(code, api, request, admin.group, versions)
     await member.beat(subscribed_topic_names=["events"])
     await member.beat(member_epoch=-1)
-    await delete_group(errand)
+    await delete_group(admin)
 
 
-async def forbidden_writes(errand: Errand) -> None:
+async def forbidden_writes(admin: Admin) -> None:
     """Write where no client may, write too much, and delete records of a compacted topic."""
     config = {"cleanup.policy": "compact", "internal.segment.bytes": 200}
-    place = await errand.create_topic(config=config)
-    large = bytes(batch_of_keys(errand, [b"k"], b"v" * 300).view)
-    request = produce_of(errand, place, large)
-    await errand.refused(ErrorCode.RECORD_LIST_TOO_LARGE, ApiKey.PRODUCE, request, place, 3)
-    await errand.broker(errand.group)
+    place = await admin.create_topic(config=config)
+    large = bytes(batch_of_keys(admin, [b"k"], b"v" * 300).view)
+    request = produce_of(admin, place, large)
+    await admin.refused(ErrorCode.RECORD_LIST_TOO_LARGE, ApiKey.PRODUCE, request, place, 3)
+    await admin.broker(admin.group)
     internal = TopicPartition("__consumer_offsets", 0)
-    request = produce_of(errand, internal, large)
-    await errand.refused(
-        ErrorCode.INVALID_TOPIC_EXCEPTION, ApiKey.PRODUCE, request, internal, 3
-    )
+    request = produce_of(admin, internal, large)
+    await admin.refused(ErrorCode.INVALID_TOPIC_EXCEPTION, ApiKey.PRODUCE, request, internal, 3)
     topics = [{"name": place.topic, "partitions": [{"partition_index": 0}]}]
     shape = {"topics": topics, "timeout": TIMEOUT_MS}
-    await errand.refused(ErrorCode.POLICY_VIOLATION, ApiKey.DELETE_RECORDS, shape, place)
+    await admin.refused(ErrorCode.POLICY_VIOLATION, ApiKey.DELETE_RECORDS, shape, place)
 
 
-MISTAKEN_ERRANDS = (absent_things, foreign_group, forbidden_writes)
-"""Every errand of this file, in a fixed order."""
+MISTAKEN_SCENARIOS = (absent_things, foreign_group, forbidden_writes)
+"""Every scenario of this file, in a fixed order."""

@@ -1,6 +1,6 @@
-"""The client of one errand: it sends requests, and stores what the brokers have confirmed.
+"""The client of one scenario: it sends requests, and stores what the brokers have confirmed.
 
-An errand has topics and groups of its own, and ends at the first request whose effect is unknown.
+A scenario has topics and groups of its own, and ends at the first request whose effect is unknown.
 So no late request can undo what a broker has confirmed to it. Rules A1 to A3: docs/maintainers/invariants.md.
 """
 
@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.fetched_records import committed, whole_batches
+from minikafka.cluster.fetched_records import whole_batches, without_aborted
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId, TopicPartition
@@ -54,16 +54,16 @@ Target: TypeAlias = int | TopicPartition | Coordinator | None
 """A broker, the leader of a partition, a coordinator, or None for any broker."""
 
 
-class Promise(NamedTuple):
-    """A confirmed change: `look` must return `expected` at the end of the trial."""
+class ConfirmedChange(NamedTuple):
+    """A confirmed change: `read_back` must return `expected` at the end of the trial."""
 
     text: str
-    look: Callable[[], Awaitable[object]]
+    read_back: Callable[[], Awaitable[object]]
     expected: object
-    errand: Errand
+    admin: Admin
 
 
-class Errand:
+class Admin:
     """One client with its connections.
 
     Attributes:
@@ -75,7 +75,7 @@ class Errand:
         self,
         simulation: Simulation,
         name: str,
-        promises: list[Promise],
+        changes: list[ConfirmedChange],
         login: ClientLogin | None = None,
     ) -> None:
         self.simulation = simulation
@@ -83,25 +83,25 @@ class Errand:
         self.group = Coordinator(name)
         self.draws = Random(f"{simulation.seed}:{name}")  # noqa: S311 - reproducible
         self.login = login
-        self._promises = promises
+        self._changes = changes
         self._connections: dict[int, ClientConnection] = {}
         self._coordinators: dict[Coordinator, int] = {}
-        self._others: list[Errand] = []
+        self._others: list[Admin] = []
 
-    def other(self, suffix: str, login: ClientLogin | None = None) -> Errand:
+    def other(self, suffix: str, login: ClientLogin | None = None) -> Admin:
         """Return a client with another client id, which `close` closes, too."""
         self._others.append(
-            Errand(self.simulation, f"{self.name}-{suffix}", self._promises, login)
+            Admin(self.simulation, f"{self.name}-{suffix}", self._changes, login)
         )
         return self._others[-1]
 
     # --- checks ------------------------------------------------------------------------------
 
-    def promise(
-        self, text: str, look: Callable[[], Awaitable[object]], expected: object
+    def confirm(
+        self, text: str, read_back: Callable[[], Awaitable[object]], expected: object
     ) -> None:
         """Store a change that a broker has confirmed (A1)."""
-        self._promises.append(Promise(f"{self.name}: {text}", look, expected, self))
+        self._changes.append(ConfirmedChange(f"{self.name}: {text}", read_back, expected, self))
 
     def require_patience(self, what: str, since_s: float, timeout_ms: int) -> None:
         """End the run if a broker has given up before a timeout (A2)."""
@@ -121,7 +121,7 @@ class Errand:
     def image(self) -> MetadataImage:
         """The newest metadata that any broker has applied."""
         image = self.simulation.invariants.model.image
-        assert image is not None, "errands begin in a running cluster"
+        assert image is not None, "scenarios begin in a running cluster"
         return image
 
     def topic_id(self, name: str) -> TopicId:
@@ -140,7 +140,7 @@ class Errand:
     async def create_topic(
         self, suffix: str = "", partitions: int = 1, config: Mapping[str, object] | None = None
     ) -> TopicPartition:
-        """Create a topic of this errand, and return its first partition."""
+        """Create a topic of this scenario, and return its first partition."""
         configs = [{"name": key, "value": str(value)} for key, value in (config or {}).items()]
         topic = {
             "name": self.name + suffix,
@@ -295,53 +295,53 @@ def error_codes(entity: Any) -> Iterator[ErrorCode]:
             yield ErrorCode(int(value))
 
 
-def batch_of_keys(errand: Errand, keys: Sequence[bytes], value: bytes, **more: Any) -> Batch:
+def batch_of_keys(admin: Admin, keys: Sequence[bytes], value: bytes, **more: Any) -> Batch:
     """Return a batch of records that are a millisecond apart; `more` is for `build_batch`."""
-    now_ms = errand.simulation.loop.wall_ms()
+    now_ms = admin.simulation.loop.wall_ms()
     records = [DecodedRecord(at, now_ms + at, key, value) for at, key in enumerate(keys)]
     return build_batch(records, **more)
 
 
 def produce_of(
-    errand: Errand, place: TopicPartition, data: bytes, transactional_id: str | None = None
+    admin: Admin, place: TopicPartition, data: bytes, transactional_id: str | None = None
 ) -> ProduceRequest:
     """Return a request with acks=all."""
     part = ProducePartition(place.partition, memoryview(data))
-    topic = ProduceTopic(place.topic, errand.topic_id(place.topic), [part])
+    topic = ProduceTopic(place.topic, admin.topic_id(place.topic), [part])
     return ProduceRequest(transactional_id, -1, TIMEOUT_MS, [topic])
 
 
-async def produce(errand: Errand, place: TopicPartition, batch: Batch, oldest: int = 7) -> int:
+async def produce(admin: Admin, place: TopicPartition, batch: Batch, oldest: int = 7) -> int:
     """Write a batch, and return its offset. A retry may have written a copy before it."""
-    request = produce_of(errand, place, bytes(batch.view))
-    response = await errand.ask(ApiKey.PRODUCE, request, place, oldest)
+    request = produce_of(admin, place, bytes(batch.view))
+    response = await admin.ask(ApiKey.PRODUCE, request, place, oldest)
     return int(response.topics[0].partitions[0].base_offset)
 
 
-def fetch_of(errand: Errand, place: TopicPartition, offset: int, **more: Any) -> FetchRequest:
+def fetch_of(admin: Admin, place: TopicPartition, offset: int, **more: Any) -> FetchRequest:
     """Return a request for one partition; `more` has the fields of the request."""
     part = FetchPartition(place.partition, fetch_offset=offset, max_bytes=_MEGABYTE)
     return FetchRequest(
-        topics=[FetchTopic(place.topic, errand.topic_id(place.topic), [part])], **more
+        topics=[FetchTopic(place.topic, admin.topic_id(place.topic), [part])], **more
     )
 
 
-async def read_all(errand: Errand, place: TopicPartition) -> dict[int, DecodedRecord]:
+async def read_all(admin: Admin, place: TopicPartition) -> dict[int, DecodedRecord]:
     """Return what a read_committed consumer receives, by offset."""
     found: dict[int, DecodedRecord] = {}
-    offset, end = await list_offset(errand, place, -2), await list_offset(errand, place, -1)
+    offset, end = await list_offset(admin, place, -2), await list_offset(admin, place, -1)
     while offset < end:
-        request = fetch_of(errand, place, offset, isolation_level=1)
-        result = (await errand.ask(ApiKey.FETCH, request, place, 10)).topics[0].partitions[0]
+        request = fetch_of(admin, place, offset, isolation_level=1)
+        result = (await admin.ask(ApiKey.FETCH, request, place, 10)).topics[0].partitions[0]
         batches = whole_batches(result.records)
-        for batch in committed(batches, result.aborted_transactions or ()):
+        for batch in without_aborted(batches, result.aborted_transactions or ()):
             records = () if batch.is_control else decode_records(batch)
             found |= {each.offset: each for each in records if each.offset >= offset}
         offset = batches[-1].next_offset if batches else end
     return found
 
 
-async def list_offset(errand: Errand, place: TopicPartition, timestamp: int) -> int:
+async def list_offset(admin: Admin, place: TopicPartition, timestamp: int) -> int:
     """Return the offset for a time, or for one of Kafka's negative numbers."""
     asked = {"partition_index": place.partition, "current_leader_epoch": -1}
     shape = {
@@ -349,5 +349,5 @@ async def list_offset(errand: Errand, place: TopicPartition, timestamp: int) -> 
         "isolation_level": 1,
         "topics": [{"name": place.topic, "partitions": [asked | {"timestamp": timestamp}]}],
     }
-    response = await errand.ask(ApiKey.LIST_OFFSETS, shape, place, 5 if timestamp > -3 else 11)
+    response = await admin.ask(ApiKey.LIST_OFFSETS, shape, place, 5 if timestamp > -3 else 11)
     return int(response.topics[0].partitions[0].offset)
