@@ -8,7 +8,7 @@ from importlib import import_module
 from importlib.machinery import ModuleSpec
 from types import ModuleType
 
-__all__ = ["MOVED", "MovedModules"]
+__all__ = ["ABOVE_SIM", "MOVED", "MovedModules"]
 
 _CORE = (
     "base", "groups", "log", "metadata", "quorum", "quotas", "records", "replication", "security",
@@ -32,6 +32,12 @@ MOVED = {
 
 The manual named some of these paths, and `minikafka trial --write` wrote others into tests.
 """
+ABOVE_SIM = {
+    "ApplicationFailed": "minikafka.check.verdict",
+    "check_application": "minikafka.check.checking",
+    "mutated": "minikafka.selftest.mutations.all_mutations",
+}
+"""The homes of what `minikafka.sim` has released from higher layers; the last serves `mutate`."""
 
 
 def _present_name(name: str) -> str | None:

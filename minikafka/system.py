@@ -107,7 +107,7 @@ def frame_of_thread(ident: int) -> FrameType | None:
     collects = gc.isenabled()
     gc.disable()
     try:
-        return sys._current_frames().get(ident)
+        return sys._current_frames().get(ident)  # noqa: SLF001 - of Python
     finally:
         if collects:
             gc.enable()

@@ -52,7 +52,7 @@ from minikafka.core.metadata.image_parts import MetadataDelta
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import VoterSet
-from minikafka.core.replication.leader import IsrChange, PartitionLeader
+from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 
 if TYPE_CHECKING:
     from minikafka.broker.client_telemetry import ClientTelemetry
@@ -112,7 +112,7 @@ class BrokerObserver(LogObserver, GroupObserver, Protocol):
         self,
         partition: Partition,
         leader: PartitionLeader,
-        change: IsrChange | None,
+        change: IsrRequest | None,
         now_ms: int,
     ) -> None:
         """A leader is about to request this ISR, or None if the present ISR is right."""

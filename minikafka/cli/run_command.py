@@ -22,6 +22,7 @@ from minikafka.cli.up import StartedCluster, serving
 from minikafka.cli.up_options import UpOptions
 from minikafka.cli.without_docker import is_this_machine
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.internals import security_of
 from minikafka.core.base.placeholders import (
     address_values,
     check_placeholders,
@@ -125,7 +126,9 @@ def _variables(
     }
     if started.http_url is not None:
         found["MINIKAFKA_HTTP"] = started.http_url
-    if security := access_lines(COMMAND, started.cluster._security.access(listener=listener)):
+    if security := access_lines(
+        COMMAND, security_of(started.cluster).access(listener=listener)
+    ):
         path = folder / "client.properties"
         path.write_text(f"bootstrap.servers={address}\n{security}", "ascii")
         found["MINIKAFKA_COMMAND_CONFIG"] = str(path)

@@ -25,6 +25,7 @@ from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.hosting import DataDirectoryRefused
 from minikafka.cluster.importing.segment_files import ImportRefused
+from minikafka.cluster.internals import brokers_of, registry_of, security_of
 from minikafka.cluster.waiting import cancel_and_wait
 from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
@@ -122,7 +123,7 @@ def serving(
         if options.input:
             from minikafka.cli.up_input import read_input
 
-            partitions = cluster._brokers.configs[cluster.brokers[0]].num_partitions
+            partitions = brokers_of(cluster).configs[cluster.brokers[0]].num_partitions
             given = read_input(options.input, specs, partitions)
     except (ImportRefused, DataDirectoryRefused) as error:
         raise CommandFailed(options.command, str(error)) from error
@@ -131,7 +132,7 @@ def serving(
 
     async def serve() -> int:
         await _start(cluster, options, config.get("listeners"))
-        if image and image.cluster_id not in (None, stored := cluster._brokers.cluster_id):
+        if image and image.cluster_id not in (None, stored := brokers_of(cluster).cluster_id):
             show_note(f"{options.command}: the cluster in {options.data} keeps its id {stored}")
         async with contextlib.AsyncExitStack() as stack:
             stack.push_async_callback(cluster.close)
@@ -198,12 +199,12 @@ def _cluster(
             voters=options.voters,
             transport=cast("Transport", options.transport),
         )
-    cluster._registry.token = os.environ.get(TOKEN_VARIABLE) or None
-    cluster._registry.listen = partial(_listen, options)
+    registry_of(cluster).token = os.environ.get(TOKEN_VARIABLE) or None
+    registry_of(cluster).listen = partial(_listen, options)
     for each in caught:
         show_note(f"{options.command}: {printable(str(each.message))}")
     if image and image.cluster_id:
-        cluster._brokers.cluster_id = image.cluster_id
+        brokers_of(cluster).cluster_id = image.cluster_id
     return cluster
 
 
@@ -284,12 +285,12 @@ async def _announce(started: StartedCluster) -> None:
     lines = f"bootstrap.servers={cluster.bootstrap_servers}\nhttp={started.http_url or 'off'}\n"
     if started.registry_url is not None:
         lines += f"schema.registry.url={started.registry_url}\n"
-    if len(cluster.listeners) > 1 or cluster._security.is_secured:
+    if len(cluster.listeners) > 1 or security_of(cluster).is_secured:
         from minikafka.cli.broker_settings import access_lines
 
         for name in cluster.listeners[1:]:
             lines += f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
-        lines += access_lines("minikafka up", cluster._security.access())
+        lines += access_lines("minikafka up", security_of(cluster).access())
     # One write: a reader of the first line can also read the others at once.
     sys.stdout.write(lines)
     sys.stdout.flush()

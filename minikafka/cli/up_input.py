@@ -13,6 +13,7 @@ from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import InputRecord, InputSource, input_of, input_sources
 from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.internals import image_of
 from minikafka.cluster.partition_state import Record
 
 BATCH_BYTES_MAX = 16_384
@@ -70,7 +71,7 @@ async def write_input(cluster: AsyncCluster, source: InputSource) -> None:
         KafkaError: the brokers refuse a record.
     """
     topic, client = str(source.topic), cluster.client()
-    image = cluster._view.image()
+    image = image_of(cluster)
     partitions = len(image.topics[topic].partitions)
     room = (
         min(BATCH_BYTES_MAX, image.topic_config(topic).max_message_bytes) - _BATCH_HEADER_BYTES

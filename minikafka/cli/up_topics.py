@@ -10,6 +10,7 @@ from minikafka.cli.failures import CommandFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.internals import brokers_of, image_of
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.words import printable
 
@@ -25,8 +26,8 @@ async def create_topics(
     Args:
         specs: the topics of `--topic`.
     """
-    files = cluster._brokers.files
-    stored = set() if files is None else set(cluster._view.image().topics)
+    files = brokers_of(cluster).files
+    stored = set() if files is None else set(image_of(cluster).topics)
     for spec in specs if given is None else given.topics:
         name = spec.name
         sources = [each for each in given.sources if each.topic == name] if given else []
@@ -46,7 +47,7 @@ async def create_topics(
                     fix = "delete the topic to fill it again"
                     show_note(f"{command}: {name!r} {has}, so its --input is left out; {fix}")
                     continue
-            exists = name in cluster._view.image().topics  # also from --import
+            exists = name in image_of(cluster).topics  # also from --import
             if not exists or (spec in specs and name not in stored):
                 keeps = {"retention.ms": "-1"} if given and given.has_times(name) else {}
                 await cluster.create_topic(
@@ -75,7 +76,7 @@ def _failure(command: str, what: str) -> Iterator[None]:
 
 def _note_input(cluster: AsyncCluster, topic: str, *, is_unfinished: bool) -> None:
     """Let the next start fill a topic again if this one ends before the input is complete."""
-    files = cluster._brokers.files
+    files = brokers_of(cluster).files
     if files is not None:
         files.stored.unfinished_inputs[topic] = files.stored.runs
         if not is_unfinished:
@@ -84,7 +85,9 @@ def _note_input(cluster: AsyncCluster, topic: str, *, is_unfinished: bool) -> No
 
 
 def _has_had_records(cluster: AsyncCluster, topic: str) -> bool:
-    replicas = (each for node in cluster._nodes.values() for each in node.broker.replicas)
+    replicas = (
+        each for node in brokers_of(cluster).nodes.values() for each in node.broker.replicas
+    )
     return any(
         each.log.log_end_offset for each in replicas if each.topic_partition.topic == topic
     )

@@ -16,6 +16,7 @@ from minikafka.cli.broker_settings import show_warnings
 from minikafka.cli.failures import CommandFailed
 from minikafka.cli.up_options import UpOptions
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.addresses import EVERY_INTERFACE, address_text
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_listeners import client_listeners
@@ -86,11 +87,11 @@ async def published_ports(cluster: AsyncCluster, command: str) -> AsyncIterator[
     """
 
     def server(broker: int, index: int) -> Server | None:
-        node = cluster._nodes.get(broker)
+        node = brokers_of(cluster).nodes.get(broker)
         found = node.client_servers[index] if node else None
         return found if found and found.is_accepting else None
 
-    listeners = cluster._brokers.bound_listeners
+    listeners = brokers_of(cluster).bound_listeners
     bound = {each.port for own in listeners.values() for each in own}
     async with AsyncExitStack() as stack:
         for broker, own in sorted(listeners.items()):

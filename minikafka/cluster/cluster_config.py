@@ -90,7 +90,7 @@ def warn_about(problems: Iterable[str]) -> None:
 
 def callers_level() -> int:
     """Return the `stacklevel` at which a warning names the line that called minikafka."""
-    frame, level = sys._getframe(1), 1
+    frame, level = sys._getframe(1), 1  # noqa: SLF001 - of Python
     while frame.f_back is not None and frame.f_globals["__name__"].startswith("minikafka."):
         frame, level = frame.f_back, level + 1
     return level

@@ -167,7 +167,7 @@ class LoopThread:
         return loop
 
     def _refuse_own_thread(self) -> None:
-        if self._loop is not None and asyncio._get_running_loop() is self._loop:
+        if self._loop is not None and asyncio._get_running_loop() is self._loop:  # noqa: SLF001 - of asyncio
             raise RuntimeError("Cluster would block its own event loop: use AsyncCluster there")
 
     def _run(self) -> None:

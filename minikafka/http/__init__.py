@@ -3,7 +3,7 @@
 Each route is one `Route` value with its parameters, body and response. Routing, validation and
 the OpenAPI document are all derived from these values, so they cannot disagree. The routes for
 broker and link faults are in turn derived from `minikafka/faults.py`. Handlers act through
-`AsyncCluster` and its client, and `internals.py` reads what its public methods do not offer.
+`AsyncCluster` and its client, and through `cluster/internals.py` where those are not enough.
 
 The event feed polls the cluster and reports the differences between two overviews. Brokers
 therefore need no hook for each kind of event, but the feed misses a change that is reverted

@@ -15,6 +15,7 @@ from minikafka.broker.net.http.errors import (
     HttpError,
     bad_request,
 )
+from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.links import UnknownEndpoint
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.routes import Call
@@ -31,7 +32,7 @@ def refusals(call: Call) -> Iterator[None]:
         yield
     except RuntimeError as error:
         # For example, the broker is down already, or it is up already.
-        is_up = call.given.get("broker") in call.cluster._nodes
+        is_up = call.given.get("broker") in brokers_of(call.cluster).nodes
         code = (
             ErrorCode.DUPLICATE_BROKER_REGISTRATION if is_up else ErrorCode.BROKER_NOT_AVAILABLE
         )

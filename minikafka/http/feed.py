@@ -18,12 +18,12 @@ from typing import TypeVar
 from msgspec import to_builtins
 
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.overview import Overview
+from minikafka.cluster.internals import brokers_of
+from minikafka.cluster.overview import Overview, overview_steps
 from minikafka.cluster.waiting import cancel_and_wait
 from minikafka.core.base.steps import Steps
 from minikafka.faults import Endpoint, Fault, LinkFault
 from minikafka.http.changes import Event, change_steps, offsets_event
-from minikafka.http.internals import cuts, overview_steps
 
 T = TypeVar("T")
 
@@ -135,7 +135,7 @@ class Feed:
             past: first send the earlier events.
         """
         state = self._latest
-        hello = _at(state, _hello(state, cuts(self._cluster)))
+        hello = _at(state, _hello(state, brokers_of(self._cluster).hosting.cuts()))
         first = [*self._past, hello] if past else [hello]
         listener = Listener(first[0], offsets=offsets)
         for event in first[1:]:
@@ -183,7 +183,8 @@ class Feed:
     async def _look(self) -> Overview:
         """Send the changes since the last poll; return the previous state."""
         async with self._looking:
-            before, now = self._latest, await _in_turns(overview_steps(self._cluster))
+            steps = overview_steps(brokers_of(self._cluster))
+            before, now = self._latest, await _in_turns(steps)
             for event in await _in_turns(change_steps(before, now)):
                 if event.kind == "topic_created" and not self._has_looked:
                     event.data["existed"] = True  # the time of its creation is unknown

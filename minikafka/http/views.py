@@ -9,11 +9,11 @@ from typing import Any
 
 from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, unknown_broker
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.overview import Overview, TopicState
+from minikafka.cluster.internals import brokers_of
+from minikafka.cluster.overview import Overview, TopicState, partition_states
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.coordinator_queries import groups_of, transactions_of
-from minikafka.http.internals import partition_states, quota_rates
 from minikafka.http.metrics import Metrics
 from minikafka.http.routes import Call
 
@@ -107,9 +107,12 @@ async def get_metrics(call: Call) -> tuple[str, list[bytes]]:
     found, _ = await groups_of(call.cluster, members=False)
     cluster = call.cluster
     metrics = Metrics(cluster.overview(with_topics=False), found, call.server.answered)
-    for broker, rate in quota_rates(cluster):
-        metrics.add_rate(broker, rate)
-    for done, (partition, log_bytes) in enumerate(partition_states(cluster), 1):
+    brokers = brokers_of(cluster)
+    for broker, node in sorted(brokers.nodes.items()):
+        quotas = node.broker.quotas
+        for rate in () if quotas is None else quotas.rates(node.broker.clock.monotonic_ms()):
+            metrics.add_rate(broker, rate)
+    for done, (partition, log_bytes) in enumerate(partition_states(brokers.view), 1):
         metrics.add_partition(partition, log_bytes)
         if done % _PARTITIONS_AT_ONCE == 0:
             await asyncio.sleep(0)

@@ -30,6 +30,8 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from minikafka.moved_modules import ABOVE_SIM
+
 if TYPE_CHECKING:
     from minikafka.check.checking import check_application
     from minikafka.check.verdict import ApplicationFailed
@@ -108,8 +110,7 @@ _HOMES = {
     **dict.fromkeys(_CHAOS, "minikafka.sim.chaos"),
     **dict.fromkeys(_CHECKS, "minikafka.sim.checks"),
     **dict.fromkeys(_ERRORS, "minikafka.sim.engine.sim_errors"),
-    "ApplicationFailed": "minikafka.check.verdict",
-    "check_application": "minikafka.check.checking",
+    **{name: home for name, home in ABOVE_SIM.items() if name in __all__},
     "Host": "minikafka.sim.engine.hosts",
     "Result": "minikafka.sim.scenario",
     "Simulation": "minikafka.sim.simulation",

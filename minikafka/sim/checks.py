@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeAlias
 
+from minikafka.cluster.internals import image_of
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import split_batches
@@ -27,7 +28,7 @@ def no_acked_lost(simulation: Simulation) -> str | None:
     Compacted topics are left out, because compaction removes records.
     """
     for topic in _topics(simulation):
-        if simulation.cluster._view.image().topic_config(topic).compacted:
+        if image_of(simulation.cluster).topic_config(topic).compacted:
             continue
         found = {
             (r.partition, r.offset): r.value
@@ -73,7 +74,7 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
     """
     for topic in _topics(simulation):
         last: dict[int, int] = {}
-        compacted = simulation.cluster._view.image().topic_config(topic).compacted
+        compacted = image_of(simulation.cluster).topic_config(topic).compacted
         for record in simulation.records(topic, isolation="read_uncommitted"):
             before = last.get(record.partition, record.offset - 1)
             last[record.partition] = record.offset

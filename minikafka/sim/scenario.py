@@ -21,6 +21,7 @@ from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.wire.codec import preload
 from minikafka.core.wire.versions import ApiKey
+from minikafka.moved_modules import ABOVE_SIM
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.trace import TraceEvent
 from minikafka.sim.engine.virtual_run import Outcome, simulate
@@ -271,11 +272,7 @@ async def _to_its_end(scenario: Scenario, simulation: Simulation) -> Any:
 
 def _planted(bug: str | None) -> AbstractContextManager[None]:
     """Return the context in which the brokers have a planted bug, if one is named."""
-    if bug is None:
-        return nullcontext()
-    from minikafka.selftest.mutations.all_mutations import mutated
-
-    return mutated(bug)
+    return nullcontext() if bug is None else import_module(ABOVE_SIM["mutated"]).mutated(bug)
 
 
 def _begun(scenario: Scenario, simulation: Simulation) -> Awaitable[Any]:

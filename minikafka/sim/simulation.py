@@ -16,6 +16,7 @@ from minikafka.cluster.broker_changes import changed_broker
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.cluster_config import first_id
 from minikafka.cluster.fetched_records import Isolation
+from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.partition_state import Record
 from minikafka.cluster.waiting import Attempts, cancel_and_wait
 from minikafka.cluster.waits.conditions import holds
@@ -73,7 +74,7 @@ class BrokerHost:
         number = self.host.incarnation.number
         self._unstarted = None
         try:
-            await self._simulation.cluster._brokers.start_node(self.id)
+            await brokers_of(self._simulation.cluster).start_node(self.id)
         except Exception as error:
             if self.up:
                 self._unstarted = _named(error)
@@ -137,7 +138,7 @@ class BrokerHost:
     shut_down = stop
 
     async def _leave(self) -> None:
-        await self._simulation.cluster._brokers.running(self.id).shut_down()
+        await brokers_of(self._simulation.cluster).running(self.id).shut_down()
 
     def replace_disk(self) -> None:
         """Replace the disk of a broker that is down with an empty one.
@@ -170,7 +171,7 @@ class BrokerHost:
             SimError: the broker is up.
         """
         fault = Restart(self.id, port, version, dict(config) if config else None)
-        with changed_broker(self._simulation.cluster._brokers, fault):
+        with changed_broker(brokers_of(self._simulation.cluster), fault):
             self.host.restart(fault)
 
     async def reboot(self, fault: Restart | None = None) -> None:
@@ -200,7 +201,7 @@ class BrokerHost:
 
     def resume(self) -> None:
         """Let the paused process continue."""
-        node = self._simulation.cluster._nodes.get(self.id)
+        node = brokers_of(self._simulation.cluster).nodes.get(self.id)
         if node is not None:
             node.resume()  # `cluster.pause` pauses it, too
         self.host.resume()
@@ -376,7 +377,7 @@ class Simulation:
         how = "was killed" if broker.host.powered else "lost power"
         if broker.id in self.hosting.halts:
             how = "halted, because its disk failed"
-        self.cluster._brokers.connections.end_all(broker.id, f"the broker {how}")
+        brokers_of(self.cluster).connections.end_all(broker.id, f"the broker {how}")
         self.cluster.crashed(broker.id)
 
     # --- time --------------------------------------------------------------------------------
@@ -646,7 +647,7 @@ class Simulation:
                 host.busy(0.0)
             if not host.up and host.program is not None:
                 host.restart()
-        for node in self.cluster._nodes.values():
+        for node in brokers_of(self.cluster).nodes.values():
             node.resume()
             if node.broker.metadata.frozen is not None:
                 self.cluster.thaw_metadata(node.node_id)

@@ -179,7 +179,7 @@ class _Process:
             await asyncio.sleep(_WORK_S)
             values.append(record.value)
         await self._producer.send(self._producer.make(TopicPartition(INVOICES, 0), values))
-        coordinator = self._consumer._coordinator
+        coordinator = self._consumer._coordinator  # noqa: SLF001 - of aiokafka
         await self._producer.commit_offset(
             TopicPartition(ORDERS, 0),
             records[-1].offset + 1,

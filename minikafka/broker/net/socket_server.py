@@ -75,8 +75,8 @@ class FullBacklog:
         self.close()
         # asyncio has no public way to accept again. These two are the same in 3.11 to 3.15.
         server: Any = self._server
-        server._serving = False
-        server._start_serving()
+        server._serving = False  # noqa: SLF001 - of asyncio
+        server._start_serving()  # noqa: SLF001 - of asyncio
 
     def close(self) -> None:
         """Release the sockets, before the server closes."""

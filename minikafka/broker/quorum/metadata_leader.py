@@ -15,7 +15,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.quorum.leading import ReplicaKey
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId
-from minikafka.core.replication.leader import IsrChange, PartitionLeader
+from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 from minikafka.core.wire.fetch import FetchPartitionResponse
 
 
@@ -85,6 +85,6 @@ class MetadataLeader(PartitionLeader):
         """Return False: the machine advances the high watermark, when voters have the records."""
         return False
 
-    def isr_change(self, now_ms: int) -> IsrChange | None:
+    def isr_change(self, now_ms: int) -> IsrRequest | None:
         """Return None: the metadata log has no ISR."""
         return None

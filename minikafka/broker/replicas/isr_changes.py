@@ -23,11 +23,11 @@ from minikafka.core.base.clock import Clock, Timer
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.replication.leader import IsrChange, PartitionLeader
+from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 
-Considered: TypeAlias = Callable[[Partition, PartitionLeader, IsrChange | None, int], None]
+Considered: TypeAlias = Callable[[Partition, PartitionLeader, IsrRequest | None, int], None]
 logger = logging.getLogger(__name__)
 VERSION = 3
 RETRY_MS = 50
@@ -104,12 +104,12 @@ class IsrChanges:
             return
         leader.pending_isr = change.isr
 
-    def _ask(self, partition: Partition, leader: PartitionLeader, change: IsrChange) -> None:
+    def _ask(self, partition: Partition, leader: PartitionLeader, change: IsrRequest) -> None:
         request = self._request(partition, change)
         answer = self._send(ApiKey.ALTER_PARTITION, VERSION, request)
         answer.on_done(lambda done: self._answered(partition, leader, change, done))
 
-    def _request(self, partition: Partition, change: IsrChange) -> object:
+    def _request(self, partition: Partition, change: IsrRequest) -> object:
         members = [
             {
                 "broker_id": broker_id,
@@ -138,7 +138,7 @@ class IsrChanges:
         self,
         partition: Partition,
         leader: PartitionLeader,
-        change: IsrChange,
+        change: IsrRequest,
         done: Deferred[Any],
     ) -> None:
         """Drop the request, wait for its record, or send it again."""
@@ -152,7 +152,7 @@ class IsrChanges:
             self._ask_later(partition, leader, change)
 
     def _ask_later(
-        self, partition: Partition, leader: PartitionLeader, change: IsrChange
+        self, partition: Partition, leader: PartitionLeader, change: IsrRequest
     ) -> None:
         if self._closed:
             return
@@ -172,7 +172,7 @@ class IsrChanges:
         self._retries[name] = self._call_later(RETRY_MS / 1000, again)
 
 
-def _is_pending(partition: Partition, leader: PartitionLeader, change: IsrChange) -> bool:
+def _is_pending(partition: Partition, leader: PartitionLeader, change: IsrRequest) -> bool:
     """Return True if no record has answered the request yet."""
     return (
         partition.leader is leader

@@ -23,6 +23,7 @@ from minikafka.check.results import is_own_topic
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder, error_code
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.fetched_records import whole_batches
+from minikafka.cluster.internals import brokers_of, image_of
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch import split_batches
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
@@ -358,8 +359,8 @@ def watch(
     recorder = StepRecorder(
         lambda: loop.time() - began_s,
         topics,
-        lambda topic_id: cluster._view.image().topic_names.get(topic_id),  # noqa: PLW0108 - the image changes
+        lambda topic_id: image_of(cluster).topic_names.get(topic_id),  # noqa: PLW0108 - the image changes
         KafkaUsage(sees_calls=False),
     )
-    view = cluster._traffic.journal = BrokerView(recorder)
+    view = brokers_of(cluster).traffic.journal = BrokerView(recorder)
     return recorder, view

@@ -5,6 +5,7 @@ from __future__ import annotations
 from minikafka.check.process.fault_script import WORK_S, FaultScript
 from minikafka.check.process.run_context import BROKERS
 from minikafka.check.process.sinks import fault_rule
+from minikafka.cluster.internals import image_of
 
 
 class RefusedCommit(FaultScript):
@@ -34,7 +35,7 @@ class LeaderPowerLoss(FaultScript):
         """Let the leader of a partition with results lose power before its followers have them."""
         assert self.fault.sink is not None
         run, cluster, topic = self.run, self.run.cluster, self.fault.sink.name
-        known = cluster._view.image().topics.get(topic)
+        known = image_of(cluster).topics.get(topic)
         places = range(len(known.partitions) if known else 0)
         partition = next((n for n in places if cluster.leader(topic, n) not in (1, None)), None)
         if partition is None:

@@ -17,6 +17,7 @@ from minikafka.check.process.start_failures import crash_error, not_started
 from minikafka.check.results import is_dead_letter_topic, is_own_topic
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.internals import image_of
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import KafkaError
 
@@ -140,7 +141,7 @@ async def fed_input(options: CheckOptions, number: str) -> CheckInput:
                 lines,
             )
         limit = options.records or (RECORDS_MAX if code == 0 else RECORDS)
-        image = cluster._view.image()
+        image = image_of(cluster)
         return CheckInput(
             {name: len(image.topics[name].partitions) for name in names},
             _in_order(records)[:limit],

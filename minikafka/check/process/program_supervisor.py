@@ -15,6 +15,7 @@ from minikafka.check.process.run_context import OUTPUT_LINES, RunContext
 from minikafka.check.process.work_clock import WorkClock
 from minikafka.check.results import ERROR
 from minikafka.check.step_recorder import StepRecorder
+from minikafka.cluster.internals import brokers_of
 from minikafka.system import POLL_S
 
 GRACE_S = 10.0
@@ -193,7 +194,7 @@ class ProgramSupervisor:
         """
         await asyncio.sleep(POLL_S)  # their last requests arrive
         if connected:
-            for node in self._context.cluster._nodes.values():
+            for node in brokers_of(self._context.cluster).nodes.values():
                 node.broker.groups.connected.clear()
         await self._context.cluster.clock.advance(self._view.timeout_s)
 

@@ -124,7 +124,6 @@ class PartitionLog(ReadableLog):
         "_observer",
         "_point_due",
         "_segment_bytes",
-        "_storage",
         "_storage_append",
         "_unsure_below",
         "_wall_ms",
@@ -133,6 +132,7 @@ class PartitionLog(ReadableLog):
         "config",
         "durable_end_offset",
         "name",
+        "storage",
         "unverified_below",
     )  # fmt: skip
 
@@ -162,7 +162,7 @@ class PartitionLog(ReadableLog):
         self.partition = partition
         self.topic_id = topic_id
         self.name = name
-        self._storage = storage
+        self.storage = storage
         self._storage_append = storage.append
         self.epochs = EpochCache()
         self.producers = ProducerStates()
@@ -460,14 +460,14 @@ class PartitionLog(ReadableLog):
     def delete(self) -> None:
         """Delete all files, when the replica leaves this broker; do not use the log afterwards."""
         self._segments.close()
-        delete_log(self._storage, self.name)
+        delete_log(self.storage, self.name)
 
     def save(self) -> SavedLog:
         """Return the state in memory, for a log that continues with a copy of the files."""
         offsets = self.log_start_offset, self.log_end_offset, self.high_watermark
         opened = OpenedLog(*offsets, self.epochs, self.producers)
         ends = self.durable_end_offset, self.compacted_to
-        return SavedLog(self.topic_id, self._segments, opened, *ends).copy(self._storage)
+        return SavedLog(self.topic_id, self._segments, opened, *ends).copy(self.storage)
 
     # --- damage ---
 
@@ -499,7 +499,7 @@ class PartitionLog(ReadableLog):
         self._splice(hole, chain(before, batches, rest), first)
         if first < hole.start:  # the first segment has another name now
             self._segments.save_indexes(0, self.producers)
-        close_holes(self._storage, self.name, hole.start, after)
+        close_holes(self.storage, self.name, hole.start, after)
         self.compacted_to = 0  # the copy may have records that this log had removed
         self._note_holes()
         self._replay()
@@ -531,10 +531,10 @@ class PartitionLog(ReadableLog):
             self.gaps_below, end, end, self.epochs, end if self.epochs.entries else 0
         )
         first = expected.start(base, self._segments.epoch_before(segment))
-        if set_damage_aside(self._storage, segment.name, first, expected):
+        if set_damage_aside(self.storage, segment.name, first, expected):
             self.awaits_copy = True
         else:
-            self._storage.fsync(segment.name)  # before its indexes
+            self.storage.fsync(segment.name)  # before its indexes
             stem = segment.name.removesuffix(".log")
             logger.warning(
                 "%s.index or .timeindex does not match the log, and is rebuilt", stem
@@ -550,14 +550,14 @@ class PartitionLog(ReadableLog):
             segment.check_truncation(offset)
         part = Splice(segment.position_of(hole.start), segment.position_of(hole.end), batches)
         base, end = min(first, segment.base_offset), segment.next_offset
-        splice(self._storage, segment.name, [part], segment_name(self.name, base))
+        splice(self.storage, segment.name, [part], segment_name(self.name, base))
         self._reload(segment, base, end)
 
     def _reload(self, segment: Segment, base_offset: Offset, end: Offset | None = None) -> None:
         """Read a segment from its file; if it ends before `end`, mend it."""
         index = self._segments.index_of(segment.base_offset)
         segment = self._segments.reload(index, base_offset)
-        if end is not None and segment.size < self._storage.size(segment.name):
+        if end is not None and segment.size < self.storage.size(segment.name):
             self._mend(segment, end)
         self._segments.active.limit_age(self.config.max_segment_ms)
         self._schedule_point()
@@ -588,12 +588,12 @@ class PartitionLog(ReadableLog):
         return not any(map(is_placeholder, inside))
 
     def _note_holes(self) -> None:
-        self._segments.holes = read_holes(self._storage, self.name)
+        self._segments.holes = read_holes(self.storage, self.name)
         self.awaits_copy = self.awaits_copy and bool(self.holes)
 
     def _clip_holes(self) -> None:
         if holes := self.holes:
-            clip_holes(self._storage, self.name, self.log_start_offset, self.log_end_offset)
+            clip_holes(self.storage, self.name, self.log_start_offset, self.log_end_offset)
             self._note_holes()
             if self.holes != holes:
                 self._replay()
@@ -619,7 +619,7 @@ class PartitionLog(ReadableLog):
             if not has_point:
                 segments.point = segments.point_before(segments.active.next_offset)
             has_point = False  # each read changes the producers of its point
-            return open_log(self._storage, self.name, segments)
+            return open_log(self.storage, self.name, segments)
 
         opened = self._despite_damage(read)
         read_from = 0 if segments.point is None else segments.point.offset
@@ -665,7 +665,7 @@ class PartitionLog(ReadableLog):
         self._clip_holes()
         for hole in self.holes:
             if self._despite_damage(partial(self._has_records, hole)):
-                close_holes(self._storage, self.name, hole.start, hole.end)
+                close_holes(self.storage, self.name, hole.start, hole.end)
                 self._note_holes()
                 self._replay()
 
@@ -734,4 +734,4 @@ class PartitionLog(ReadableLog):
         """Store the log start offset, which a start needs to notice that a file is missing."""
         start = self.log_start_offset
         is_implied = not start and len(self._segments) == 1
-        write_log_start(self._storage, self.name, None if is_implied else start)
+        write_log_start(self.storage, self.name, None if is_implied else start)

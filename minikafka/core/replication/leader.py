@@ -31,7 +31,7 @@ from minikafka.core.replication.isr import (
 )
 
 
-class IsrChange(Struct, frozen=True):
+class IsrRequest(Struct, frozen=True):
     """The ISR that a leader requests, and the broker epoch of each member's last fetch."""
 
     isr: tuple[BrokerId, ...]
@@ -223,7 +223,7 @@ class PartitionLeader:
             lowest = min(lowest, progress.log_start_offset)
         return lowest
 
-    def isr_change(self, now_ms: int) -> IsrChange | None:
+    def isr_change(self, now_ms: int) -> IsrRequest | None:
         """Return the ISR to request from the controller, or None if no change is needed.
 
         Only one request is pending at a time: the caller sets `pending_isr` when it sends one.
@@ -256,7 +256,7 @@ class PartitionLeader:
         isr = tuple(replica for replica in self.replicas if replica in epochs)
         if sorted(isr) == sorted(self.isr):
             return None
-        return IsrChange(
+        return IsrRequest(
             isr=isr,
             broker_epochs=tuple(epochs[replica] for replica in isr),
             leader_epoch=self.leader_epoch,

@@ -9,6 +9,8 @@ import asyncio
 from random import Random
 from typing import TYPE_CHECKING
 
+from minikafka.cluster.internals import brokers_of
+
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
 
@@ -36,7 +38,7 @@ async def ended_certificate(simulation: Simulation, draws: Random) -> None:
     if not up:
         return
     broker = up[draws.randrange(len(up))]
-    node = simulation.cluster._view.nodes[broker.id]
+    node = brokers_of(simulation.cluster).view.nodes[broker.id]
     simulation.faults += 1
     simulation.note(f"the certificate of broker {broker.id} has ended")
     node.certificate_has_ended = True

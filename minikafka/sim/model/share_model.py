@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 _DONE = (RecordState.ACKNOWLEDGED, RecordState.ARCHIVING, RecordState.ARCHIVED)
 
 
-class Acquisition(NamedTuple):
+class Lease(NamedTuple):
     """A record that a member has acquired in a session, until a time on the leader's clock."""
 
     member_id: str
@@ -61,7 +61,7 @@ class TrueShare:
     start_offset: Offset = -1
     states: dict[Offset, tuple[int, int]] = field(default_factory=dict)
     told: dict[Offset, str] = field(default_factory=dict)
-    holds: dict[Offset, Acquisition] = field(default_factory=dict)
+    holds: dict[Offset, Lease] = field(default_factory=dict)
     deliveries: dict[Offset, tuple[object, str, int]] = field(default_factory=dict)
 
     def is_done(self, offset: Offset) -> bool:

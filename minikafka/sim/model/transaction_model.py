@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 @dataclass
-class Decision:
+class DecidedTxn:
     """A transaction whose commit or abort is committed in `__transaction_state`.
 
     Attributes:
@@ -67,7 +67,7 @@ class TransactionModel:
     def __init__(self) -> None:
         self.known: dict[str, TransactionMetadata] = {}
         self.of_producer: dict[ProducerId, str] = {}
-        self.decided: dict[tuple[ProducerId, int], Decision] = {}
+        self.decided: dict[tuple[ProducerId, int], DecidedTxn] = {}
         self.asked: dict[tuple[ProducerId, int, bool], None] = {}
         self.initialized: dict[tuple[ProducerId, int], None] = {}
         self.may_have_lost = False
@@ -104,7 +104,7 @@ class TransactionModel:
         asked = True
         if after.state in PREPARED:
             committed = after.state is TransactionState.PREPARE_COMMIT
-            decided = Decision(transactional_id, committed, after.topic_partitions)
+            decided = DecidedTxn(transactional_id, committed, after.topic_partitions)
             self.decided[after.producer_id, after.producer_epoch] = decided
             epoch = after.producer_epoch if before is None else before.producer_epoch
             asked = (after.producer_id, epoch, committed) in self.asked

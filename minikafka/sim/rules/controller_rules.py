@@ -294,7 +294,7 @@ def _directory_is_of_the_topic(replica: Replica) -> str | None:
     log = replica.log
     if replica.expected.internal:
         return None
-    owner = claimed_by(log._storage, log.name)
+    owner = claimed_by(log.storage, log.name)
     if owner != log.topic_id:
         return f"broker {replica.broker} leads {log.name} with a log directory of topic {owner}"
     return None

@@ -55,7 +55,7 @@ if TYPE_CHECKING:
     from minikafka.core.metadata.image import MetadataImage
     from minikafka.core.metadata.image_parts import MetadataDelta
     from minikafka.core.quorum.snapshots import SnapshotId
-    from minikafka.core.replication.leader import IsrChange, PartitionLeader
+    from minikafka.core.replication.leader import IsrRequest, PartitionLeader
     from minikafka.core.transactions.transaction_commands import EndTransaction
 
 
@@ -310,7 +310,7 @@ class InvariantObserver:
         self,
         partition: Partition,
         leader: PartitionLeader,
-        change: IsrChange | None,
+        change: IsrRequest | None,
         now_ms: int,
     ) -> None:
         """Check the ISR that a leader requests."""

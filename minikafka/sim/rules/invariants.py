@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from minikafka.core.metadata.image_parts import MetadataDelta
     from minikafka.core.quorum.snapshots import SnapshotId
     from minikafka.core.records.batch import Batch
-    from minikafka.core.replication.leader import IsrChange, PartitionLeader
+    from minikafka.core.replication.leader import IsrRequest, PartitionLeader
     from minikafka.core.transactions.metadata import TransactionMetadata
 
 Hook: TypeAlias = Literal[
@@ -184,7 +184,7 @@ class IsrConsidered:
     broker: BrokerId
     expected: PartitionModel
     leader: PartitionLeader
-    change: IsrChange | None
+    change: IsrRequest | None
     now_ms: int
     model: ClusterModel
 

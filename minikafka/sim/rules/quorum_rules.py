@@ -261,7 +261,7 @@ def _snapshots_are_whole(opened: OpenEvent) -> str | None:
     log = opened.log
     if not opened.expected.internal:
         return None
-    snapshots = SnapshotStore(log._storage, str(log.partition))
+    snapshots = SnapshotStore(log.storage, str(log.partition))
     for snapshot in snapshots.ids:
         try:
             snapshots.batches(snapshot)

@@ -19,7 +19,7 @@ from minikafka.core.shares.share_partition import RENEW
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import FINAL_EPOCH, next_epoch
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.model.share_model import Acquisition, TrueShare
+from minikafka.sim.model.share_model import Lease, TrueShare
 from minikafka.sim.rules.invariants import Answer, check
 from minikafka.sim.rules.subjects import Problem
 
@@ -142,7 +142,7 @@ def _records_have_one_holder(answer: Answer) -> str | None:
             return _finding(answer, text, each.key, each.offset)
         member_id = answer.request.member_id
         session = _session(answer, member_id)
-        hold = Acquisition(member_id, each.live, session, each.deadline_ms)
+        hold = Lease(member_id, each.live, session, each.deadline_ms)
         each.share.holds[each.offset] = hold
     return None
 

@@ -14,7 +14,7 @@ from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.transactions.metadata import PREPARED, TransactionMetadata, TransactionState
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.model.transaction_model import Decision
+from minikafka.sim.model.transaction_model import DecidedTxn
 from minikafka.sim.rules.invariants import Answer, Replica, TransactionEvent, check
 from minikafka.sim.rules.producer_rules import earlier_batches, unexpired_batches
 
@@ -137,7 +137,7 @@ def _markers_match_their_decision(replica: Replica) -> str | None:
     return None
 
 
-def _decided(replica: Replica, batch: Batch) -> Decision | None:
+def _decided(replica: Replica, batch: Batch) -> DecidedTxn | None:
     """Return the committed decision about the transaction that a marker ends, or None."""
     identity = batch.producer_id, batch.producer_epoch
     return replica.model.transactions.decided.get(identity)
@@ -195,7 +195,7 @@ def _batches_are_part_of_a_transaction(replica: Replica) -> str | None:
     return f"{where} after the end of its transaction: {known}"
 
 
-def _has_its_marker(log: PartitionLog, batch: Batch, decided: Decision | None) -> bool:
+def _has_its_marker(log: PartitionLog, batch: Batch, decided: DecidedTxn | None) -> bool:
     """Return True if a log has the decision's marker before `batch`.
 
     The marker of a previous leader may be lost if it was not committed.

@@ -104,7 +104,7 @@ async def test_compaction_does_not_restore_a_deleted_log() -> None:
     cell.write(ConfigChanged(BROKER, "", "log.cleaner.io.max.bytes.per.second", "100"))
     cell.loop.run()
     partition = cell[1].partition()
-    storage, prefix = partition.log._storage, f"{partition.log.name}/"
+    storage, prefix = partition.log.storage, f"{partition.log.name}/"
     assert list(storage.list(prefix))
 
     async def pause(seconds: float) -> None:

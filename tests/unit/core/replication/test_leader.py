@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.replication.leader import IsrChange, PartitionLeader
+from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 from tests.support.builders import NOW_TIMESTAMP_MS, append, batch_of, open_log
 
 LAG_MS = 30_000
@@ -262,7 +262,7 @@ def test_follower_that_stays_behind_is_wished_out_of_the_isr() -> None:
     fetched(leader, 2, 1, now_ms=LAG_MS)
     assert leader.isr_change(LAG_MS) is None
     wish = leader.isr_change(LAG_MS + 1)
-    assert wish == IsrChange((1, 2), (-1, 102), EPOCH, 7)
+    assert wish == IsrRequest((1, 2), (-1, 102), EPOCH, 7)
 
 
 def test_idle_follower_stays_in_the_isr() -> None:
@@ -290,7 +290,7 @@ def test_follower_joins_only_at_the_watermark_and_the_start_of_this_epoch() -> N
     fetched(leader, 3, 2)
     assert leader.isr_change(0) is None, "at the watermark, below the start of the epoch"
     fetched(leader, 3, 4)
-    assert leader.isr_change(0) == IsrChange((1, 2, 3), (-1, 102, 103), EPOCH, 7)
+    assert leader.isr_change(0) == IsrRequest((1, 2, 3), (-1, 102, 103), EPOCH, 7)
 
 
 def test_follower_below_the_watermark_does_not_join() -> None:
@@ -319,7 +319,7 @@ def test_dropped_follower_that_is_silent_does_not_join_again() -> None:
     leader.on_partition_changed((1,), 8, LAG_MS + 1)
     assert leader.isr_change(LAG_MS + 1) is None
     fetched(leader, 3, 0, now_ms=LAG_MS + 2)
-    assert leader.isr_change(LAG_MS + 2) == IsrChange((1, 3), (-1, 103), EPOCH, 8)
+    assert leader.isr_change(LAG_MS + 2) == IsrRequest((1, 3), (-1, 103), EPOCH, 8)
 
 
 def test_one_wish_is_in_flight_at_a_time() -> None:

@@ -157,8 +157,8 @@ def test_second_leader_of_an_epoch_breaks_c4() -> None:
 def test_two_brokers_that_lead_in_one_epoch_break_c4() -> None:
     """What brokers do is looked at, too."""
     partition = PartitionModel("t-0", internal=False)
-    log: Any = SimpleNamespace(topic_id=ID, name="t-0", _storage=MemoryStorage())
-    claim_directory(log._storage, "t-0", ID)
+    log: Any = SimpleNamespace(topic_id=ID, name="t-0", storage=MemoryStorage())
+    claim_directory(log.storage, "t-0", ID)
 
     def led(broker: int, epoch: int) -> list[str]:
         event = Replica(broker, log, partition, Chain(log), epoch)
@@ -304,7 +304,7 @@ def test_leader_in_another_topics_directory_breaks_c11() -> None:
     """What it would serve is not this topic's."""
     storage = MemoryStorage()
     claim_directory(storage, "t-0", UUID(int=7))
-    log = cast("Any", SimpleNamespace(topic_id=ID, name="t-0", _storage=storage))
+    log = cast("Any", SimpleNamespace(topic_id=ID, name="t-0", storage=storage))
     event = Replica(1, log, PartitionModel("t-0", internal=False), Chain(log), 0)
     broken = [name for name, rule in REGISTERED["led"] if name[0] == "C" and rule(event)]
     assert broken == ["C11"]

@@ -10,7 +10,7 @@ from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.log.txn_index import NEVER
 from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
 from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
-from minikafka.sim.model.transaction_model import Decision
+from minikafka.sim.model.transaction_model import DecidedTxn
 from minikafka.sim.rules.read_committed_rules import scan_transactions
 from minikafka.sim.simulation import Simulation
 from tests.support.builders import producer_batch
@@ -27,7 +27,7 @@ async def begun(s: Simulation) -> PartitionLog:
         1, 1, 0, state=state, topic_partitions=(PLACE,)
     )
     transactions.of_producer[1] = "shop"
-    transactions.decided[1, 0] = Decision("shop", committed=False, partitions=(PLACE,))
+    transactions.decided[1, 0] = DecidedTxn("shop", committed=False, partitions=(PLACE,))
     leader = s.cluster.leader("t", 0)
     assert leader is not None
     broker = s.invariants.model.brokers[leader]

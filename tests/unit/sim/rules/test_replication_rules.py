@@ -11,7 +11,7 @@ from minikafka.core.metadata.image_parts import MetadataDelta, PartitionImage
 from minikafka.core.records.batch import Batch, stamp
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.core.replication.leader import IsrChange
+from minikafka.core.replication.leader import IsrRequest
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.model.partition_model import ClusterModel, Loss, PartitionModel
 from minikafka.sim.rules import replication_rules
@@ -133,7 +133,7 @@ class World:
     def considered(self, *isr: int, now_ms: int = 0) -> list[str]:
         """Return what is broken when the leader asks for an ISR; for none if it is empty."""
         epochs = tuple(10 + broker for broker in isr)
-        wish = IsrChange(isr, epochs, 0, 0) if isr else None
+        wish = IsrRequest(isr, epochs, 0, 0) if isr else None
         event = IsrConsidered(1, self.expected, self.leader, wish, now_ms, self.model)
         return wrong("isr", event)
 

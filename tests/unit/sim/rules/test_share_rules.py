@@ -159,7 +159,7 @@ class ShareCell:
             node_id=1,
             image=SimpleNamespace(topic_names={TOPIC: "t"}, configs=self.configs),
             clock=SimpleNamespace(monotonic_ms=lambda: self.now_ms),
-            config=SimpleNamespace(whole=lambda name: LIMIT),
+            config=SimpleNamespace(get_int=lambda name: LIMIT),
             shares=SimpleNamespace(
                 find=lambda key: self.live, sessions=SimpleNamespace(find=find)
             ),

@@ -15,7 +15,7 @@ from minikafka.core.records.transaction_markers import EndTransactionMarker, bui
 from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.model.transaction_model import Decision
+from minikafka.sim.model.transaction_model import DecidedTxn
 from minikafka.sim.rules.invariants import REGISTERED, Answer, TransactionEvent
 from minikafka.sim.simulation import Simulation
 from tests.support.builders import producer_batch
@@ -62,9 +62,9 @@ def known(s: Simulation, state: TransactionMetadata) -> None:
     transactions.of_producer[1] = "shop"
 
 
-def decided(s: Simulation, place: TopicPartition = PLACE) -> Decision:
+def decided(s: Simulation, place: TopicPartition = PLACE) -> DecidedTxn:
     """Let it be committed that producer 1 commits."""
-    made = Decision("shop", committed=True, partitions=(place,))
+    made = DecidedTxn("shop", committed=True, partitions=(place,))
     s.invariants.model.transactions.decided[1, 3] = made
     return made
 

@@ -1,0 +1,29 @@
+"""The parts of a cluster that the folders above it use. Users have only its public methods."""
+
+from __future__ import annotations
+
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.embedded_registry import EmbeddedRegistry
+from minikafka.cluster.security_plan import SecurityPlan
+from minikafka.core.metadata.image import MetadataImage
+
+
+def brokers_of(cluster: AsyncCluster) -> Brokers:
+    """Return the nodes of a cluster, with their configs, files and links."""
+    return cluster._brokers
+
+
+def image_of(cluster: AsyncCluster) -> MetadataImage:
+    """Return the newest metadata that a running broker has."""
+    return cluster._view.image()
+
+
+def security_of(cluster: AsyncCluster) -> SecurityPlan:
+    """Return the certificates and logins of a cluster."""
+    return cluster._security
+
+
+def registry_of(cluster: AsyncCluster) -> EmbeddedRegistry:
+    """Return the part of a cluster that runs its schema registry."""
+    return cluster._registry
