@@ -1,6 +1,6 @@
 """The memory of `minikafka up` under a light load that lasts: records, groups, transactions, faults.
 
-    python -m benchmarks.bench_day -- --data /tmp/day --set log.memory.max.bytes=1048576
+    python -m benchmarks.bench_day -- --data /tmp/day --config log.memory.max.bytes=1048576
 
 Each minute of load has 960 records of 100 bytes, 20 transactions, 7 new members of a group, and
 4 faults. The arguments after `--` are those of `minikafka up`.

@@ -72,7 +72,7 @@ class Cluster:
                     f"127.0.0.1:{port}",
                     "--data",
                     str(self._root / str(i)),
-                    "--set",
+                    "--config",
                     f"log.memory.max.bytes={self._memory}",
                 ],
                 stdout=subprocess.PIPE,

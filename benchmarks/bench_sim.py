@@ -27,7 +27,7 @@ IDLE_S = 600.0
 
 async def idle(simulation: Simulation) -> int:
     """Let two producers and two consumers be connected, and send one record a minute."""
-    bootstrap = simulation.bootstrap
+    bootstrap = simulation.bootstrap_servers
     partitions = [TopicPartition("t", number) for number in range(3)]
     seen = 0
 

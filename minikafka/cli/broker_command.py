@@ -82,7 +82,7 @@ def _options(typed: BrokerArguments) -> StandaloneOptions:
     image = read_image(COMMAND) if typed.from_env else None
     config = broker_properties(
         typed.properties,
-        parse_pairs("--set", typed.config),
+        parse_pairs("--config", typed.config),
         has_address=typed.listen is not None,
         has_security=typed.security is not None,
         variables=image.config if image else None,

@@ -154,7 +154,7 @@ def topic_shape(topic: TopicState) -> dict[str, Any]:
 def _known(state: Overview) -> Overview:
     """Return the overview; raise an error if no broker is up, because it then has no topics."""
     if state.metadata_offset < 0:
-        message = "all brokers are down; POST /v1/brokers/{broker}/start starts one"
+        message = "all brokers are down; POST /v1/brokers/{broker}/restart starts one"
         raise HttpError(UNAVAILABLE, ErrorCode.BROKER_NOT_AVAILABLE, message)
     return state
 

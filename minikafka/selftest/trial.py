@@ -456,6 +456,9 @@ class Trial:
         if not struck:
             await simulation.sleep(end_s - simulation.now)
 
+    def _are_all_running(self) -> bool:
+        return all(broker.running for broker in self._simulation.brokers)
+
     async def _restored_voters(self) -> bool:
         """Restore the initial voters. A live quorum must be able to do that (L1).
 
@@ -463,7 +466,7 @@ class Trial:
         has nothing to wait for.
         """
         simulation = self._simulation
-        await simulation.until(lambda: all(broker.running for broker in simulation.brokers))
+        await simulation.wait_until(self._are_all_running)
         # A change of voters may still be in transit, although its fault has ended.
         await simulation.sleep(ASKED_S)
         if await restore_voters(simulation, CONVERGE_S):
@@ -478,7 +481,7 @@ class Trial:
     async def _check_core(self) -> None:
         """Kill one broker, and check that the others converge and accept writes without it."""
         simulation = self._simulation
-        await simulation.until(lambda: all(broker.running for broker in simulation.brokers))
+        await simulation.wait_until(self._are_all_running)
         # The first broker may be the only voter.
         gone = simulation.brokers[simulation.rng.randrange(1, len(simulation.brokers))]
         core = [broker.id for broker in simulation.brokers if broker is not gone]

@@ -35,6 +35,6 @@ async def create_placed_topic(
     if code != ErrorCode.NONE:
         raise KafkaError(code, answer.topics[0].error_message)
     leader = simulation.cluster.leader
-    await simulation.until(
+    await simulation.wait_until(
         lambda: all(leader(name, number) == brokers[0] for number in range(partitions))
     )

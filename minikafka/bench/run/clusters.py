@@ -166,6 +166,6 @@ class _Processes:
         command += ["--voters", self._voters, "--listen", self._addresses[broker]]
         command += ["--data", str(Path(self._folder, str(broker)))]
         for name, value in self._plan.config.items():
-            command += ["--set", f"{name}={config_text(value)}"]
+            command += ["--config", f"{name}={config_text(value)}"]
         self._running[broker] = BenchProcess(command, {}, ".")
         await self._running[broker].start()

@@ -152,7 +152,7 @@ class ApplicationFaults:
         """Join the group, and leave it without having processed or committed anything."""
         visitor = AIOKafkaConsumer(
             *sorted(membership.consumer.subscription()),
-            bootstrap_servers=self._simulation.bootstrap,
+            bootstrap_servers=self._simulation.bootstrap_servers,
             enable_auto_commit=False,
             **membership.options,
         )

@@ -53,7 +53,7 @@ class ApplicationFeed:
     async def _write(self, records: Sequence[InputRecord]) -> None:
         transactions = self._transactions and self._judged
         producer = AIOKafkaProducer(
-            bootstrap_servers=self._simulation.bootstrap,
+            bootstrap_servers=self._simulation.bootstrap_servers,
             acks="all",
             enable_idempotence=True,
             transactional_id="feed" if transactions else None,

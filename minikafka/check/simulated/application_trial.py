@@ -169,7 +169,7 @@ def _host(simulation: Simulation, options: CheckOptions) -> Host:
     """Return the application's host, on which the address in its code leads to broker 1."""
     host, network = simulation.host(short_name(options.application or "")), simulation.network
     name, port = options.fixed_address or _LOCAL
-    broker, _, own_port = simulation.bootstrap.partition(",")[0].rpartition(":")
+    broker, _, own_port = simulation.bootstrap_servers.partition(",")[0].rpartition(":")
     target = host if name in ("localhost", "127.0.0.1") else simulation.host(name)
     network.forwarded[target.ip, port] = network.getaddrinfo(broker, own_port)[0][4]
     return host
@@ -307,7 +307,8 @@ class _Trial:
         recorder, baseline = self._recorder, self._baseline
         host = await self._prepare(simulation)
         with self._calls.watched():
-            process = ApplicationProcess(host, recorder, self._program(simulation.bootstrap))
+            program = self._program(simulation.bootstrap_servers)
+            process = ApplicationProcess(host, recorder, program)
             await _wait(simulation, self._is_reading, READY_S)
             before = list(await self._read())
             causing = None
@@ -342,7 +343,8 @@ class _Trial:
 
     async def input_topics(self, simulation: Simulation) -> list[str]:
         """Start the application without input; return the topics of its consumers."""
-        host, program = await self._prepare(simulation), self._program(simulation.bootstrap)
+        host = await self._prepare(simulation)
+        program = self._program(simulation.bootstrap_servers)
         consumers = self._calls.consumers
         with self._calls.watched(), closing(ApplicationProcess(host, self._recorder, program)):
             await _wait(simulation, lambda: any(e.assignment() for e in consumers), READY_S)
@@ -587,4 +589,4 @@ def _silence() -> None:
 async def _wait(simulation: Simulation, condition: Callable[[], bool], seconds: float) -> None:
     """Wait until the condition is true, at most for the given virtual seconds."""
     with suppress(TimeoutError):
-        await simulation.until(condition, seconds)
+        await simulation.wait_until(condition, seconds)

@@ -65,7 +65,7 @@ async def lose_last_replica(
         if follower != number:
             network.partition(simulation.broker(follower).host, hosts)
     with suppress(TimeoutError):
-        await simulation.until(lambda: cluster.describe(topic, 0).isr == {number}, _ISR_S)
+        await simulation.wait_until(lambda: cluster.describe(topic, 0).isr == {number}, _ISR_S)
         await asyncio.wait_for(acknowledged(), _PATIENCE_S)
     if draws.random() < 0.5:
         leader.crash("kill")

@@ -81,7 +81,7 @@ class AdminWorkload:
             await task
         await simulation.converged(patience_s)
         for broker in simulation.brokers:
-            await broker.shut_down()
+            await broker.stop()
             broker.restart()
             await simulation.converged(patience_s)
             await simulation.host(_HOST).spawn(self._check_promises(), name=_HOST)

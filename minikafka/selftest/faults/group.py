@@ -121,7 +121,7 @@ async def cut_until_deposed(
     await wait_at_most(
         simulation, draws.uniform(1, 12), lambda: _is_deposed(simulation, broker, topic)
     )
-    simulation.network.heal(broker.host, others)
+    simulation.network.reconnect(broker.host, others)
 
 
 def _is_deposed(simulation: Simulation, broker: BrokerHost, topic: str) -> bool:

@@ -54,7 +54,7 @@ async def fenced_follower(simulation: Simulation, draws: Random) -> None:
         await asyncio.sleep(draws.uniform(1.0, 3.0))
     finally:
         simulation.alone.clear()
-        network.heal(*pair)
+        network.reconnect(*pair)
 
 
 async def late_leader(simulation: Simulation, draws: Random) -> None:
@@ -76,13 +76,13 @@ async def late_leader(simulation: Simulation, draws: Random) -> None:
         network.set_link(*pair, latency=(1.8, 2.0), oneway=True)
         network.partition(follower.host, [leader.host.name, controller.host.name])
         await wait_at_most(simulation, _WITHIN_S, is_decided)
-        network.heal(follower.host, leader.host.name)
+        network.reconnect(follower.host, leader.host.name)
         # Without a reset, the follower's fetch would wait for the next retransmission.
         network.reset(follower.host, leader.host.name)
         await asyncio.sleep(draws.uniform(2.0, 4.0))
     finally:
         simulation.alone.clear()
-        network.heal(follower.host, [leader.host.name, controller.host.name])
+        network.reconnect(follower.host, [leader.host.name, controller.host.name])
         network.set_link(*pair, latency=network.default.latency, oneway=True)
 
 
@@ -103,20 +103,20 @@ async def late_wish(simulation: Simulation, draws: Random) -> None:
 
     try:
         network.partition(follower.host, leader.host)
-        await simulation.until(lambda: not counts_follower(), _WITHIN_S)
+        await simulation.wait_until(lambda: not counts_follower(), _WITHIN_S)
         network.set_link(*pair, latency=(4.0, 5.0), oneway=True)
-        network.heal(follower.host, leader.host)
+        network.reconnect(follower.host, leader.host)
         network.reset(follower.host, leader.host.name)
-        await simulation.until(counts_follower, _WITHIN_S)
+        await simulation.wait_until(counts_follower, _WITHIN_S)
         if follower.running:
-            await follower.shut_down()
+            await follower.stop()
             follower.restart()
         await asyncio.sleep(5.0)
     except TimeoutError:
         return  # another fault interferes
     finally:
         simulation.alone.clear()
-        network.heal(follower.host, leader.host)
+        network.reconnect(follower.host, leader.host)
         network.set_link(*pair, latency=network.default.latency, oneway=True)
 
 
@@ -147,7 +147,7 @@ async def returned_replica(simulation: Simulation, draws: Random) -> None:
         return  # another fault interferes
     finally:
         simulation.alone.clear()
-        network.heal(*pair)
+        network.reconnect(*pair)
 
 
 async def late_answer(simulation: Simulation, draws: Random) -> None:
@@ -168,12 +168,12 @@ async def late_answer(simulation: Simulation, draws: Random) -> None:
         network.set_link(*pair, latency=(slowest * 0.9, slowest), oneway=True)
         network.partition(leader.host, others)
         await wait_at_most(simulation, _WITHIN_S, lambda: is_fenced(simulation, leader))
-        network.heal(leader.host, others)
+        network.reconnect(leader.host, others)
         await wait_at_most(simulation, _WITHIN_S, lambda: leads(simulation, leader))
         await asyncio.sleep(slowest / 2)
     finally:
         simulation.alone.clear()
-        network.heal(leader.host, others)
+        network.reconnect(leader.host, others)
         network.set_link(*pair, latency=network.default.latency, oneway=True)
 
 
@@ -193,11 +193,13 @@ async def unclean_topic(simulation: Simulation, draws: Random) -> None:
         leader = simulation.broker(state.leader)
         [other] = [simulation.broker(each) for each in state.replicas if each != leader.id]
         simulation.network.partition(leader.host, other.host)
-        await simulation.until(lambda: cluster.describe(name, 0).isr == {leader.id}, _WITHIN_S)
+        await simulation.wait_until(
+            lambda: cluster.describe(name, 0).isr == {leader.id}, _WITHIN_S
+        )
         await cluster.client().produce(name, 0, [b"x"] * draws.randint(1, 5))
         leader.crash("kill")
-        simulation.network.heal(leader.host, other.host)
-        await simulation.until(lambda: cluster.leader(name, 0) == other.id, _WITHIN_S)
+        simulation.network.reconnect(leader.host, other.host)
+        await simulation.wait_until(lambda: cluster.leader(name, 0) == other.id, _WITHIN_S)
     except (KafkaError, TimeoutError):
         return  # another fault interferes
     finally:
@@ -236,7 +238,7 @@ async def late_marker(simulation: Simulation, draws: Random) -> None:
 
     simulation.invariants.on_answer.append(capture)
     try:
-        await simulation.until(lambda: bool(captured), _WITHIN_S)
+        await simulation.wait_until(lambda: bool(captured), _WITHIN_S)
         [marker] = captured[0].request.markers
         place = TopicPartition(marker.topics[0].name, marker.topics[0].partition_indexes[0])
         leader = captured[0].broker.node_id
@@ -247,7 +249,7 @@ async def late_marker(simulation: Simulation, draws: Random) -> None:
             entry = entries.get(marker.producer_id)
             return entry is not None and entry.transaction_start is not None
 
-        await simulation.until(is_next_open, _WITHIN_S)
+        await simulation.wait_until(is_next_open, _WITHIN_S)
     except TimeoutError:
         return  # no such transaction
     finally:

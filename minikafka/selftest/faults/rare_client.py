@@ -49,7 +49,7 @@ async def awkward_producer(simulation: Simulation, draws: Random) -> None:
 
 async def _write(simulation: Simulation, draws: Random, version: int) -> None:
     producer = OwnProducer(
-        simulation.bootstrap,
+        simulation.bootstrap_servers,
         f"{_TOPIC}-{version}",
         [_TOPIC],
         draws,

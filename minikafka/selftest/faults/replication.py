@@ -70,7 +70,7 @@ async def _depose(simulation: Simulation, leader: BrokerHost) -> None:
         return
     simulation.network.partition(leader.host.name, controller.host.name)
     await wait_at_most(simulation, _FENCED_WITHIN_S, lambda: is_fenced(simulation, leader))
-    simulation.network.heal(leader.host.name, controller.host.name)
+    simulation.network.reconnect(leader.host.name, controller.host.name)
 
 
 def is_fenced(simulation: Simulation, broker: BrokerHost) -> bool:
@@ -153,7 +153,7 @@ async def late_follower(simulation: Simulation, draws: Random) -> None:
         await asyncio.sleep(draws.uniform(1.0, 3.0))
     finally:
         simulation.alone.clear()
-        simulation.network.heal(*pair)
+        simulation.network.reconnect(*pair)
 
 
 def leads(simulation: Simulation, broker: BrokerHost) -> bool:
@@ -192,12 +192,12 @@ async def lost_wish(simulation: Simulation, draws: Random) -> None:
             simulation, _FENCED_WITHIN_S, lambda: _is_out(simulation, leader, other)
         )
         network.set_link(*pair, latency=(0.6, 0.7))
-        network.heal(leader.host.name, other.host.name)
+        network.reconnect(leader.host.name, other.host.name)
         await asyncio.sleep(draws.uniform(0.3, 2.0))
         network.reset(*pair)
     finally:
         simulation.alone.clear()
-        network.heal(leader.host.name, other.host.name)
+        network.reconnect(leader.host.name, other.host.name)
         network.set_link(*pair, latency=network.default.latency)
 
 
@@ -287,7 +287,7 @@ async def brief_topic(simulation: Simulation, draws: Random) -> None:
         for _ in range(draws.randint(3, 8)):
             await cluster.client().produce(BRIEF, 0, [b"x"] * 3, acks=1)
             await asyncio.sleep(draws.uniform(0.2, 1.0))
-        simulation.network.heal(f"b{leader}", other.host.name)
+        simulation.network.reconnect(f"b{leader}", other.host.name)
     except (KafkaError, TimeoutError):
         return
 

@@ -144,7 +144,7 @@ class ClientWorkload:
 
         draws = Random(f"{self._simulation.seed}:{name}")  # noqa: S311 - reproducible
         producer = AIOKafkaProducer(
-            bootstrap_servers=self._simulation.bootstrap,
+            bootstrap_servers=self._simulation.bootstrap_servers,
             **self._simulation.logins.options(),
             client_id=name,
             acks=acks,
@@ -211,7 +211,7 @@ class ClientWorkload:
         from aiokafka import AIOKafkaConsumer
 
         return AIOKafkaConsumer(
-            bootstrap_servers=self._simulation.bootstrap,
+            bootstrap_servers=self._simulation.bootstrap_servers,
             **self._simulation.logins.options(),
             client_id=name,
             enable_auto_commit=False,

@@ -189,7 +189,7 @@ class GroupClient:
     _draws: Random
 
     def __post_init__(self) -> None:
-        bootstrap = self._groups.simulation.bootstrap
+        bootstrap = self._groups.simulation.bootstrap_servers
         self._link = CoordinatorLink(bootstrap, self._plan.name, self._name, self._draws)
         self._cluster = RemoteCluster(parse_bootstrap_servers(bootstrap), TIMEOUT_S)
         self._leaders = TopicLeaders(self._cluster, self._read_topics())

@@ -247,7 +247,7 @@ class GroupWorkload:
             Violation: L7, or L10 for a share group, after `timeout` virtual seconds.
         """
         try:
-            await self._simulation.until(lambda: self.unmet() is None, timeout)
+            await self._simulation.wait_until(lambda: self.unmet() is None, timeout)
         except TimeoutError:
             late = next((plan for plan in self._plans if self._unmet(plan)), None)
             rule = "L10" if late is not None and late.protocol == "share" else "L7"
@@ -426,7 +426,7 @@ class _Member:
                 groups.owns(plan.name, generation, name, assigned)
 
         consumer = AIOKafkaConsumer(
-            bootstrap_servers=groups.simulation.bootstrap,
+            bootstrap_servers=groups.simulation.bootstrap_servers,
             client_id=name,
             group_id=plan.name,
             group_instance_id=name if plan.static else None,

@@ -274,7 +274,7 @@ def _committed_consumer(simulation: Simulation, name: str, group: str | None = N
     from aiokafka import AIOKafkaConsumer
 
     return AIOKafkaConsumer(
-        bootstrap_servers=simulation.bootstrap,
+        bootstrap_servers=simulation.bootstrap_servers,
         client_id=name,
         group_id=group,
         isolation_level="read_committed",
@@ -328,7 +328,7 @@ class _Application:
         from aiokafka import AIOKafkaProducer
 
         return AIOKafkaProducer(
-            bootstrap_servers=self._work.simulation.bootstrap,
+            bootstrap_servers=self._work.simulation.bootstrap_servers,
             client_id=self.name,
             transactional_id=self.name,
             transaction_timeout_ms=draws.choice((3_000, 6_000, 12_000)),
@@ -417,7 +417,7 @@ class Applier(_Application):
         """
         from aiokafka import TopicPartition as Place
 
-        bootstrap = self._work.simulation.bootstrap
+        bootstrap = self._work.simulation.bootstrap_servers
         known = await committed_offsets(
             CoordinatorLink(bootstrap, APPLIER_GROUP, self.name, draws),
             APPLIER_GROUP,
@@ -457,9 +457,8 @@ class OwnWriter(_Application):
         simulation = self._work.simulation
         topics = [place.topic for place in self._work.outputs]
         version = draws.choice((0, V2, V2))
-        producer = OwnProducer(
-            simulation.bootstrap, self.name, topics, draws, version, simulation.loop.wall_ms
-        )
+        servers, wall_ms = simulation.bootstrap_servers, simulation.loop.wall_ms
+        producer = OwnProducer(servers, self.name, topics, draws, version, wall_ms)
         try:
             await producer.begin(draws.choice((3_000, 6_000, 12_000)))
             while True:

@@ -132,7 +132,7 @@ class UpkeepWorkload:
         """Write transactions that stay open for some seconds."""
         simulation, draws = self._simulation, self._draws
         producer = OwnProducer(
-            simulation.bootstrap, name, [LONG], draws, V2, simulation.loop.wall_ms
+            simulation.bootstrap_servers, name, [LONG], draws, V2, simulation.loop.wall_ms
         )
         try:
             await producer.begin(60_000)
@@ -152,7 +152,7 @@ class UpkeepWorkload:
         left_s = self._draws.uniform(0.4, 0.9) * self._end_s
         consumer: Any = AIOKafkaConsumer(
             LONG,
-            bootstrap_servers=self._simulation.bootstrap,
+            bootstrap_servers=self._simulation.bootstrap_servers,
             client_id=_GROUP,
             group_id=_GROUP,
             enable_auto_commit=False,

@@ -64,7 +64,7 @@ FAILOVER = ("bench", "failover")
         ([*BROKER, "x"], "minikafka broker: --voters must look like ID@HOST:PORT,..., for"),
         ([*BROKER, "1@h:0"], "minikafka broker: voter 1 needs a fixed port in --voters, not 0"),
         ([*BROKER, "1@h:1,1@i:1"], "minikafka broker: --voters repeats '1@i:1': every voter"),
-        ([*BROKER, "1@h:1", "--set", "x"], "minikafka broker: --set must look like KEY=VALUE"),
+        ([*BROKER, "1@h:1", "--set", "x"], "minikafka broker: --config must look like KEY"),
         (
             [*BROKER, "1@h:1", "--set", "num.partitions=0"],
             "minikafka broker: Invalid value 0 for",
