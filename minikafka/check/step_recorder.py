@@ -149,7 +149,7 @@ class StepRecorder:
         """Add a result that the application sent; return its number.
 
         Args:
-            record: a `AppResult`, or an object with `key`, `value` and `headers`.
+            record: an `AppResult`, or an object with `key`, `value` and `headers`.
         """
         number = len(self.sent) + 1
         self.sent[number] = place, record

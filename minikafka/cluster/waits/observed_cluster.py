@@ -27,7 +27,7 @@ from minikafka.core.wire.versions import SERVED, ApiKey
 
 
 class ObservedCluster:
-    """The groups, topics and replicas of the brokers in this process: an `ConditionSource`."""
+    """The groups, topics and replicas of the brokers in this process: a `ConditionSource`."""
 
     def __init__(self, view: ClusterView) -> None:
         self._view = view
