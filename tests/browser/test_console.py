@@ -187,7 +187,7 @@ def test_topic_is_made_and_deleted(page: Any, up: Up, complaints: list[str]) -> 
 def test_records_are_produced_read_and_followed(
     page: Any, up: Up, shot: Callable[[str], None]
 ) -> None:
-    """What is sent is there, with its headers; while it is followed, new records come by themselves."""
+    """A produced record appears with its headers, and following shows new records."""
     opened(page, up, "records/payments/1")
     page.click("#write")
     page.fill("#key", "k-1")

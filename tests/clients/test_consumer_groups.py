@@ -102,7 +102,7 @@ def test_one_goes_on_with_what_the_other_leaves(
 def test_restart_goes_on_at_the_committed_offset(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """What is committed does not come again, what is not does."""
+    """A restarted consumer skips the committed records and reads the others."""
     produce(kafka)
     first = join()
     until(lambda: read(first) == everything(), "it does not read all")

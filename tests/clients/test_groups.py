@@ -155,7 +155,7 @@ def test_group_outlives_its_coordinator(
 
 
 def test_unlike_clients_share_one_group(kafka: Cluster, join: Callable[..., Member]) -> None:
-    """Whoever leads the group assigns for all three."""
+    """The group leader assigns partitions to all three clients, whichever client it is."""
     produce(kafka)
     members = [join(client) for client in sorted(CLIENTS)]
     until(lambda: shared(*members), "they do not share")
@@ -236,7 +236,7 @@ def test_member_that_does_not_poll_is_out_and_cannot_commit(
 
 
 def test_metadata_of_a_commit_is_kept(kafka: Cluster, join: Callable[..., Member]) -> None:
-    """What an application says with its offset comes back with it."""
+    """The metadata that an application commits with an offset is returned with it."""
     library = pytest.importorskip("confluent_kafka")
     reader = join("confluent_kafka")
     until(lambda: len(reader.owned) == PARTITIONS, "it does not get all")

@@ -88,7 +88,7 @@ def test_confluent_commits_and_aborts(kafka: Cluster) -> None:
 
 
 def test_a_second_producer_fences_the_first(kafka: Cluster) -> None:
-    """What the first one had begun is aborted, and it cannot go on."""
+    """The first producer's open transaction is aborted, and its commit fails."""
     confluent = pytest.importorskip("confluent_kafka")
     settings = {"bootstrap.servers": kafka.bootstrap_servers, "transactional.id": "shop"}
     first = confluent.Producer(settings)

@@ -1,4 +1,4 @@
-"""What is not committed is not seen: followers cut off from their leader, real consumers.
+"""Real consumers see no uncommitted records while followers are cut off from their leader.
 
 Each test has a cluster of its own, whose brokers' links are cut and healed.
 """
@@ -149,9 +149,9 @@ def test_acks_all_fails_in_a_producer_while_followers_are_cut_off(kafka: Cluster
     },
 )
 def test_acks_all_is_refused_once_the_isr_is_below_min_insync_replicas(kafka: Cluster) -> None:
-    """What waits is told that it was appended but not replicated; what comes later is refused.
+    """A waiting write times out but stays in the log, and a later write is refused.
 
-    Cut off is a partition led by the controller's broker: a leader that cannot reach the
+    The isolated leader is the controller's broker, because a leader that cannot reach the
     controller cannot shrink its ISR.
     """
     partition = next(each for each in range(3) if kafka.leader("t", each) == 1)

@@ -131,7 +131,7 @@ async def test_replicas_are_three_unless_said() -> None:
 
 
 async def test_topic_is_refused_with_kafkas_code() -> None:
-    """What the controller refuses is raised with the code it answered."""
+    """A topic that the controller refuses raises the controller's error code."""
     async with AsyncCluster(brokers=1) as cluster:
         await cluster.create_topic("orders")
         refused = {}

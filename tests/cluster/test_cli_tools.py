@@ -76,7 +76,7 @@ def test_topic_is_created_listed_described_and_deleted(
 
 
 def test_refusal_is_one_line_with_kafkas_name(cli: Callable[..., tuple[int, str, str]]) -> None:
-    """What the cluster refuses ends with exit code 1."""
+    """A command that the cluster refuses prints one line and exits with code 1."""
     code, out, err = cli("topics", "delete", "tools.missing")
     assert (code, out) == (1, "")
     assert err.startswith("minikafka topics delete: UNKNOWN_TOPIC_OR_PARTITION")

@@ -58,7 +58,7 @@ def test_ctrl_c_ends_it_in_order() -> None:
 
 
 def test_topics_are_there_before_the_first_line() -> None:
-    """Whoever reads the first line finds the topics asked for."""
+    """The requested topics exist by the time that `up` prints its first line."""
     with up("--port", "0", "--topic", "orders:6:2", "--topic", "plain") as process:
         servers = lines_of(process)[0].partition("=")[2]
         described = subprocess.run(
@@ -91,7 +91,7 @@ def test_port_in_use_is_one_line_and_exit_code_1() -> None:
 
 
 def test_topic_that_is_refused_is_one_line_and_exit_code_1() -> None:
-    """What the controller refuses is said by its Kafka name, and nothing keeps running."""
+    """If the controller refuses a topic, `up` prints Kafka's error name and exits."""
     with up("--port", "0", "--brokers", "1", "--topic", "orders:1:2") as process:
         output, complaints = process.communicate()
     assert (process.returncode, output) == (1, "")

@@ -14,7 +14,7 @@ OPTIONS = ("-p", "no:anyio", "--asyncio-mode=auto", "-rs")
 
 
 def test_same_tests_pass_here_and_there(pytester: pytest.Pytester) -> None:
-    """What needs a fault or another config is skipped there; the cluster keeps what it had."""
+    """An existing cluster keeps its data; tests that need a fault or config are skipped."""
     pytester.makepyfile(PORTABLE)
     pytester.runpytest_inprocess(*OPTIONS).assert_outcomes(passed=8, failed=1)
     with Cluster(brokers=1) as cluster:

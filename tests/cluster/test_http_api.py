@@ -274,7 +274,7 @@ async def test_topic_without_a_majority_of_voters_names_those_that_are_down() ->
 
 
 async def test_cluster_without_a_running_broker_is_still_shown() -> None:
-    """What needs a broker is 503; what does not is answered."""
+    """Routes that need a broker return 503, and the other routes still respond."""
     async with serving(1) as api:
         await api.post("/v1/brokers/1/crash")
         assert (await api.get("/v1/cluster")).value["brokers_up"] == []

@@ -71,7 +71,7 @@ async def test_move_to_a_broker_that_is_cut_off_can_be_given_up() -> None:
 
 
 async def test_controller_is_not_retired() -> None:
-    """Nor a broker that is not there."""
+    """`retire_broker` refuses the only voter and a broker that does not exist."""
     async with AsyncCluster(2, CONFIG, seed=1) as cluster:
         for broker, message in ((1, "broker 1 is the only voter"), (7, "there is no broker 7")):
             with pytest.raises(ValueError, match=message):

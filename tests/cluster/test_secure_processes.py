@@ -171,7 +171,7 @@ def test_brokers_replicate_over_a_secured_listener(
 
 
 def test_data_directory_keeps_the_authority(start: Start, tmp_path: Path) -> None:
-    """So clients still trust a cluster that starts again."""
+    """A restarted cluster has the same certificate authority, so clients still trust it."""
     config = combined("CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL", *free_ports(1))
     authorities = []
     for _ in range(2):

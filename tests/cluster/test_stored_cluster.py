@@ -27,7 +27,7 @@ def values(cluster: Cluster, topic: str) -> list[bytes | None]:
 
 
 def test_next_cluster_has_the_topics_and_the_brokers(tmp_path: Path) -> None:
-    """Also with the same seed, which must not repeat the id of a topic or of a broker."""
+    """A stored cluster keeps its data, and reuses no topic or broker id with the same seed."""
     with Cluster(data=tmp_path, seed=1) as first:
         first.create_topic("old")
         first.produce("old", [b"a", b"b"])
@@ -130,7 +130,7 @@ def test_import_and_certificate_authority_stay(tmp_path: Path) -> None:
 
 @pytest.mark.long
 def test_input_fills_a_topic_once(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
-    """Unless the last start ended before it was complete. `--topic` changes no stored topic."""
+    """`--input` is reloaded only if it was unfinished; `--topic` changes no stored topic."""
     data, lines = tmp_path / "data", tmp_path / "lines"
     lines.write_text("a\nb\n", "utf-8")
     read = [*MINIKAFKA, "consume", "orders", "--from-beginning", "--exit-at-end"]

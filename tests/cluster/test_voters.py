@@ -45,7 +45,7 @@ def offset(cluster: AsyncCluster, broker: int) -> int:
 
 @both
 async def test_broker_far_behind_begins_with_a_snapshot(transport: Transport) -> None:
-    """What it missed is gone from every log; it comes in several pieces, and counts the same."""
+    """A broker whose missing metadata was deleted from every log catches up from a snapshot."""
     async with AsyncCluster(3, SMALL, seed=1, transport=transport) as cluster:
         await cluster.create_topic("before")
         follower = next(

@@ -83,7 +83,7 @@ def test_tally_counts_a_case_once() -> None:
 
 @pytest.mark.parametrize("codec", range(5))
 def test_batches_are_what_the_broker_takes_for_good(codec: int) -> None:
-    """What the comparison produces has the framing and the CRC of a record batch."""
+    """The batches that the comparison produces have valid framing and a valid CRC."""
     data = batch((b"k", b"v"), b"w" * 300, codec=codec, headers=[(b"h", None)])
     (found,) = split_batches(memoryview(bytearray(data)))
     check_crc(found)

@@ -27,7 +27,7 @@ def _expected(tally: Tally, request: pytest.FixtureRequest) -> None:
 def test_case_answers_as_apache_kafka_does(
     case: Case, version: int, tally: Tally, oracle: Oracle, subject: Subject
 ) -> None:
-    """What minikafka answers equals what Apache Kafka answers, or the table says why not."""
+    """minikafka responds as Apache Kafka does, unless the table explains the difference."""
     kafka = oracle.answers(case, version)
     assert "script" not in kafka, kafka["script"]
     found = differences(case.at(version), kafka, subject.answers(case, version))

@@ -104,7 +104,7 @@ def test_two_members_share_a_partition_and_say_what_becomes_of_records(
 def test_a_lock_that_ends_gives_the_record_to_the_other(
     running: tuple[Cluster, list[JavaMember]],
 ) -> None:
-    """Who holds it says nothing, and the second delivery is the last: then it is done."""
+    """An unacknowledged record goes to the other member and then hits the delivery limit."""
     kafka, members = running
     produce(kafka, "hold")
     until(lambda: len(_offsets(members)) == LIMIT, "it does not come to the other")

@@ -60,7 +60,7 @@ def test_producers_over_slow_links_neither_stall_nor_lose(pytestconfig: pytest.C
 
 @pytest.mark.parametrize("dies", [False, True], ids=["calm", "coordinator-dies"])
 def test_copies_each_record_once_and_in_order(dies: bool) -> None:
-    """Though some transactions are aborted, and who coordinates them is killed under way."""
+    """Each record is copied once, although transactions abort and the coordinator is killed."""
     with Cluster(brokers=3, config=CONFIG) as kafka:
         for topic in ("in", "out"):
             kafka.create_topic(topic, partitions=2, replication_factor=3)

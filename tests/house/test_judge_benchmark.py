@@ -31,7 +31,7 @@ def test_services_have_each_value_and_each_mistake(designs: list[Design]) -> Non
 
 
 def test_seed_and_number_decide_on_a_design(designs: list[Design]) -> None:
-    """So a measurement can resume, and one service can be checked again."""
+    """A design is reproducible, so a measurement can resume or check one service again."""
     assert design_of(0, 7) == designs[7] != design_of(1, 7)
 
 

@@ -45,7 +45,7 @@ def test_every_public_method_is_described(page: str, owner: str, kind: type) -> 
 
 
 def test_every_public_name_of_the_simulator_is_described() -> None:
-    """Also functions, checks, faults and errors."""
+    """The reference describes the simulator's classes, functions, checks, faults and errors."""
     text = (ROOT / "docs" / "reference-simulation.md").read_text("utf-8")
     missing = [name for name in sim.__all__ if f"`{name}`" not in text]
     assert [name for name in missing if f"`sim.{name}`" not in text] == []

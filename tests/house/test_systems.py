@@ -33,7 +33,7 @@ def test_one_module_has_the_differences() -> None:
 
 @pytest.mark.parametrize("text", ["    import fcntl\n", "linux = sys.platform == 'linux'\n"])
 def test_planted_question_is_found(text: str, tmp_path: Path) -> None:
-    """But not in the module that is there for it."""
+    """A platform check is a complaint in every module except `system.py`."""
     plant(tmp_path, "minikafka/system.py", text)
     assert len(questions_about_the_system(plant(tmp_path, "minikafka/a.py", text))) == 1
 

@@ -36,7 +36,7 @@ def test_outputs_keep_their_shapes(group: str, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("version", OUTPUTS)
 def test_each_route_and_command_has_a_probe(version: str) -> None:
-    """So has each option that selects a format for programs."""
+    """Each route, command and option for machine-readable output has a probe."""
     surface = read_surface(recordings("surface.txt")[version].read_text("utf-8"))
     probes = [name for group in OUTPUTS[version].values() for name in group]
     missing = []

@@ -160,7 +160,7 @@ def test_killed_broker_is_eligible_no_more() -> None:
 
 
 def test_clean_shutdown_counts_once() -> None:
-    """Who is killed after it finds no note of the time before."""
+    """A crash after a restart is unclean, even if the previous shutdown was clean."""
 
     async def scenario(s: Simulation) -> None:
         await s.broker(3).shut_down()

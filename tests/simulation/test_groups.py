@@ -253,7 +253,7 @@ async def test_coordinator_dies_in_the_middle_of_a_rebalance(s: sim.Simulation) 
 @pytest.mark.slow
 @sim.test(seeds=1, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
 async def test_coordinator_dies_in_the_middle_of_a_commit(s: sim.Simulation) -> None:
-    """What was acknowledged stays so; what was on its way is committed again, or read again."""
+    """Acknowledged commits survive; the records of a pending one are committed or reread."""
     ledger = Ledger()
     start_member(s, ledger, 0)
     await s.until(lambda: all_owned(ledger, 1), timeout=60)

@@ -148,7 +148,7 @@ class SharePartitionMachine(RuleBasedStateMachine):
 
     @rule(member=_members, first=st.integers(0, 20), size=st.integers(0, 5))
     def lie(self, member: str, first: int, size: int) -> None:
-        """What others hold, or nobody, cannot be acknowledged."""
+        """A member cannot acknowledge a record that it has not acquired."""
         offsets = range(first, first + size + 1)
         if all(at in self.held and self.held[at].member == member for at in offsets):
             return

@@ -18,7 +18,7 @@ SOON = (
     "broker.session.timeout.ms=1500",
     "replica.lag.time.max.ms=1500",
 )
-"""So that a broker that is gone is missed soon."""
+"""Short timeouts, so that a stopped broker is noticed soon."""
 
 
 class Up:

@@ -106,7 +106,10 @@ def test_up_serves_clients_and_the_console() -> None:
 def test_broker_has_its_records_after_a_kill(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    """Also of topics whose names a file system confuses. The directory has one user at a time."""
+    """Records survive a kill, even in topics whose names a file system confuses.
+
+    Only one broker at a time can use the data directory.
+    """
     port, other = free_ports(2)
     broker = ("broker", "--node-id", "1", "--data", str(tmp_path), "--listen", "127.0.0.1:0")
     topics = ("orders", "Orders", "aux.orders")

@@ -26,7 +26,7 @@ WORDS = ["plain", "two words", "a&b", 'say "no"', r"C:\new folder\x", "test[a|b]
 @pytest.mark.parametrize("parent_s", ["0", "600"])
 @pytest.mark.realtime
 def test_family_ends_as_a_whole(parent_s: str) -> None:
-    """Also a child in another process group, and one whose parent has ended."""
+    """Closing a family kills orphans and children in another process group too."""
     family = system.ProcessFamily()
     command = [sys.executable, "-c", STARTS, parent_s]
     with family.start(command, os.environ, stdout=subprocess.PIPE) as first:

@@ -86,7 +86,7 @@ async def test_every_broker_applies_the_same_metadata_log(transport: Transport) 
 
 
 async def test_decision_is_applied_here_before_it_is_answered() -> None:
-    """Whoever asked finds in the image what was decided."""
+    """The image already contains a decision when the caller receives its result."""
     async with AsyncCluster(brokers=1, config=SHORT) as cluster:
         controller = broker(cluster, 1)
         offset = controller.image.offset
@@ -121,7 +121,7 @@ async def test_wait_for_metadata_ends_by_the_image_or_the_deadline() -> None:
 
 @both
 async def test_broker_without_metadata_catches_up_after_a_cut(transport: Transport) -> None:
-    """What was decided meanwhile is applied when the link is whole again."""
+    """A broker applies the metadata that it missed once the link is healed."""
     async with AsyncCluster(brokers=3, config=SHORT, transport=transport) as cluster:
         cluster.network.partition([3], [1])
         for value in ("1", "2", "3"):
@@ -160,7 +160,7 @@ def leads_elsewhere(cluster: AsyncCluster, old: int) -> bool:
 
 
 async def test_leader_that_is_fenced_is_replaced_and_follows_when_it_is_back() -> None:
-    """What only it had gives way to what the new leader wrote; acks=all records are kept."""
+    """The old leader drops its unreplicated records, and acks=all records are kept."""
     async with AsyncCluster(brokers=3, config=SHORT, seed=1) as cluster:
         await cluster.create_topic("orders")
         client = cluster.client()
@@ -216,7 +216,7 @@ async def test_producer_ids_asked_for_together_come_from_one_block() -> None:
 
 
 async def test_everybody_who_waits_for_a_block_hears_that_it_failed() -> None:
-    """And the next one asks again."""
+    """All waiters fail with the block request, and the next caller requests a block again."""
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:
         follower = broker(cluster, 2)
         cluster.network.partition([2], [1])
@@ -281,7 +281,7 @@ async def test_stopped_broker_notes_its_registration_and_its_logs_are_durable() 
 
 
 async def test_broker_that_cannot_flush_leaves_no_note() -> None:
-    """What is not durable may be lost: the shutdown counts as unclean."""
+    """A shutdown whose flush fails counts as unclean, because records may be lost."""
     hosting = Watched()
     async with AsyncCluster(brokers=2, config=SHORT, hosting=hosting) as cluster:
 

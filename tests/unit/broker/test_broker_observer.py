@@ -1,4 +1,4 @@
-"""Who looks on hears what a broker applies, leads and answers."""
+"""An observer is notified when a broker applies metadata, becomes leader or responds."""
 
 from __future__ import annotations
 

@@ -96,7 +96,7 @@ class Sending(Waiting):
 
 
 def test_answer_of_a_deadline_leaves_in_the_turn_of_the_timer() -> None:
-    """Not in one of its own: a fetch without news costs no second look at the sockets."""
+    """An expired fetch responds in the timer's turn, which saves a poll of the sockets."""
     room = Room()
     room.purgatory.watch(Sending(room), (), room.loop.clock.monotonic_ms() + 100)
     room.loop.advance(100)
@@ -104,7 +104,7 @@ def test_answer_of_a_deadline_leaves_in_the_turn_of_the_timer() -> None:
 
 
 def test_past_deadline_ends_on_the_next_turn() -> None:
-    """Not inside the call, and without time passing."""
+    """A past deadline expires after the call returns, without time passing."""
     room = Room()
     room.enter("a", -50)
     assert room.ended == []

@@ -16,7 +16,7 @@ from minikafka.schema_registry.record_encoding import add_schema_id
 
 
 async def test_errors_are_no_results() -> None:
-    """Nor are their details. An error word of the input marks no error."""
+    """Error lines and their details are skipped, unless the error word comes from the input."""
     log = LogResults(LOGS["stdout"], [b"level FATAL"])
     for line in ("Traceback:", "  save(order-1)", "KeyError: order-1", "", "FATAL order-2"):
         log.add(line)
@@ -49,7 +49,7 @@ def test_dead_letters(topic: str, headers: str, is_dead: bool) -> None:
     ],
 )
 async def test_value_becomes_text(value: object, text: str) -> None:
-    """Also an object, a binary number and a Protobuf message."""
+    """Values are rendered as text, including objects, binary numbers and Protobuf messages."""
     record = SimpleNamespace(key=b"k", value=value, headers=[("h", b"1")])
     result = await ResultDecoder().result(Position("out", 0, 0), record)
     assert (result.key, result.value, result.headers) == ("k", text, "h=1")

@@ -18,7 +18,7 @@ def verdict(*findings: Finding, at_least_once: bool = False) -> Verdict:
 
 
 def test_basis_is_first_and_coverage_is_last() -> None:
-    """So a reader sees what `nothing lost` is worth."""
+    """The basis and the coverage frame the verdict, so a reader can judge `nothing lost`."""
     assert verdict().text().splitlines() == [
         "The basis",
         "2 runs in 0 s: nothing lost, nothing repeated",

@@ -38,7 +38,7 @@ def test_new_directory_says_whose_it_is(tmp_path: Path) -> None:
 
 
 def test_cluster_id_is_remembered(tmp_path: Path) -> None:
-    """Who names no cluster gets the directory's; of a new one that is the default."""
+    """Without a given cluster id, a directory keeps its stored id or gets the default."""
     claim(tmp_path / "a", cluster_id="orders").close()
     with claim(tmp_path / "a") as found, claim(tmp_path / "b") as made:
         assert (found.cluster_id, made.cluster_id) == ("orders", "drawn")

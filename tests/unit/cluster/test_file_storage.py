@@ -36,7 +36,7 @@ def reopened(storage: FileStorage, root: Path) -> FileStorage:
 
 
 def test_names_are_paths_below_the_root(storage: FileStorage, tmp_path: Path) -> None:
-    """What is appended lies in a file of that name, where any tool can look at it."""
+    """Appended bytes are stored in an ordinary file of the same name."""
     storage.append(SEGMENT, b"abc")
     assert (tmp_path / SEGMENT).read_bytes() == b"abc"
 
@@ -173,7 +173,7 @@ def test_killed_process_loses_nothing_it_has_written(tmp_path: Path) -> None:
 
 
 def test_torn_batch_is_cut_off(storage: FileStorage, tmp_path: Path) -> None:
-    """What a power loss has left of a batch is removed from the file when the log opens."""
+    """A partly written batch is removed from the file when the log opens."""
     log = open_log(storage)
     append(log, 2)
     append(log, 2)

@@ -21,7 +21,7 @@ def state(leader: int | None) -> PartitionState:
 
 
 def test_line_names_leader_isr_and_offsets() -> None:
-    """What a failed wait shows has the replicas in their order and the ISR in ascending order."""
+    """The line lists the replicas in assignment order and the ISR in ascending order."""
     expected = "orders-2: leader=b3 epoch=5 replicas=3,1 isr=1,3 b3[0,9) hw=8"
     assert str(state(leader=3)) == expected
 

@@ -64,7 +64,7 @@ def test_other_text_stays() -> None:
     ],
 )
 def test_file_of_an_experiment_loses_its_passwords(line):
-    """Even a short one goes, and the next line stays."""
+    """Even a short password is masked, and the next line is left unchanged."""
     masked = password_mask(())(f'{line}\ntopic = "orders"\n')
     assert "pw1" not in masked
     assert masked.endswith('\ntopic = "orders"\n')

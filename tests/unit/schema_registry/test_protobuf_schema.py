@@ -161,7 +161,7 @@ def test_new_file_follows_the_rules_of_protobuf(text, reason):
     ],
 )
 def test_string_keeps_its_value(given, canonical):
-    """So the registry's own text is the same schema."""
+    """The canonical text of a string option parses to the same schema."""
     text = parse(f"{HEAD}option (a) = {given};").text
     assert text == f"{HEAD}\noption (a) = {canonical};\n"
     assert parse(text).text == text

@@ -61,7 +61,7 @@ def written(schema: WholeSchema, value: Any) -> bytes:
 def test_avro_has_the_bytes_of_fastavro_and_comes_back(
     kind: Any, text: str, value: Any
 ) -> None:
-    """What `consume` prints, `produce` accepts."""
+    """`produce` accepts the text that `consume` prints."""
     schema, whole = avro(kind), f'{{"f":{text}}}'
     data = encoder_of(schema)(whole)
     assert data == written(schema, value)

@@ -147,7 +147,7 @@ def test_import_mode_concerns_one_subject(api):
 
 
 def test_reference_to_the_latest_version_gets_its_number(api):
-    """So a later version does not change the schema that refers to it."""
+    """Version -1 is resolved at registration, so later versions do not change the reference."""
     api("POST /subjects/zip/versions", ZIP)
     assert (
         api("POST /subjects/town/versions", using("zip", -1))["references"][0]["version"] == 1
@@ -170,7 +170,7 @@ def test_check_and_registration_agree(api):
 
 
 def test_stored_schema_can_be_registered_again(api):
-    """Also in read-only mode, and if it is invalid as a new one or has another layout."""
+    """A stored schema is found even in read-only mode, or if it is invalid as a new one."""
     text = 'syntax = "proto3";\n\noption (a) = { b: 1 };\n\nmessage A {\n  required int32 a = 1;\n}\n'
     body = {"schemaType": "PROTOBUF", "schema": text}
     api.store({"keytype": "SCHEMA", "subject": "a", "version": 1}, {**body, "id": 7})

@@ -11,7 +11,7 @@ from minikafka.sim.reduction.recorded_faults import RecordedKind, TimedFault
 
 @pytest.mark.parametrize("profile", ["default", "swarm", "groups", "transactions"])
 def test_every_edit_makes_a_test_that_compiles(profile: str) -> None:
-    """What is left in the end is a cluster with one partition and no clients."""
+    """All edits together leave a cluster with one partition and no clients."""
     for seed in range(5):
         test = trial_test(seed, seconds=30, profile=profile)
         for edit in EDITS:

@@ -113,7 +113,7 @@ def test_run_in_this_process_raises_what_the_scenario_raised() -> None:
 
 
 def test_scenario_that_no_worker_can_import_is_refused() -> None:
-    """What is defined in a function is to be had in this process alone."""
+    """A scenario that is local to a function is refused, because workers cannot import it."""
 
     @sim.test(seeds=1)
     async def local(s: sim.Simulation) -> None: ...

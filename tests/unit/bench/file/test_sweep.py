@@ -110,7 +110,7 @@ def refusal(text=FILE, changes=None, **options):
     ],
 )
 def test_mistake_names_its_line_and_the_fix(right, wrong, line, words):
-    """Also in arrays of tables, inline tables and values of several lines."""
+    """The line is right even in arrays of tables, inline tables and multi-line values."""
     assert right in FILE
     message = refusal(FILE.replace(right, wrong))
     assert message.startswith(f"a.toml, line {line}: ")
@@ -124,7 +124,7 @@ def test_mistake_in_a_change_names_the_option():
 
 
 def test_mistake_in_a_choice_names_the_line_of_the_choice():
-    """Not that of the value which the choice replaces."""
+    """The error names the line of the choice, not that of the value that it replaces."""
     text = f'{FILE}mode = ["a"]\n[choices.mode]\nb.seconds = 1\na.secnds = 9\n'
     assert refusal(text).startswith("a.toml, line 39: there is no key 'secnds'")
 

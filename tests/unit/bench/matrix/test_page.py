@@ -17,7 +17,7 @@ def results() -> list[CellResult]:
 
 
 def test_page_is_the_same_from_stored_results() -> None:
-    """So `make docs` can write it without running the matrix."""
+    """Stored results give the same page, so `make docs` need not run the matrix."""
     assert page(results_from_text(results_text(results()))) == page(results())
 
 

@@ -315,7 +315,7 @@ async def test_a_duplicate_is_answered_with_its_first_place() -> None:
 
 
 async def test_a_duplicate_waits_for_the_watermark_like_the_first_one() -> None:
-    """What one replica may still lose is not acknowledged because it came twice."""
+    """A duplicate is not acknowledged while only one replica has the original batch."""
     stub = BrokerStub()
     await stub.create("t", [[1, 2]])
     sent = good(producer_id=5, producer_epoch=0, base_sequence=0)

@@ -89,7 +89,7 @@ def partitions_of(response: FetchResponse) -> list[FetchPartitionResponse]:
 
 
 async def test_unknown_partitions_are_told_last() -> None:
-    """What there is comes first, whatever the order asked in; both in their own order."""
+    """Known partitions precede unknown ones, and each kind keeps the request's order."""
     stub = await FetchStub.with_records()
     asked = topic_of("t", part(0, 9), part(0, 1), part(0, 7), part(0, 0))
     response = send(stub, topic_of("absent", part()), asked)
@@ -242,7 +242,7 @@ async def test_followers_session_outlives_its_last_partition() -> None:
 
 
 async def test_session_that_swaps_its_only_partition_goes_on() -> None:
-    """What counts is what is followed once the whole request is read."""
+    """A session is judged empty only after all changes of the request are applied."""
     stub = await FetchStub.with_records()
     session_id = send(stub, topic_of("t", part()), session_epoch=0).session_id
     response = send(

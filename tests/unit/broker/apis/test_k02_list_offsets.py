@@ -111,7 +111,7 @@ async def test_leader_epoch_is_checked(epoch: int, want: ErrorCode) -> None:
 
 
 async def test_absent_partition_is_unknown_and_followed_one_has_its_leader_elsewhere() -> None:
-    """What is not in the metadata is unknown; what others lead is not ours to answer for."""
+    """A missing partition is unknown, and a followed one gets NOT_LEADER_OR_FOLLOWER."""
     stub = BrokerStub()
     await stub.create("t", [[2, 1]])
     found = await look_up(stub, LATEST, LATEST)

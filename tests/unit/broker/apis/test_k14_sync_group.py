@@ -11,7 +11,7 @@ from tests.support.group_stub import coordinating, joining, synced
 
 @pytest.mark.parametrize("version", registered(14))
 async def test_every_version_hands_out_the_assignment(version: int) -> None:
-    """What the leader has sent; from 5 on with the protocol's type and name (KIP-559)."""
+    """SyncGroup returns the leader's assignment, and from version 5 the protocol (KIP-559)."""
     stub = await coordinating()
     joined = await joining(stub, 3)
     answer = await synced(stub, version, joined)

@@ -25,7 +25,7 @@ async def test_every_version_describes(version: int) -> None:
 
 @pytest.mark.parametrize(("version", "want"), [(5, 0), (6, ErrorCode.GROUP_ID_NOT_FOUND)])
 async def test_group_that_is_not_there_is_dead(version: int, want: int) -> None:
-    """And from 6 on an error, too (KIP-1043)."""
+    """An unknown group is described as Dead, from version 6 with an error (KIP-1043)."""
     stub = await coordinating()
     [group] = (await stub.ask(15, version, groups=["nobody"])).groups
     stub.close()

@@ -62,7 +62,7 @@ async def test_no_keys_means_all_of_them(keys: list[str] | None) -> None:
 
 
 async def test_broker_describes_itself() -> None:
-    """What was given to this broker stands there as static, as tools look for it (trap 14)."""
+    """The configs given to a broker are described as static, which is what tools expect."""
     given = {"advertised.listeners": "PLAINTEXT://h:1", "num.partitions": 3}
     stub = BrokerStub(config=dict(given))
     (result,) = await describe(stub, (BROKER, "1", None))

@@ -30,7 +30,7 @@ async def _alter(
 
 @pytest.mark.parametrize("controller_id", [1, 2])
 async def test_config_that_is_not_named_gets_its_default(controller_id: int) -> None:
-    """Also through a broker that forwards the request."""
+    """AlterConfigs resets the configs that it omits, even if a broker forwards the request."""
     stub = BrokerStub(controller_id=controller_id)
     await stub.create("t", [[1]], retention_ms="5")
     assert await _alter(stub, (TOPIC, "t", {"segment.ms": "7"}), version=0) == [ErrorCode.NONE]

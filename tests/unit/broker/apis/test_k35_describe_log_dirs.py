@@ -37,7 +37,7 @@ async def test_all_replicas_here_are_described(version: int) -> None:
 
 
 async def test_only_what_was_asked_for_is_described() -> None:
-    """What is not here is passed over, and nothing is nothing."""
+    """Unknown partitions are skipped, and an empty list describes no partition."""
     found = await described(4, [{"topic": "t", "partitions": [1, 2, 9]}, {"topic": "no"}])
     assert [each.partition_index for each in found] == [1]
     assert await described(4, []) == []

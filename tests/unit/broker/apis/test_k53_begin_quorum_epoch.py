@@ -32,7 +32,7 @@ async def test_leader_is_heard_and_told_where_it_erred(voter: int, error: ErrorC
 
 
 async def test_epoch_that_is_over_is_fenced_for_whomever_it_was_meant() -> None:
-    """What is known here already is later."""
+    """A request with an old epoch is fenced even if it is addressed to another voter."""
     stub = BrokerStub()
     await begin(stub, stub.quorum.machine.epoch + 2)
     epoch = stub.quorum.machine.epoch

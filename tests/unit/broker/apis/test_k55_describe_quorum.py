@@ -54,7 +54,7 @@ async def test_leader_describes_itself(version: int) -> None:
 async def test_metadata_log_is_asked_for_alone_or_all_is_refused(
     asked: list[tuple[str, list[int]]],
 ) -> None:
-    """Also the partition that is known; every refusal says why, and no node is named."""
+    """Any other partition fails the whole request, with error messages and without nodes."""
     stub = BrokerStub()
     await stub.create("a", [[1]])
     answer = await stub.ask(55, 2, topics=topics(*asked))

@@ -60,7 +60,7 @@ async def test_accepted_isr_comes_back_with_the_next_partition_epoch(version: in
 async def test_refused_isr_is_the_partitions_error(
     more: dict[str, int], want: ErrorCode
 ) -> None:
-    """What does not fit the controller's state changes nothing, and the request stands."""
+    """An invalid ISR proposal changes nothing, and fails the partition but not the request."""
     stub = BrokerStub()
     await stub.create("t", [[1, 2, 3]])
     answer = await propose(stub, 3, (1, 2), **more)
@@ -70,7 +70,7 @@ async def test_refused_isr_is_the_partitions_error(
 
 
 async def test_stale_broker_epoch_refuses_the_request() -> None:
-    """Who is not the broker that registered last decides nothing."""
+    """Only the latest registration of a broker may change an ISR."""
     stub = BrokerStub()
     answer = await stub.ask(56, 3, broker_id=1, broker_epoch=999, topics=[])
     stub.close()

@@ -61,7 +61,7 @@ async def test_dry_run_changes_nothing() -> None:
 async def test_invalid_update_changes_no_feature(
     name: str, level: int, kind: int, reason: str
 ) -> None:
-    """Not even the valid ones of the request."""
+    """One invalid update prevents the valid updates of the same request too."""
     stub = BrokerStub()
     updates = [_update("transaction.version", 1, DOWNGRADE), _update(name, level, kind)]
     answer = await stub.ask(57, 2, feature_updates=updates)

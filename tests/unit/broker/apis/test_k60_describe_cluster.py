@@ -43,7 +43,7 @@ async def test_authorized_operations_are_told_when_asked_for(asked: bool, want: 
 async def test_other_endpoints_than_brokers_are_refused(
     endpoint_type: int, want: ErrorCode
 ) -> None:
-    """Who wants controllers has come to the wrong listener, and learns nothing of the cluster."""
+    """A request for other endpoints gets an error, and neither cluster id nor brokers."""
     stub = BrokerStub()
     answer = await stub.ask(60, 1, endpoint_type=endpoint_type)
     stub.close()

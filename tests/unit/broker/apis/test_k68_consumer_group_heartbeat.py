@@ -51,7 +51,7 @@ async def test_every_version_says_why_it_refuses(version: int) -> None:
 
 @pytest.mark.parametrize(("api_key", "version"), [(68, 1), (69, 1)])
 async def test_protocol_can_be_disabled(api_key: int, version: int) -> None:
-    """Then members get UNSUPPORTED_VERSION, after which Java's consumer ends with a clear error."""
+    """Members of a disabled protocol get UNSUPPORTED_VERSION, which Java reports clearly."""
     stub = await coordinating(**{"group.coordinator.rebalance.protocols": "classic"})
     if api_key == 68:
         answer = await join(stub, version, "m")

@@ -14,7 +14,7 @@ VERSIONS = registered(77)
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.realtime
 async def test_every_version_shows_members_and_what_they_read(version: int) -> None:
-    """And the list of groups has it as a share group."""
+    """The response has members and assignments, and ListGroups shows a share group."""
     stub = await sharing()
     await join(stub)
     answer = await stub.ask(77, version, group_ids=["g"], include_authorized_operations=True)

@@ -117,7 +117,7 @@ async def test_a_group_may_read_committed_records_only(
 
 
 async def test_acknowledgements_come_along() -> None:
-    """What is accepted is done, what is released goes to whoever asks next."""
+    """An accepted record is complete, and a released one goes to the next fetch."""
     stub = await reading()
     stub.append("t", 1, 2)
     await fetch(stub, 1)
@@ -167,7 +167,7 @@ async def test_a_lock_that_ends_gives_records_to_another() -> None:
 
 
 async def test_the_end_of_a_session_gives_back() -> None:
-    """What the member held goes to others, and counts as delivered."""
+    """The records of a closed session go to other members, and the delivery is counted."""
     stub = await reading()
     stub.append("t", 1)
     await fetch(stub, 1)
@@ -178,7 +178,7 @@ async def test_the_end_of_a_session_gives_back() -> None:
 
 
 async def test_a_lost_connection_ends_the_session() -> None:
-    """And where it was the last of its group, nothing is kept in memory."""
+    """The broker keeps no share session in memory after its connection is lost."""
     stub = await reading()
     stub.append("t", 1)
     await fetch(stub, 1)
@@ -189,7 +189,7 @@ async def test_a_lost_connection_ends_the_session() -> None:
 
 
 async def test_records_of_a_lost_connection_count_as_delivered() -> None:
-    """Also if it was the only member, so that a record which ends its readers is archived."""
+    """Even a sole member's deliveries count, so a record that crashes readers is archived."""
     stub = await reading()
     stub.append("t", 1)
     assert acquired(await fetch(stub, 1)) == [(0, 0, 1)]

@@ -65,7 +65,7 @@ async def test_an_empty_group_begins_anew(version: int) -> None:
 @pytest.mark.parametrize("version", registered(DELETE))
 @pytest.mark.realtime
 async def test_an_empty_group_forgets_topics(version: int) -> None:
-    """What it never read there is nothing to delete of."""
+    """Offsets are deleted, and a topic that the group never read is reported as unknown."""
     stub = await sharing()
     await stub.create("u", [[1]])
     await join(stub)
@@ -93,7 +93,7 @@ async def test_what_has_not_begun_is_minus_one(version: int) -> None:
 
 @pytest.mark.realtime
 async def test_a_group_with_members_is_left_alone() -> None:
-    """And only a group that exists has offsets to delete."""
+    """Offsets can be deleted only if the group exists, and changed only if it is empty."""
     stub = await sharing()
     assert code(await delete(stub, "t")) is ErrorCode.GROUP_ID_NOT_FOUND
     await join(stub)

@@ -64,7 +64,7 @@ async def test_what_is_written_is_read(version: int) -> None:
 
 
 async def test_a_summary_says_how_far_it_has_come() -> None:
-    """And -1 before the beginning, and again after the end."""
+    """The start offset is -1 before the state is initialized and after it is deleted."""
     stub = await persisting()
     assert (await ask(stub, SUMMARY)).start_offset == -1
     await begin(stub)

@@ -18,7 +18,7 @@ def test_closed_connection_takes_all_its_members_along() -> None:
 
 
 def test_request_within_the_process_has_no_connection() -> None:
-    """So its member loses its session in an advance."""
+    """A member without a connection is not tracked, so a clock advance expires its session."""
     members = ConnectedMembers()
     members.note("g", "m", 0)
     assert ("g", "m") not in members

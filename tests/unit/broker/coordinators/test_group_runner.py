@@ -71,7 +71,7 @@ async def test_records_of_one_decision_lie_in_one_batch() -> None:
 
 
 async def test_answers_come_in_the_order_of_the_log() -> None:
-    """Also those of requests that write nothing: what they saw may not be committed yet."""
+    """Reads are answered in log order too, because they may have seen uncommitted state."""
     stub = await coordinating(replicas=(1, 2))
     order: list[str] = []
     commit(stub, 5).on_done(lambda done: order.append("first"))
@@ -184,7 +184,7 @@ async def test_isr_change_does_not_load_again() -> None:
 
 @pytest.mark.realtime
 async def test_deadlines_are_met() -> None:
-    """What is due in a group happens without anybody asking."""
+    """A group's deadlines fire without a further request."""
     stub = await coordinating(**{"group.initial.rebalance.delay.ms": 5})
     waiting = joining(stub, 3)
     await asyncio.sleep(0)

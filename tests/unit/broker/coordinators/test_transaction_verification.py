@@ -55,7 +55,7 @@ async def test_what_was_not_added_is_refused_or_added(version: int, want: ErrorC
 
 
 async def test_a_fenced_producer_hears_that_its_epoch_is_over() -> None:
-    """And one that the coordinator does not know, that its id is another's."""
+    """A fenced producer gets an epoch error, and an unknown one gets a mapping error."""
     stub = await transacting()
     _, producer_id, epoch = await init(stub)
     await init(stub)
@@ -66,7 +66,7 @@ async def test_a_fenced_producer_hears_that_its_epoch_is_over() -> None:
 
 
 async def test_a_producer_with_an_older_epoch_than_the_log_is_fenced_at_once() -> None:
-    """Also while the coordinator is busy, when its answer would be to try again."""
+    """The log fences the producer without the coordinator, which might ask it to retry."""
     stub = await transacting()
     _, producer_id, epoch = await init(stub)
     partition = stub.hosted("t")

@@ -49,7 +49,7 @@ def sizes(response: FetchResponse) -> list[tuple[int, int]]:
 
 
 def test_fetch_is_answered_by_the_append_it_waits_for(cell: Cell) -> None:
-    """Not before, and with every partition where there is no session."""
+    """A fetch waits for the append; without a session, its response lists every partition."""
     answer = fetch(cell, asked(0), asked(0, index=1))
     cell.loop.advance(WAIT_MS - 1)
     assert not answer.done
@@ -129,7 +129,7 @@ def test_error_in_one_partition_is_told_at_once(cell: Cell) -> None:
 
 
 def test_fetch_of_a_deleted_topic_is_answered_at_once(cell: Cell) -> None:
-    """Who waits for its records hears that it is gone."""
+    """A waiting fetch fails with an unknown-topic error when its topic is deleted."""
     answer = fetch(cell, asked(0))
     assert not answer.done
     cell.delete(run=False)

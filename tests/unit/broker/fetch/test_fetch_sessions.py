@@ -146,7 +146,7 @@ def test_next_request_releases_the_parked_one(cell: Cell) -> None:
 
 
 def test_written_twice_in_one_turn_is_one_answer(cell: Cell) -> None:
-    """What one turn changes is told together."""
+    """Appends in the same turn of the loop are returned in one response."""
     parked = Fetcher(cell).go_on()
     cell[1].produce(b"x", index=1)
     cell[1].produce(b"y", index=2)

@@ -136,7 +136,7 @@ def test_only_what_metadata_may_bring_is_worth_waiting_for() -> None:
 
 
 def test_consumer_reads_to_the_watermark_and_a_follower_to_the_end(cell: Cell) -> None:
-    """What one replica may still lose is for replicas only."""
+    """Only replicas can read the records above the high watermark."""
     written(cell)
     consumer = read(cell, target())
     follower = read(cell, target(replica=2), from_replica=True)
@@ -153,14 +153,14 @@ def test_consumer_between_watermark_and_end_waits_without_an_error(cell: Cell) -
 
 
 def test_follower_out_of_range_is_told_where_the_log_starts(cell: Cell) -> None:
-    """So that it can begin there; a consumer resets by ListOffsets and is told nothing."""
+    """A follower gets the log start offset; a consumer does not, as it uses ListOffsets."""
     told = read(cell, target(9, replica=2), from_replica=True)
     assert (told.error_code, told.log_start_offset) == (ErrorCode.OFFSET_OUT_OF_RANGE, 0)
     assert read(cell, target(9)).log_start_offset == -1
 
 
 def test_first_batch_may_be_larger_than_what_is_left(cell: Cell) -> None:
-    """But only where nothing else is in the answer (KIP-74)."""
+    """A batch may exceed the size limit only if the response is otherwise empty (KIP-74)."""
     written(cell)
     options = {"from_replica": True, "max_bytes": 1}
     assert read(cell, target(replica=2), **options).size > 1

@@ -55,7 +55,7 @@ def test_follower_serves_consumers_that_know_of_it(
 
 
 def test_follower_serves_up_to_the_watermark_it_knows(cell: Cell) -> None:
-    """What it holds above may be gone tomorrow; what it lacks is out of range."""
+    """A follower returns nothing above its high watermark, and an error beyond its log end."""
     cell.links.partition([1], [3])
     cell[1].produce(b"w", acks=1)
     cell.loop.run()

@@ -1,4 +1,4 @@
-"""Whoever answers at the far end of a channel, over objects and over bytes alike."""
+"""Stand-ins that respond at the far end of a channel, both to objects and to bytes."""
 
 from __future__ import annotations
 

@@ -55,7 +55,7 @@ async def test_answers_keep_request_order_whatever_finishes_first(
 
 @both
 async def test_answer_never_comes_inside_the_request(transport: Transport) -> None:
-    """Who asks can put its books in order first."""
+    """A response never arrives during the call, so the caller can update its state first."""
     async with ends(transport) as pair:
         assert not pair.ask(1).done
         await pair.until(1)
@@ -63,7 +63,7 @@ async def test_answer_never_comes_inside_the_request(transport: Transport) -> No
 
 @both
 async def test_timeout_fails_all_that_is_outstanding(transport: Transport) -> None:
-    """What waits behind the late one fails with it; the next request starts afresh."""
+    """The requests behind a timed-out one fail with it, and the next request succeeds."""
     async with ends(transport, timeout_ms=40) as pair:
         pair.answerer.holding = True
         for number in (1, 2, 3):
@@ -121,7 +121,7 @@ async def test_unknown_broker_refuses_until_it_is_there(transport: Transport) ->
 
 @both
 async def test_closed_channel_takes_nothing_more(transport: Transport) -> None:
-    """What is outstanding fails, and what comes later fails at once."""
+    """Closing fails the outstanding requests, and later requests fail immediately."""
     async with ends(transport) as pair:
         pair.answerer.holding = True
         pair.ask(1)
@@ -324,7 +324,7 @@ async def test_refusal_of_a_handler_is_an_error_of_the_object_channel() -> None:
 
 
 async def test_connection_closed_by_the_far_end_fails_what_waits_on_it() -> None:
-    """And the next request connects anew."""
+    """Pending requests fail when the peer closes, and the next request reconnects."""
     async with ends("tcp") as pair:
         pair.answerer.holding = True
         pair.ask(1)
@@ -374,7 +374,7 @@ async def test_request_fails_on_a_connection_that_is_about_to_be_lost() -> None:
     ids=["empty", "negative", "huge", "shorter than its number", "of nobody", "malformed"],
 )
 async def test_malformed_answer_closes_the_connection(answer: bytes) -> None:
-    """What cannot be an answer fails the requests at once; no timeout is waited for."""
+    """A malformed response fails the requests immediately, without waiting for a timeout."""
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readexactly(4)

@@ -230,7 +230,7 @@ def test_request_without_answer_holds_nobody_up() -> None:
 
 
 def test_answer_to_a_closed_connection_is_dropped() -> None:
-    """Whoever finishes after the peer has gone disturbs nobody."""
+    """A response that completes after the peer has disconnected is silently dropped."""
     peer = Peer()
     peer.send(framed(b"a", b"b"))
     peer.slots[0].answer([b"x"])

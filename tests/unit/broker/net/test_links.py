@@ -33,7 +33,7 @@ class Wire:
 
 
 def test_unnamed_link_is_perfect() -> None:
-    """What is sent arrives in the next step, in order, and not inside the call that sends it."""
+    """Messages arrive in order in the next step, never during the call that sends them."""
     wire = Wire()
     wire.send(1, 2)
     wire.send(1, 2)
@@ -80,7 +80,7 @@ def test_oneway_cut_leaves_the_way_back() -> None:
 
 
 def test_latency_delays_each_way() -> None:
-    """Not a millisecond earlier, and not later."""
+    """A message arrives after exactly the link's latency, in both directions."""
     wire = Wire()
     wire.links.set_link(1, 2, latency=0.05)
     wire.send(1, 2)
@@ -92,7 +92,7 @@ def test_latency_delays_each_way() -> None:
 
 
 def test_shorter_latency_does_not_let_later_ones_overtake() -> None:
-    """What was sent first arrives first."""
+    """Messages arrive in the order of sending, even if the latency falls between them."""
     wire = Wire()
     wire.links.set_link(1, 2, latency=0.1)
     wire.send(1, 2)
@@ -103,7 +103,7 @@ def test_shorter_latency_does_not_let_later_ones_overtake() -> None:
 
 
 def test_cut_catches_what_is_on_its_way() -> None:
-    """What had left before the cut but not arrived is held like the rest."""
+    """A message that is in flight when the link is cut is held like the later ones."""
     wire = Wire()
     wire.links.set_link(1, 2, latency=0.1)
     wire.send(1, 2)
@@ -199,7 +199,7 @@ def test_order_is_kept_whatever_is_done_to_a_link(steps: list[tuple[object, ...]
 
 
 def test_frozen_host_neither_hears_nor_is_heard_until_it_is_thawed() -> None:
-    """What was on its way is held too; all of it arrives afterwards, in order."""
+    """A freeze also holds messages in flight, and all arrive in order after the thaw."""
     wire = Wire()
     wire.send(1, 2)
     wire.links.freeze(2)

@@ -37,7 +37,7 @@ async def test_channel_goes_by_the_transport_but_to_oneself_by_memory(
 @pytest.mark.parametrize("transport", ["memory", "tcp"])
 @pytest.mark.realtime
 async def test_broker_that_is_forgotten_is_refused(transport: str) -> None:
-    """Also on a channel that reached it before; known again, it is reached again."""
+    """An unregistered broker is unreachable until it is registered again."""
     async with ends(transport) as pair:  # type: ignore[arg-type]
         pair.ask(1)
         await pair.until(1)

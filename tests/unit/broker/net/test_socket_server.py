@@ -121,7 +121,7 @@ async def test_stop_closes_every_connection_and_the_port() -> None:
 
 
 async def test_lost_connections_are_forgotten() -> None:
-    """Whoever went does not stay in the books."""
+    """The server keeps no record of a connection that its client has closed."""
     server = await listening(Echo())
     for _ in range(3):
         reader, writer = await asyncio.open_connection(HOST, server.port)

@@ -68,7 +68,7 @@ def test_timers_run_in_the_order_of_their_times() -> None:
 
 
 def test_cancelled_timer_is_not_called_and_leaves_no_tick() -> None:
-    """Also if another timer of the same tick cancels it."""
+    """A timer is not called if another timer of the same tick cancels it."""
     loop, time = steady()
     called: list[int] = []
     time.call_later(0.01, lambda: second.cancel())  # noqa: PLW0108 - set below

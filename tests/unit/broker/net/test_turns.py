@@ -9,7 +9,7 @@ from tests.support.manual_loop import ManualLoop
 
 
 def test_steps_run_in_the_order_they_came_up() -> None:
-    """Also those that come up while others run."""
+    """A step that is scheduled by a running step runs after those already queued."""
     loop, seen = ManualLoop(), []
 
     def first() -> None:
@@ -24,7 +24,7 @@ def test_steps_run_in_the_order_they_came_up() -> None:
 
 
 def test_entered_runs_what_it_made_due_before_it_returns() -> None:
-    """What one read of a socket causes leaves in the same turn."""
+    """The steps that a socket read schedules run in the same turn."""
     loop, seen = ManualLoop(), []
 
     def step() -> None:

@@ -53,7 +53,7 @@ def test_registration_beyond_the_image_is_waited_for() -> None:
 
 
 def test_answer_may_come_after_its_record() -> None:
-    """Then the answer begins it."""
+    """If the registration response arrives after its record, the response starts publishing."""
     host = Host()
     host.publisher.publish(image(10), CHANGE)
     host.broker_epoch = 9
@@ -62,7 +62,7 @@ def test_answer_may_come_after_its_record() -> None:
 
 
 def test_first_time_everything_changes_and_then_what_did() -> None:
-    """What was held back is not lost: the first delta is that from nothing."""
+    """The first delta covers the whole image, so changes that were held back are not lost."""
     host = Host()
     host.broker_epoch = 3
     whole = image(4)

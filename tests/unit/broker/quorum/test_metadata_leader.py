@@ -26,7 +26,7 @@ def leading(**config: object) -> tuple[MetadataLeader, QuorumMachine, PartitionL
 
 
 def test_it_leads_in_the_quorums_epoch() -> None:
-    """So that Fetch checks epochs against the right one."""
+    """The leader uses the quorum's epoch, so Fetch checks epochs against the right one."""
     leader, machine, _ = leading()
     assert (leader.leader_epoch, leader.isr) == (machine.epoch, (1,))
 
@@ -54,7 +54,7 @@ def test_what_is_not_durable_is_not_committed_by_a_partitions_rules() -> None:
 
 
 def test_fetch_says_that_the_machine_has_committed_more() -> None:
-    """Then who waits for the watermark is woken, and the driver applies it."""
+    """A fetch that advances the high watermark returns True and notifies the driver."""
     PROGRESS.clear()
     leader, machine, log = leading()
     machine.append([b"a"], 0, 0)

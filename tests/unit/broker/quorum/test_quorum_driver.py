@@ -147,7 +147,7 @@ async def test_sole_voter_leads_once_it_has_started() -> None:
 
 
 async def test_decision_is_published_before_it_is_answered() -> None:
-    """What the image says and what the controller decides upon are the same."""
+    """The published image and the controller's image agree when a decision returns."""
     host = Host()
     assert await host.driver.decide(writing("1234")) == "1234"
     assert host.published[-1] is host.metadata.image

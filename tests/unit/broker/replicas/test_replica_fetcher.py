@@ -164,7 +164,7 @@ def test_new_leader_is_followed_at_once(cell: Cell) -> None:
 
 
 def test_follower_truncates_what_the_new_leader_does_not_have(cell: Cell) -> None:
-    """What only the old leader wrote gives way to what the new one writes (KIP-101)."""
+    """Records that only the old leader has are replaced by the new leader's (KIP-101)."""
     cell.create()
     cell.links.partition([1], [2, 3])
     cell[1].produce(b"lost", acks=1)
@@ -202,7 +202,7 @@ def test_deleted_topic_is_forgotten(cell: Cell) -> None:
 def test_topic_made_anew_under_its_name_is_followed_at_once(
     cell: Cell, together: bool, ids_only: bool
 ) -> None:
-    """Also where a broker learns of both in one go: the old id does not stick."""
+    """Followers use the new topic id, even if deletion and creation arrive in one update."""
     cell.ids_only = ids_only
     cell.create("t", number=0)
     cell[1].produce(b"old")

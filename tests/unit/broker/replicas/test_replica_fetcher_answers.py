@@ -143,7 +143,7 @@ def test_lost_session_begins_anew_at_once(code: ErrorCode) -> None:
 
 
 def test_lost_connection_is_tried_again_after_the_backoff() -> None:
-    """Not at once, and with a new session."""
+    """The fetcher waits for the backoff and then opens a new fetch session."""
     following = Following()
     following.answer(0)
     following.channel.answers[1].fail(ChannelClosed("cut"))
@@ -186,7 +186,7 @@ def test_leader_without_room_for_a_session_is_asked_in_full_and_waits() -> None:
 
 
 def test_answer_from_an_earlier_epoch_does_not_count() -> None:
-    """What was asked under the old leader epoch is passed over, and told again (R17)."""
+    """A response for an old leader epoch is ignored, and the fetch is sent again (R17)."""
     following = Following()
     following.answer(0)
     following.follow(epoch=4)
@@ -250,7 +250,7 @@ def test_corrupt_records_are_not_appended_and_tried_again(position: int) -> None
 
 
 def test_records_as_bytes_are_checked_and_appended() -> None:
-    """What came over a socket is cut into batches, byte for byte the leader's."""
+    """Records from a socket are split into batches that equal the leader's byte for byte."""
     following = Following()
     data = bytes(follower_batch(0, 2, epoch=3).view) + bytes(follower_batch(2, epoch=3).view)
     following.answer(0, records=memoryview(bytearray(data)), high_watermark=2)

@@ -62,7 +62,7 @@ class Replication(RuleBasedStateMachine):
 
     @rule(at=broker, count=st.integers(1, 3))
     def write(self, at: int, count: int) -> None:
-        """Whoever believes to lead writes, whatever the metadata says."""
+        """Write on each broker that acts as leader, regardless of the metadata."""
         if self.cell[at].partition().leader is not None:
             self.values += 1
             self.cell[at].produce(*[b"%d" % self.values] * count, acks=1)

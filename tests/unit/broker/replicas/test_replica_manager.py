@@ -66,7 +66,7 @@ def test_partition_without_a_leader_has_no_role(cell: Cell) -> None:
 
 
 def test_new_isr_does_not_make_a_new_leadership(cell: Cell) -> None:
-    """What the leader knows of its followers is kept within a leader epoch."""
+    """The leader keeps the state of its followers as long as the leader epoch is the same."""
     before = cell[1].partition().leader
     cell.change(leader=1, leader_epoch=0, isr=(1, 2), partition_epoch=1)
     after = cell[1].partition().leader

@@ -89,7 +89,7 @@ def test_rule_leaves_other_requests_alone(filters: dict[str, Any], matches: bool
 
 
 def test_request_gets_the_error_of_one_rule() -> None:
-    """So two rules that fire once fail two requests, one after the other."""
+    """Two rules that each fire once fail two consecutive requests."""
     table = rules()
     faults = [table.add(FaultRule(error=code, times=1)) for code in (6, 7)]
     assert met(table, 1) == "x"
@@ -99,7 +99,7 @@ def test_request_gets_the_error_of_one_rule() -> None:
 
 
 def test_rules_count_the_requests_of_other_rules() -> None:
-    """So the second and the third request fail, not the second and the fourth."""
+    """Rules for the second and third request fail those two, not the second and fourth."""
     table = rules()
     for nth in (2, 3):
         table.add(FaultRule(drop=True, nth=nth))

@@ -128,7 +128,7 @@ def codes_in(value: Any) -> list[int]:
 
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
 def test_request_without_a_part_keeps_the_others(key: ApiKey, version: int) -> None:
-    """What fails is not in the request that runs."""
+    """A part that fails is removed from the request before the request runs."""
     request = sent(key, version)
     parts = list(parts_of(request))
     rest, left = without(request, lambda part: part == parts[0])
@@ -139,7 +139,7 @@ def test_request_without_a_part_keeps_the_others(key: ApiKey, version: int) -> N
 
 
 def test_produce_has_no_place_for_the_error_of_a_transaction() -> None:
-    """So a rule without a topic fails each partition of a transactional batch, too."""
+    """Produce has errors only for partitions, so a rule without a topic fails each of them."""
     partition = Part(transactional_id="t", topic="a", partition=0)
     assert has_place_for(ApiKey.PRODUCE, 9, [partition])
     assert not has_place_for(ApiKey.PRODUCE, 9, [Part(transactional_id="t")])

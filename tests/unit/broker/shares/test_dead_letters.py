@@ -91,7 +91,7 @@ async def test_a_topic_that_is_missing_gets_nothing() -> None:
 
 @pytest.mark.parametrize("name", ["letters", "dlq.closed"])
 async def test_a_topic_that_does_not_permit_it_gets_nothing(name: str) -> None:
-    """Because of its name, or of its own config."""
+    """A topic gets no dead letters if its name or its config forbids them."""
     stub = await sharing()
     await stub.create(name, [[1]])
     await configure(stub, GROUP_RESOURCE, "g", errors_deadletterqueue_topic_name=name)

@@ -54,7 +54,7 @@ async def holding() -> tuple[BrokerStub, SlowPersister, ShareKey]:
 
 
 async def test_what_was_sent_before_it_went_is_known_to_the_next() -> None:
-    """What a member is told to be done is not given to anybody after that."""
+    """An acknowledged record is not delivered again after the share partition is reopened."""
     stub, persister, key = await holding()
     answer = stub.shares.acknowledge(key, MEMBER, [AcknowledgementBatch(0, 0, (1,))])
     running = asyncio.get_running_loop().create_task(stub.run_spawned())
@@ -80,7 +80,7 @@ async def test_what_was_sent_before_it_went_is_known_to_the_next() -> None:
 
 
 async def test_who_comes_after_one_that_never_began_waits_as_that_one_did() -> None:
-    """What was sent long ago is still on its way, and would come after what it has read."""
+    """A share partition waits for an earlier pending write, even if it was reopened twice."""
     stub, persister, key = await holding()
     stub.shares.acknowledge(key, MEMBER, [AcknowledgementBatch(0, 0, (1,))])
     running = [asyncio.get_running_loop().create_task(stub.run_spawned())]

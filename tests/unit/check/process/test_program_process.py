@@ -30,7 +30,7 @@ def runs(process: psutil.Process) -> bool:
 )
 @pytest.mark.parametrize("ending", ["wait", "exit"])
 async def test_whole_tree_ends(tmp_path: Path, ending: str) -> None:
-    """Also children in another session or process group, and those whose parent has ended."""
+    """The kill reaches orphans and children in another session or process group."""
     lines: asyncio.Queue[str] = asyncio.Queue()
     command = f"setsid {CHILD} & timeout 600 {CHILD} & {CHILD} & (setsid {CHILD} &); {ending}"
     tree = ProcessTree(

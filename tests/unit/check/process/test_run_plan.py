@@ -102,7 +102,7 @@ def test_store_that_the_check_cannot_control_is_named(
 
 
 def test_disk_is_lost_only_if_the_program_can_restore_it() -> None:
-    """Or if the user asks for it. Files that may be the results stay."""
+    """A lost disk needs a changelog or `--fault`, and files that may be results are kept."""
     restorable: dict[str, Any] = {"keeps_files": True, "changelogs": ["totals"]}
     assert "lost-disk" in names(choice("invoices", **restorable))
     assert "lost-disk" not in names(choice(COMMAND, **restorable))

@@ -28,7 +28,7 @@ def test_finding_is_raised_with_its_story() -> None:
 
 
 def test_clean_application_passes() -> None:
-    """So does one that repeats records, if this is accepted."""
+    """A clean application passes, and so does one with duplicates if `at_least_once` is set."""
     sim.check_application("shop:clean", runs=2)
     sim.check_application("shop:repeater", runs=2, at_least_once=True)
 

@@ -133,7 +133,7 @@ def test_finest_unit_wins(given: dict[str, int], retention_ms: int) -> None:
 
 
 def test_topic_config_beats_broker_config() -> None:
-    """What the topic sets counts, the rest comes from the broker."""
+    """A topic's own configs take precedence, and the broker supplies the others."""
     broker = BrokerConfig.parse(
         1, {"min.insync.replicas": 2, "log.message.timestamp.type": "LogAppendTime"}
     )

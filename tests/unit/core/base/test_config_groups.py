@@ -67,7 +67,7 @@ def test_what_a_group_may_not_have_is_refused(name: str, value: str) -> None:
 
 
 def test_session_must_be_longer_than_the_interval() -> None:
-    """Else each member would be out before it can speak."""
+    """A session that would expire before a member's next heartbeat is refused."""
     wide = BrokerConfig.parse(1, {"group.consumer.min.session.timeout.ms": 1})
     with pytest.raises(ConfigError):
         check_group_config(wide, {"consumer.session.timeout.ms": "5000"})

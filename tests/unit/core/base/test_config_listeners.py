@@ -59,7 +59,7 @@ def test_listener_that_is_not_advertised_is_served() -> None:
 
 
 def test_without_these_configs_there_are_no_listeners() -> None:
-    """Then the arguments of the cluster decide."""
+    """Without listener configs, the cluster's arguments decide on the listeners."""
     assert client_listeners({"num.partitions": "3"}) == ()
     assert controller_listener({"controller.listener.names": "CONTROLLER"}) is None
 

@@ -63,7 +63,7 @@ def test_misuse_is_a_bug() -> None:
 
 
 def test_mapped_value_comes_with_the_first_one() -> None:
-    """What it is made of may be there already, or come later."""
+    """`mapped` works on both a pending and a completed value."""
     first: Deferred[int] = Deferred()
     later = mapped(first, lambda value: value + 1)
     assert not later.done

@@ -41,6 +41,6 @@ def test_retriable_says_whether_a_client_would_try_again(
 
 
 def test_bug_is_no_refusal() -> None:
-    """What answers refusals must not answer over a broken invariant."""
+    """Code that catches `KafkaError` must not catch a broken invariant."""
     assert not issubclass(BrokerBug, KafkaError)
     assert issubclass(BrokerBug, AssertionError)

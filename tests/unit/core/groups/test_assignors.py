@@ -50,7 +50,7 @@ def test_range_puts_static_members_first() -> None:
 
 
 def test_range_shares_a_topic_among_its_subscribers_alone() -> None:
-    """Who does not want it does not count."""
+    """A member that does not subscribe to a topic gets no share of it."""
     group = spec({T: 2, U: 2}, {"a": (T,), "b": (T, U)})
     assert assign_ranges(group) == {"a": {T: (0,)}, "b": {T: (1,), U: (0, 1)}}
 
@@ -79,7 +79,7 @@ def test_uniform_gives_what_is_left_behind_to_who_is_there() -> None:
 
 
 def test_uniform_drops_topics_that_are_not_wanted_any_more() -> None:
-    """What a member had of another topic is not counted."""
+    """A member loses its partitions of a topic to which it no longer subscribes."""
     found = assign_uniformly(spec({U: 2}, {"a": (U,)}, had={"a": {T: (0,)}}))
     assert found == {"a": {U: (0, 1)}}
 
@@ -163,7 +163,7 @@ def test_uniform_is_balanced(group: GroupSpec) -> None:
 
 @given(groups(same=True))
 def test_uniform_moves_no_more_than_it_has_to(group: GroupSpec) -> None:
-    """Who has no more than its share loses nothing."""
+    """A member either gains or loses partitions, but never both."""
     found = assign_uniformly(group)
     for member_id, partitions in found.items():
         member = group.members[member_id]

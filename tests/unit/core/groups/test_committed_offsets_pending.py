@@ -42,7 +42,7 @@ def after(*records: OffsetCommitted | PendingOffset | TransactionEnded) -> int |
 
 
 def test_an_offset_counts_with_the_commit_of_its_transaction() -> None:
-    """Not before, and not after an abort."""
+    """A transactional offset is invisible before the commit and after an abort."""
     assert after(pending(7, 5)) is None
     assert after(commit(1), pending(7, 5)) == 1
     assert after(commit(1), pending(7, 5), TransactionEnded(7, True)) == 5
@@ -143,7 +143,7 @@ def test_producers_get_errors_that_they_support(
 
 
 def test_a_partition_is_unstable_until_the_marker() -> None:
-    """Also where its offset will not count."""
+    """A pending offset makes its partition unstable, even if a later commit supersedes it."""
     table = OffsetTable()
     table.replay(pending(7, 5))
     table.replay(commit(9))

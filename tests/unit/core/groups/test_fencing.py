@@ -42,7 +42,7 @@ def test_static_member_that_does_not_come_back_is_out_after_its_session() -> Non
 
 
 def test_member_that_does_not_give_up_is_out_after_its_rebalance_timeout() -> None:
-    """Though it sends heartbeats: else nobody would ever read its partitions."""
+    """A member that never revokes is removed despite its heartbeats, to free its partitions."""
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     kept = first.owned

@@ -70,7 +70,7 @@ def test_upgrade_is_all_in_the_log() -> None:
 
 
 def test_rebalancing_classic_group_is_told_to_join_anew() -> None:
-    """Who waits for JoinGroup is answered REBALANCE_IN_PROGRESS."""
+    """A member that waits for JoinGroup gets REBALANCE_IN_PROGRESS."""
     desk = ConsumerDesk()
     first, _ = classic_group(desk, (0, 1), (2, 3))
     waiting = desk.join(first.member_id, speaks=(GroupProtocol("range", subscription("u")),))
@@ -212,7 +212,7 @@ def test_static_member_that_comes_back_as_a_classic_one_downgrades_the_group() -
 
 
 def test_empty_consumer_group_becomes_classic_with_its_first_member() -> None:
-    """And the other way round: what is empty is whatever comes first."""
+    """An empty group takes the protocol of the first member that joins it."""
     desk = ConsumerDesk()
     desk.join_new("a").leave()
     assert desk.join("old", speaks=CLASSIC).result().error == ErrorCode.UNKNOWN_MEMBER_ID

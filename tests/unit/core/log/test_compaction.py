@@ -78,7 +78,7 @@ def test_batch_that_keeps_all_is_the_same_bytes() -> None:
 
 
 def test_reads_step_over_gaps() -> None:
-    """Whoever asks for an offset that is gone gets the next batch there is."""
+    """A read at an offset that compaction removed returns the next remaining batch."""
     log = compacted_log()
     for number in range(5):
         put(log, ("k" if number < 4 else "last", str(number)))
@@ -108,7 +108,7 @@ def test_reads_go_on_behind_a_segment_that_has_lost_its_end() -> None:
 
 
 def test_what_was_compacted_is_known_to_be_committed_after_a_restart() -> None:
-    """Else a leader that begins anew would offer its followers gaps in what may be truncated."""
+    """Compacted offsets count as committed after a restart, so no gap can be truncated."""
     storage = MemoryStorage()
     log = compacted_log(storage)
     put(log, ("a", "1"))
@@ -120,7 +120,7 @@ def test_what_was_compacted_is_known_to_be_committed_after_a_restart() -> None:
 
 
 def test_follower_allows_gaps_no_further_than_it_has_copied() -> None:
-    """What it writes behind may yet be truncated, and is no more committed after a restart."""
+    """Records that a follower copies after the gaps stay uncommitted after a restart."""
     leader = compacted_log()
     for number in range(3):
         put(leader, ("k", str(number)))

@@ -83,7 +83,7 @@ def test_nothing_behind_an_open_transaction_is_compacted() -> None:
 
 
 def test_the_last_batch_of_a_producer_outlives_its_marker() -> None:
-    """So that its sequence is known after a start, though the marker is newer."""
+    """Compaction keeps a producer's last batch, so its sequence is known after a restart."""
     storage = MemoryStorage()
     log = open_log(storage, cleanup_policy=("compact",))
     put(log, b"a", b"1", 1)
@@ -162,7 +162,7 @@ def test_no_reader_is_told_of_an_abort_that_only_its_marker_is_left_of() -> None
 
 
 def test_what_a_start_finds_is_what_compaction_has_left() -> None:
-    """Also where markers have gone: the transactions behind them are known by their own."""
+    """Producer state is recovered correctly even if compaction has removed earlier markers."""
     storage = MemoryStorage()
     log = open_log(storage, cleanup_policy=("compact",), delete_retention_ms=0)
     for value in (b"1", b"2", b"3"):

@@ -254,7 +254,7 @@ def test_truncation_below_the_first_segment_begins_anew() -> None:
 
 
 def test_truncated_and_written_again_is_not_durable() -> None:
-    """What replaces a flushed tail must be flushed itself."""
+    """Records that replace a flushed tail are not durable until they are flushed too."""
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 2)
@@ -336,7 +336,7 @@ def test_a_batch_that_could_not_be_written_is_not_known() -> None:
 
 
 def test_followers_know_the_producers_of_their_leader() -> None:
-    """So that a retry after a failover is known again."""
+    """A follower tracks producer state, so it detects a duplicate after a failover."""
     leader, follower = open_log(), open_log()
     for sequence in range(3):
         leader.append_as_leader(producer_batch(sequence), 0, now_timestamp_ms=0)

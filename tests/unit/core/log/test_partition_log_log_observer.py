@@ -1,4 +1,4 @@
-"""Who looks on hears of each change of a log, after it."""
+"""An observer is notified after each change of a log."""
 
 from __future__ import annotations
 

@@ -59,7 +59,7 @@ def test_a_transaction_begins_with_the_first_batch_that_arrived(has_own_epochs: 
 
 
 def test_a_transaction_with_its_own_epoch_begins_with_sequence_0() -> None:
-    """Even if the first batch was lost on the way; older clients may begin anywhere."""
+    """A transaction with its own epoch must begin at sequence 0; older clients need not."""
     batch = producer_batch(5, epoch=1, transactional=True)
     for known in ((), (marker(0, epoch=1),)):
         states = ProducerStates(known)
@@ -143,14 +143,14 @@ def test_a_duplicate_has_the_same_first_and_last_sequence() -> None:
 
 
 def test_an_older_epoch_is_over() -> None:
-    """Also with the sequence that would be next."""
+    """A batch with an older epoch is refused even if it has the next sequence."""
     states = ProducerStates([producer_batch(0, epoch=2)])
     late = producer_batch(1, epoch=1, offset=1)
     assert refusal(states, late) == ErrorCode.INVALID_PRODUCER_EPOCH
 
 
 def test_a_new_epoch_begins_with_sequence_0() -> None:
-    """And with no other, where an older epoch is known."""
+    """A new epoch of a known producer is refused unless it begins with sequence 0."""
     states = ProducerStates([producer_batch(0, epoch=2)])
     assert states.validate(producer_batch(0, epoch=3, offset=1), CLIENT) is None
     early = producer_batch(1, epoch=3, offset=1)
@@ -232,7 +232,7 @@ def test_a_former_coordinator_is_fenced() -> None:
 
 
 def test_truncation_brings_back_what_was_before() -> None:
-    """Who wrote nothing that was cut stays, also where its records are gone from the log."""
+    """A producer without truncated batches is kept, even if its records have been deleted."""
     batches = [producer_batch(0), producer_batch(1, offset=1), producer_batch(2, offset=2)]
     deleted = producer_batch(0, producer_id=2, offset=0)
     states = ProducerStates([deleted, *batches])

@@ -76,7 +76,7 @@ def test_storage_may_hand_out_any_pieces(pieces: int) -> None:
 
 
 def test_corrupt_batch_ends_the_log() -> None:
-    """What follows a batch with a wrong CRC cannot be trusted either."""
+    """Recovery drops a batch with a wrong CRC and all batches after it."""
     bad = follower_batch(1)
     bad.view[-1] ^= 1
     storage = _stored(follower_batch(0), bad, follower_batch(2))

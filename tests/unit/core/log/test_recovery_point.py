@@ -102,7 +102,7 @@ class Writer:
 
 @pytest.mark.parametrize("seed", range(10))
 def test_log_is_the_same_after_each_crash(seed: int) -> None:
-    """Also if it was truncated, or deleted from its start, and with any recovery points."""
+    """Recovery restores the log after truncations and deletions, from any recovery point."""
     draws, storage = Random(seed), Disk()
     # The batches alone do not tell where a transaction began whose first records are deleted.
     has_transactions = seed % 2 == 0

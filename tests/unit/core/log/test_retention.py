@@ -49,7 +49,7 @@ def test_oldest_segments_go_until_the_log_is_small_enough() -> None:
 
 
 def test_nothing_above_the_high_watermark_goes() -> None:
-    """What no consumer could read yet is kept, however old (KAFKA-5634)."""
+    """Retention keeps records above the high watermark, however old they are (KAFKA-5634)."""
     log = open_log(segment_bytes=100, retention_ms=1, retention_bytes=0)
     for _ in range(3):
         append(log)

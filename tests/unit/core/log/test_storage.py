@@ -50,7 +50,7 @@ def test_reads_return_any_part(storage: Storage, position: int, size: int) -> No
 
 @pytest.mark.parametrize("size", range(9))
 def test_truncated_file_goes_on_from_there(storage: Storage, size: int) -> None:
-    """What is behind the cut is gone, wherever it falls; appends continue at it."""
+    """Truncation at any position removes the later bytes, and appends continue there."""
     for piece in (b"ab", b"cde", b"fgh"):
         storage.append("a/1", piece)
     storage.truncate("a/1", size)
@@ -130,7 +130,7 @@ def test_torn_write_leaves_a_part_of_the_tail() -> None:
 
 
 def test_truncation_takes_back_durability() -> None:
-    """What is appended behind a cut is not durable because its position once was."""
+    """Bytes appended after a truncation are not durable, even at a position that once was."""
     storage = MemoryStorage()
     storage.append("a/1", b"abcdef")
     storage.fsync("a/1")

@@ -86,7 +86,7 @@ def test_damaged_byte_is_reported_and_leaves_the_shutdown_clean(
 def test_missing_segment_leaves_the_shutdown_clean(
     segment: int, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Even the last one, after which the other files look whole."""
+    """A missing segment is logged, even the last one, and the shutdown counts as clean."""
     storage = _stopped()
     storage.delete(_segments(storage)[segment])
     assert StoredLogs(storage).previous_broker_epoch == 7

@@ -53,7 +53,7 @@ def test_deleted_records_are_not_found() -> None:
 
 
 def test_record_at_the_end_offset_is_not_found() -> None:
-    """What a consumer may not read yet is no answer."""
+    """A search by timestamp ignores records that a consumer may not read yet."""
     assert offset_for_timestamp(_log(), 31, 4) is None
     assert offset_for_timestamp(_log(), 31, 5) == (40, 4, 2)
 
@@ -70,7 +70,7 @@ def test_largest_timestamp_that_is_not_readable_is_none() -> None:
 
 
 def test_empty_log_has_no_largest_timestamp() -> None:
-    """Nor does it hold a record of any time."""
+    """An empty log has no largest timestamp, and a search by timestamp finds nothing."""
     assert max_timestamp(open_log(), 0) is None
     assert offset_for_timestamp(open_log(), 0, 0) is None
 

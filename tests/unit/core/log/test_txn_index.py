@@ -131,7 +131,7 @@ def test_a_marker_without_a_transaction_changes_nothing() -> None:
 
 
 def test_a_marker_that_was_cut_off_leaves_its_transaction_open() -> None:
-    """And an aborted transaction is not aborted any more."""
+    """Truncating a marker reopens its transaction and removes it from the aborted ones."""
     log = open_log()
     write(log, 1)
     write(log, 2)
@@ -182,7 +182,7 @@ def test_deleted_records_take_their_transactions_along() -> None:
 
 
 def test_a_log_that_begins_anew_has_no_transactions() -> None:
-    """What was open is nowhere."""
+    """A full truncation discards the open transactions."""
     log = open_log()
     write(log, 1)
     log.truncate_fully(7)
@@ -192,7 +192,7 @@ def test_a_log_that_begins_anew_has_no_transactions() -> None:
 
 
 def test_a_record_is_aborted_with_its_own_transaction() -> None:
-    """Not with an earlier or later one of the same producer, nor with another producer's."""
+    """An abort affects neither the producer's other transactions nor other producers."""
     index = TransactionIndex()
     for producer_id, first, marker, committed in ((1, 0, 2, True), (1, 4, 6, False)):
         index.begin(first)

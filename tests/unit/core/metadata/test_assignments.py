@@ -1,4 +1,4 @@
-"""Who holds a partition while it moves, and when a move is over."""
+"""The replicas of a partition during a reassignment, and when it is complete."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def test_repeated_move_is_the_same_one() -> None:
     ],
 )
 def test_move_ends_when_every_target_is_in_sync(isr: tuple[int, ...], ends: bool) -> None:
-    """Not before, whoever is alive: the old replicas may be the only complete ones (KAFKA-15665)."""
+    """A move waits for all targets, because only old replicas may be complete (KAFKA-15665)."""
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
     target, left = settled(moving, None, isr)
     if ends:

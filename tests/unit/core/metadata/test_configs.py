@@ -44,7 +44,7 @@ def _alter(
 
 
 def test_set_and_delete_change_one_config_each() -> None:
-    """What is deleted is the default again."""
+    """A deleted config is no longer overridden, and the topic's other configs stay."""
     cluster = _cluster()
     _alter(cluster, _topic(_set("retention.ms", "5"), _set("segment.ms", "9")))
     assert cluster.image.topic_config("t").retention_ms == 5

@@ -334,7 +334,7 @@ def test_unclean_leaders_are_elected_from_time_to_time() -> None:
 
 
 def test_new_controller_counts_its_own_elections_only() -> None:
-    """What it replays happened under others."""
+    """Elections that a controller replays from the log are not counted."""
     cluster = Cluster(2, {"unclean.leader.election.enable": True})
     cluster.create_assigned("t", (1, 2))
     cluster.fence(2)

@@ -52,7 +52,7 @@ def test_new_token_has_both_limits(lifetime_ms: int, expires_ms: int, most_ms: i
     [(100, -1, 400), (100, 50, 150), (100, 9999, 400), (300, 0, 600)],
 )
 def test_renewed_token_expires_later(now_ms: int, period_ms: int, expires_ms: int) -> None:
-    """Or earlier, if the period is short."""
+    """Renewal sets a new expiry time, which is earlier if the period is short."""
     image = image_with_token()
     decision = renew_token(image, proof(image), RENEWER, period_ms, now_ms)
     after, _ = image.apply(decision.records, 2)
@@ -69,7 +69,7 @@ def test_token_is_not_renewed_beyond_its_lifetime() -> None:
 
 
 def test_negative_period_deletes_the_token() -> None:
-    """Also one that has expired."""
+    """A negative period deletes a token even if it has already expired."""
     image = image_with_token()
     decision = expire_token(image, proof(image), OWNER, -1, 5000)
     assert decision.result == 5000

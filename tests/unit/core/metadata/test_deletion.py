@@ -75,7 +75,7 @@ def test_bad_reference_is_refused_alone(ref: TopicRef, error: ErrorCode, message
 
 
 def test_topic_named_twice_stays() -> None:
-    """Who contradicts himself gets nothing done."""
+    """A request that names a topic twice is refused and does not delete it."""
     cluster = _cluster()
     [result] = _delete(cluster, TopicRef("a"), TopicRef("a"))
     assert (result.error, result.message) == (

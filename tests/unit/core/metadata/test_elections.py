@@ -116,7 +116,7 @@ def test_unknown_partition_is_refused_alone(partition: tuple[str, int]) -> None:
 
 
 def test_all_partitions_answer_only_where_an_election_was_needed() -> None:
-    """What is led as it should be is not told of."""
+    """Partitions that already have their preferred leader are left out of the response."""
     cluster = moved()
     cluster.create_assigned("u", (2, 3))
     assert elect(cluster, ElectionType.PREFERRED) == (ElectionResult("t", 0),)

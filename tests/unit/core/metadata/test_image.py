@@ -86,7 +86,7 @@ def test_old_image_stays_as_it_was(seed: int, steps: int, data: st.DataObject) -
 def test_delta_names_everything_that_differs(
     seed: int, steps: int, data: st.DataObject
 ) -> None:
-    """What the delta does not name is the same object or an equal one in both images."""
+    """Everything that the delta does not name is equal in both images."""
     records = _busy_cluster(seed, steps).records
     cut = data.draw(st.integers(0, len(records)))
     old, _ = _EMPTY.apply(records[:cut], cut)

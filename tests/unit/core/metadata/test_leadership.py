@@ -1,4 +1,4 @@
-"""Who leads: elections from the ISR, and from outside it where that is allowed."""
+"""Leader elections from the ISR, and from outside it if that is allowed."""
 
 from __future__ import annotations
 

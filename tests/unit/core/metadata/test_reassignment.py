@@ -66,7 +66,7 @@ def test_move_adds_first_and_changes_neither_leader_nor_isr() -> None:
 
 
 def test_isr_that_holds_all_targets_ends_the_move_in_the_same_record() -> None:
-    """Who was removed is out of everything, and a new leader epoch keeps its fetches out."""
+    """The removed replica leaves the assignment, and a new leader epoch fences its fetches."""
     cluster = _cluster()
     _move(cluster, (1, 2, 4))
     count = len(cluster.records)
@@ -91,7 +91,7 @@ def test_leader_that_is_removed_hands_over_in_the_same_record() -> None:
 
 
 def test_move_does_not_end_without_one_of_its_targets() -> None:
-    """Also a target that was a replica before has to be in sync (KAFKA-15665)."""
+    """A target must be in sync even if it was a replica before the move (KAFKA-15665)."""
     cluster = _cluster()
     _move(cluster, (1, 2, 4))
     _propose(cluster, 1, 4)

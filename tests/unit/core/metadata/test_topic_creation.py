@@ -219,7 +219,7 @@ def test_bad_assignment_is_refused(
     ("counts", "what"), [((1, -1), "numPartitions"), ((-1, 1), "replication factor")]
 )
 def test_assignment_and_counts_exclude_each_other(counts: tuple[int, int], what: str) -> None:
-    """Who assigns replicas leaves both counts at -1."""
+    """A request with a manual assignment must leave both counts at -1."""
     [result] = Cluster(1).create(NewTopic("t", *counts, assignments=((0, (1,)),)))
     assert result.error is ErrorCode.INVALID_REQUEST
     assert result.message == (

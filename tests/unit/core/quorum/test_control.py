@@ -58,7 +58,7 @@ def test_marks_are_kafkas_control_records(record: DecodedRecord, key: str, value
 
 
 def test_voters_are_read_back_with_the_offset_of_their_record() -> None:
-    """Also of many, with hosts longer than a varint of one byte can say."""
+    """The record can hold many voters, and host names whose length needs a two-byte varint."""
     voters = VoterSet(
         Voter(
             number, uuid.UUID(int=number), (Endpoint("C", "h" * 200, 9), Endpoint("D", "i", 1))

@@ -239,7 +239,7 @@ def test_resigning_leader_is_followed_by_the_voter_with_the_longest_log() -> Non
 
 
 def test_uncommitted_tail_of_a_deposed_leader_gives_way() -> None:
-    """What no majority had is cut, and the logs are the same again."""
+    """Records that no majority had are truncated, so all logs are equal again."""
     net = _settled()
     net.isolate(1)
     net.append(1, b"only here")

@@ -132,7 +132,7 @@ def test_appended_payloads_are_committed_and_durable() -> None:
 
 
 def test_high_watermark_never_passes_the_durable_end() -> None:
-    """What is only written does not count, even the leader's own."""
+    """Unflushed records do not count towards the high watermark, not even the leader's."""
     machine = _leader()
     machine.log.append_as_leader(_batch(), machine.epoch, now_timestamp_ms=0)
     machine.on_fetch((2, ZERO_ID), 2, now_ms=0)

@@ -36,7 +36,7 @@ def test_only_candidates_become_leader_and_only_the_prospective_candidates() -> 
 
 
 def test_later_epoch_unattaches_every_role() -> None:
-    """Whoever hears of a later epoch gives up what it was."""
+    """A node in any role becomes unattached when it sees a later epoch."""
     for row in TRANSITIONS.values():
         assert row[Cause.LATER_EPOCH_SEEN] is Role.UNATTACHED
 

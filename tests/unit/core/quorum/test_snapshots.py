@@ -56,7 +56,7 @@ def test_snapshot_is_read_back_in_pieces_and_whole() -> None:
 def test_piece_that_is_not_there_is_refused(
     snapshot: SnapshotId, position: int, code: ErrorCode
 ) -> None:
-    """So that the asker begins anew."""
+    """A read of a missing snapshot or position fails, so that the fetcher starts again."""
     store = SnapshotStore(MemoryStorage(), DIRECTORY)
     store.write(SnapshotId(12, 3), data_of(SnapshotId(12, 3)))
     with pytest.raises(KafkaError) as refused:
@@ -198,7 +198,7 @@ def test_crash_between_log_and_old_snapshot_is_mended_at_the_start() -> None:
 
 
 def test_fetch_of_a_snapshot_shows_that_the_follower_lives() -> None:
-    """Else a leader would resign while a majority is busy with its snapshots (check-quorum)."""
+    """Snapshot fetches count as fetches, so check-quorum does not make the leader resign."""
     machine = leader()
     machine.on_snapshot_fetch((2, ZERO_ID), 7, 70)
     assert machine.leadership is not None

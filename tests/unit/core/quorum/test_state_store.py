@@ -24,7 +24,7 @@ def test_state_is_durable_when_write_returns() -> None:
 
 
 def test_file_has_kafkas_name_and_fields() -> None:
-    """Whoever looks at it finds what Kafka writes."""
+    """The quorum state file has the same name and JSON fields as Kafka's."""
     storage = MemoryStorage()
     QuorumStateStore(storage, "m-0").write(ElectionState(4, 2, 3))
     data = b"".join(storage.read("m-0/quorum-state", 0, 1_000))

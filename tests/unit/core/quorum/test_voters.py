@@ -1,4 +1,4 @@
-"""Who has a vote, and when that may change."""
+"""The set of voters, and when it may change."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def test_records_of_voters_come_in_the_order_of_the_log() -> None:
 
 
 def test_what_no_offset_has_any_more_is_forgotten() -> None:
-    """But not the voters as of the beginning of the log."""
+    """Old voter sets are dropped, except the one that applies at the log start offset."""
     history = VoterHistory(voters(1))
     for offset, ids in ((3, (1, 2)), (6, (1, 2, 3)), (9, (1, 2, 3, 4))):
         history.add(offset, voters(*ids))
@@ -98,7 +98,7 @@ def test_one_change_at_a_time(
 
 
 def test_voters_are_added_removed_and_updated() -> None:
-    """And refused with Kafka's codes where there is nothing of the kind to do."""
+    """Valid changes of the voters apply, and invalid ones are refused with Kafka's codes."""
     here = voters(1, 2)
     assert added(here, Voter(3, DISK)) == voters(1, 2, 3)
     assert removed(here, 2, DISK) == voters(1)

@@ -29,7 +29,7 @@ def test_most_specific_limit_counts(first: int) -> None:
 
 
 def test_client_ids_of_a_user_share_the_limit_of_the_user() -> None:
-    """And each client id has a limit of its own if the limit names client ids."""
+    """Client ids share a user's limit, but each has its own if the limit names client ids."""
     of_user = QuotaLimits({QuotaEntity("ann"): 1.0})
     assert of_user.find("ann", "a") == of_user.find("ann", "b") == (("ann", ""), 1.0)
     of_default = QuotaLimits({QuotaEntity(None, ""): 1.0})

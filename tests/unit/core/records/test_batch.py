@@ -49,7 +49,7 @@ def test_batch_cut_off_is_corrupt(missing: int) -> None:
 
 
 def test_bytes_behind_the_last_batch_are_corrupt() -> None:
-    """What is left over after whole batches is refused."""
+    """Bytes that are left over after the last whole batch are refused."""
     assert _code_of_split(bytes(batch_of(1).view) + b"\0" * 5) is ErrorCode.CORRUPT_MESSAGE
 
 

@@ -86,7 +86,7 @@ def test_kio_reads_the_same_header() -> None:
     + [(KafkaPythonBuilder, codec) for codec in (Codec.NONE, Codec.GZIP)],
 )
 def test_batches_of_clients_are_read(builder: Any, codec: Codec) -> None:
-    """What a client's builder makes is accepted by a leader and decoded to the same records."""
+    """A leader accepts a batch from a client's builder and decodes the same records."""
     made = builder(2, int(codec), False, -1, -1, -1, 1 << 20)
     for offset in range(5):
         made.append(offset, 1_000 + offset, b"key", b"value" * 50, [("h", b"1")])
@@ -131,7 +131,7 @@ def test_recompressing_keeps_records_and_header(source: Codec, target: Codec) ->
 
 
 def test_built_batch_is_writable_and_alone() -> None:
-    """What is built may be stamped: it lies in a buffer of its own."""
+    """A built batch has a writable buffer of its own, so the log can stamp it."""
     batch = _built()
     assert not batch.view.readonly
     assert split_batches(batch.view)[0].size == batch.size

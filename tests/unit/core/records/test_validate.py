@@ -123,7 +123,7 @@ def test_more_records_than_fit_are_refused() -> None:
 
 
 def test_compressed_records_may_be_many_in_few_bytes() -> None:
-    """What fits cannot be told from the size of compressed data."""
+    """The size of compressed data does not limit the number of records in a batch."""
     batch = batch_of(*[1] * 500, codec=Codec.GZIP)
     assert batch.size < 61 + 7 * 500
     assert _validate(batch.view).record_count == 500

@@ -44,7 +44,7 @@ def test_uncommitted_records_below_the_start_of_a_later_leader_are_removed(
 
 
 def test_watermark_never_passes_the_own_log_end() -> None:
-    """What this replica does not hold it does not call committed."""
+    """A follower does not count records that it lacks as committed."""
     follower = follower_with()
     follower.on_records([follower_batch(0, 2)], 9, 0)
     assert follower.log.high_watermark == 2
@@ -133,7 +133,7 @@ def test_log_that_starts_inside_a_batch_takes_that_batch() -> None:
 def test_log_is_cut_where_it_leaves_the_leaders(
     own: tuple[int, ...], told: tuple[int, int], left: tuple[int, ...]
 ) -> None:
-    """What remains is what both logs may have in common, and the new end is returned."""
+    """A follower keeps the prefix that both logs may share, and returns the new log end."""
     follower = follower_with(*own)
     assert follower.on_divergence(*told) == len(left)
     assert shape(follower.log) == list(enumerate(left))
@@ -151,7 +151,7 @@ def test_epoch_without_records_is_forgotten_too() -> None:
 
 
 def test_watermark_follows_a_truncation() -> None:
-    """What is gone is not committed here any more."""
+    """Truncation lowers the high watermark to the new log end offset."""
     follower = follower_with(0, 1, 1)
     follower.on_records([], 3, 0)
     follower.on_divergence(0, 1)
@@ -162,7 +162,7 @@ def test_watermark_follows_a_truncation() -> None:
 
 
 def test_log_that_ends_before_the_leaders_begins_starts_over() -> None:
-    """What is between is gone for ever; the log goes on where the leader's begins."""
+    """The follower discards its log and continues at the leader's log start offset."""
     follower = follower_with(0, 0)
     assert follower.on_out_of_range(7)
     log = follower.log

@@ -32,7 +32,7 @@ def test_follower_that_lost_its_tail_is_believed() -> None:
 
 
 def test_fetch_at_the_end_is_caught_up_now() -> None:
-    """Who asks for what is not written yet has everything."""
+    """A follower that fetches at the leader's log end offset is caught up."""
     progress = FollowerProgress(2, 0)
     progress.on_fetch(10, 0, 10, 1, 100)
     assert progress.last_caught_up_ms == 100

@@ -176,7 +176,7 @@ def test_watermark_stands_still_under_min_isr() -> None:
 
 
 def test_follower_that_lost_its_tail_does_not_take_the_watermark_back() -> None:
-    """What may have been read stays committed."""
+    """The high watermark never falls, because consumers may have read up to it."""
     leader = leader_of()
     write(leader, 3)
     fetched(leader, 2, 3)
@@ -186,7 +186,7 @@ def test_follower_that_lost_its_tail_does_not_take_the_watermark_back() -> None:
 
 
 def test_unknown_follower_is_refused() -> None:
-    """Who is not a replica is told so, and counts for nothing."""
+    """A fetch from a broker that is not a replica is refused and not tracked."""
     leader = leader_of()
     with pytest.raises(KafkaError) as refused:
         fetched(leader, 9, 0)
@@ -221,7 +221,7 @@ def test_append_is_stamped_with_this_leaderships_epoch() -> None:
 
 
 def test_isr_that_shrank_meanwhile_is_an_error_after_append() -> None:
-    """What reached the watermark under too small an ISR is written but not safe."""
+    """A write fails with NOT_ENOUGH_REPLICAS_AFTER_APPEND if the ISR has become too small."""
     leader = leader_of(min_insync_replicas=2)
     assert leader.acks_error() == ErrorCode.NONE
     leader.on_partition_changed((1,), 8, 0)
@@ -303,7 +303,7 @@ def test_follower_below_the_watermark_does_not_join() -> None:
 
 
 def test_follower_that_never_fetched_does_not_join() -> None:
-    """Also an empty log is joined only by who has said that it follows."""
+    """A follower must fetch before it joins the ISR, even if the log is empty."""
     assert leader_of(isr=(1, 2)).isr_change(0) is None
 
 
@@ -348,7 +348,7 @@ def test_wish_keeps_the_order_of_the_replicas() -> None:
 
 
 def test_older_partition_epoch_changes_nothing() -> None:
-    """What is already overtaken is ignored, and what is in flight stays so."""
+    """An outdated partition state is ignored, and the pending ISR change is kept."""
     leader = leader_of()
     leader.pending_isr = (1, 2)
     assert not leader.on_partition_changed((1,), 6, 0)

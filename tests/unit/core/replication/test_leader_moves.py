@@ -35,7 +35,7 @@ def test_removed_replica_is_none_any_more() -> None:
 
 
 def test_replica_removed_and_added_again_begins_anew() -> None:
-    """What it once held may be gone; only what it fetches now counts."""
+    """The leader forgets a removed replica's progress, because its log may be gone."""
     leader = leader_of(written=3)
     for follower in (2, 3):
         fetched(leader, follower, 3)

@@ -19,7 +19,7 @@ def test_throttled_replicas_name_partition_and_broker(
 
 
 def test_quota_is_active_while_something_is_throttled() -> None:
-    """And says of each partition whether it counts."""
+    """The quota is active while it throttles a partition, and reports which ones it does."""
     quota = ReplicationQuota()
     assert not quota.active
     quota.throttle("t", (1,))
@@ -45,7 +45,7 @@ def test_rate_is_over_one_sample_at_least() -> None:
 
 
 def test_old_traffic_is_forgotten() -> None:
-    """What is past lets the rate fall, and in the end does not count at all."""
+    """Old traffic weighs less as time passes, and finally leaves the rate altogether."""
     quota = ReplicationQuota(sample_count=3, sample_ms=1_000)
     quota.bound = 500
     quota.record(1_000, 0)

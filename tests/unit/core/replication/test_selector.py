@@ -28,7 +28,7 @@ def replicated(isr: tuple[int, ...] = (1, 2, 3)) -> PartitionLeader:
 
 
 def test_consumer_reads_from_the_furthest_replica_in_its_rack() -> None:
-    """And from the leader where no other replica is nearer (KIP-392)."""
+    """A consumer reads from its rack's best replica, or else from the leader (KIP-392)."""
     leader = replicated()
     assert chosen(leader, "b") == 3
     assert chosen(leader, "a") is None

@@ -98,7 +98,7 @@ def test_who_was_never_begun_is_refused() -> None:
 
 
 def test_a_leader_is_fenced_once_a_later_one_has_read() -> None:
-    """What the former leader writes after that does not count."""
+    """The former leader's reads and writes are refused after a later leader has read."""
     desk = Desk()
     desk.begin()
     desk.read(leader=5)

@@ -65,7 +65,7 @@ def refusal(
 
 
 def test_a_record_goes_to_one_member() -> None:
-    """What one member holds is not given to another, which gets what comes next."""
+    """An acquired record is not given to another member, which gets the next records."""
     share = SharePartition(0, limits=LIMITS)
     assert acquire(share, "a", (0, 4)) == [(0, 4, 1)]
     assert share.next_fetch_offset() == 5
@@ -139,7 +139,7 @@ def test_a_record_that_was_delivered_too_often_is_archived() -> None:
 
 
 def test_a_lock_ends() -> None:
-    """What a member holds for longer than the lock goes back, and cannot be acknowledged then."""
+    """A record whose lock expires is released, and its holder cannot acknowledge it."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 1))
     assert share.expire(LOCK_MS - 1) == []
@@ -151,7 +151,7 @@ def test_a_lock_ends() -> None:
 
 
 def test_the_lock_on_the_rest_of_a_batch_ends() -> None:
-    """Also where the member has spoken of a part of it meanwhile."""
+    """The remaining locks of a batch expire even if part of it was acknowledged."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 3))
     say(share, "a", 0, 1, ACCEPT)
@@ -253,7 +253,7 @@ def test_records_that_compaction_took_are_done() -> None:
 
 
 def test_the_log_start_takes_the_start_with_it() -> None:
-    """What is gone from the log is done; a member may still speak of the rest of its batch."""
+    """Deleted records count as complete, and a member can still acknowledge their batch."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 9))
     share.on_log_start(5)

@@ -33,7 +33,7 @@ def _by_offset(batches: list[StateBatch], start: int) -> dict[int, tuple[int, in
 def test_of_each_record_the_state_with_most_deliveries_holds(
     so_far: list[StateBatch], later: list[StateBatch], start: int
 ) -> None:
-    """What is combined says of each offset the same as all the batches together."""
+    """The combined batches give each offset the same state as the original batches do."""
     found = combine(so_far, later, start)
     want = _by_offset([*so_far, *later], start)
     got = {

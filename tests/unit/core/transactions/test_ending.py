@@ -99,7 +99,7 @@ def test_with_kip_890_the_epoch_says_whether_a_request_is_new(
 def test_with_kip_890_an_end_during_the_markers_must_be_retried(
     state: TransactionState,
 ) -> None:
-    """Also the next end, by the producer id and epoch that the last response returned."""
+    """EndTxn must be retried during the markers, even with the newly returned id and epoch."""
     for committed in (True, False):
         for epoch in (EPOCH - 1, EPOCH, 0):
             assert ending(state, committed=committed, version=2, epoch=epoch) == BUSY
@@ -108,7 +108,7 @@ def test_with_kip_890_an_end_during_the_markers_must_be_retried(
 
 @pytest.mark.parametrize("version", [0, 2])
 def test_another_producer_id_is_not_this_ones(version: int) -> None:
-    """Who has it was given another transactional id, or is long gone."""
+    """EndTxn with another producer id is refused with INVALID_PRODUCER_ID_MAPPING."""
     assert ending(S.ONGOING, committed=True, version=version, producer_id=8) == MAPPING
 
 

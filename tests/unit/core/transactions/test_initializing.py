@@ -1,4 +1,4 @@
-"""Who gets a transactional id, and who is fenced by that."""
+"""InitProducerId gives a transactional id to a producer and fences the previous one."""
 
 from __future__ import annotations
 
@@ -106,7 +106,7 @@ def test_a_lost_answer_with_the_last_epoch_is_given_again() -> None:
 
 
 def test_nobody_is_given_the_fencing_epoch() -> None:
-    """Not even who had the one before when it was fenced."""
+    """The fencing epoch is refused even to the producer that had the epoch before it."""
     fenced = replace(KNOWN, producer_epoch=EPOCH_MAX, last_producer_epoch=EPOCH_MAX - 1)
     assert take(fenced, (7, EPOCH_MAX - 1)) is FENCED
     assert owner(take(fenced, new_id=9)) == (9, 0, -1)

@@ -52,7 +52,7 @@ def test_only_what_the_table_has_is_a_transition(
 
 
 def test_a_decision_is_followed_by_its_completion_alone() -> None:
-    """What was decided to be committed is never aborted, and the other way round."""
+    """A prepared commit is never aborted, and a prepared abort is never committed."""
     for decided, done in zip(
         PREPARED,
         (TransactionState.COMPLETE_COMMIT, TransactionState.COMPLETE_ABORT),

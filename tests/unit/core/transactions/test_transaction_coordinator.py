@@ -68,7 +68,7 @@ def test_with_kip_890_every_end_is_a_new_epoch() -> None:
 
 
 def test_who_looks_on_hears_of_an_end_that_is_decided() -> None:
-    """Not of one that was decided before, or is refused."""
+    """The observer sees a new decision, but no repeated or refused EndTxn."""
     heard: list[bool] = []
     desk = Desk(version=2)
     desk.machine.on_command = lambda command: heard.append(command.committed)
@@ -124,7 +124,7 @@ def test_an_ongoing_transaction_of_the_former_producer_is_aborted_first() -> Non
 @pytest.mark.parametrize("committed", [True, False])
 @pytest.mark.parametrize("version", [0, 2])
 def test_a_decision_outlives_its_coordinator(version: int, committed: bool) -> None:
-    """Whoever reads it carries it out as it stands, however often that changes."""
+    """Each new coordinator completes the logged decision unchanged, however many fail over."""
     desk = Desk(version)
     producer = desk.producer()
     desk.add(producer, P0, P1)
@@ -256,7 +256,7 @@ def test_adding_is_for_the_owner_and_not_while_markers_are_owed() -> None:
 
 
 def test_verification_says_what_is_part_of_the_transaction() -> None:
-    """And adds nothing (KIP-890)."""
+    """Verification reports each partition's membership and adds no partition (KIP-890)."""
     desk = Desk()
     producer = desk.producer()
     desk.add(producer, P0)
@@ -349,7 +349,7 @@ def test_many_ids_are_forgotten_in_several_batches() -> None:
 
 
 def test_completing_twice_is_completing_once() -> None:
-    """Nor does a late completion touch the transaction after."""
+    """A repeated completion writes nothing, even during the next transaction."""
     desk = Desk()
     producer = desk.producer()
     desk.add(producer)

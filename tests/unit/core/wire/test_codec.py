@@ -113,7 +113,7 @@ def test_header_of_an_unserved_version_is_still_read() -> None:
 
 
 def test_client_id_may_be_any_bytes() -> None:
-    """What is no UTF-8 is replaced, as Java does: the id is for people only."""
+    """Invalid UTF-8 in a client id is replaced, as in Java, because the id is only a label."""
     header = decode_header(frame_of(b"\0\x12\0\0\0\0\0\x05\0\3a\xff\xfe"))
     assert astuple(header) == (18, 0, 5, "a\ufffd\ufffd", 13)
 

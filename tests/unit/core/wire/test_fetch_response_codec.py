@@ -63,7 +63,7 @@ def test_stored_batches_are_sent_as_they_are(version: int) -> None:
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_batches_arrive_as_one_span_of_records(version: int) -> None:
-    """What the batches hold comes out on the other side, unbroken."""
+    """The decoded records are the bytes of all batches, concatenated."""
     response, _ = response_with(b"first" * 40, b"second")
     body = b"".join(encode_fetch_response(version, response))
     received, end = decode_fetch_response(version, frame_of(body), 0)

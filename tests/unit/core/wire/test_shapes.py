@@ -95,7 +95,7 @@ def test_fullest_shape_builds_at_every_version(api_key: int) -> None:
 @EVERY_API
 @pytest.mark.slow
 def test_empty_shape_builds_at_every_version(api_key: int) -> None:
-    """What a shape leaves out is filled in, so that the message can be encoded."""
+    """Fields that a shape omits are filled in, so that the message can be encoded."""
     for version in served(api_key):
         request = build_request(api_key, version, {})
         response = build_response(api_key, version, {})

@@ -243,7 +243,7 @@ ALSO: dict[Callable[[History], None], set[str]] = {
 def test_planted_anomaly_is_found_under_its_name(
     name: str, plant: Callable[[History], None]
 ) -> None:
-    """What was planted is what is found, and nothing that was not."""
+    """The planted anomaly is found, and no unrelated anomaly is reported."""
     for seed in range(20):
         history = clean(seed)
         plant(history)
@@ -279,7 +279,7 @@ def test_rules_allow_what_the_settings_do(
 def test_idempotent_producers_may_not_repeat_where_others_may(
     name: str, plant: Callable[[History], None]
 ) -> None:
-    """Unless something may be lost: then what was lost may be sent again."""
+    """An idempotent producer may repeat a record only if the first copy may be lost."""
     history = clean()
     plant(history)
     retried = Rules(duplicates_allowed=True, reorder_allowed=True)
@@ -291,7 +291,7 @@ def test_idempotent_producers_may_not_repeat_where_others_may(
 
 @pytest.mark.parametrize(("name", "plant"), PLANTS, ids=lambda it: getattr(it, "__name__", it))
 def test_rules_allow_no_more_than_they_say(name: str, plant: Callable[[History], None]) -> None:
-    """What one rule licenses leaves all the other passes on."""
+    """A rule that allows one kind of anomaly leaves the other checks on."""
     history = clean()
     plant(history)
     of_loss = {"lost-write", "poll-skip", "inconsistent-offsets"}
@@ -303,7 +303,7 @@ def test_rules_allow_no_more_than_they_say(name: str, plant: Callable[[History],
 
 
 def test_loss_with_acks_1_is_an_anomaly_only_where_it_is_not_allowed() -> None:
-    """Who asked only the leader was promised no more, unless leadership cannot move."""
+    """A write with acks=1 may be lost, unless the rules say that leadership cannot move."""
     history = clean()
     _drop(history, _acked(history, acks=1).value)
     assert _names(history) == set()

@@ -25,7 +25,7 @@ def test_mutation_ends_with_its_block() -> None:
 
 
 def test_mutation_of_what_is_inherited_leaves_nothing_behind() -> None:
-    """Else it would hide the next one, which replaces the same in the base class."""
+    """An undone patch leaves no override that would hide a later patch of the base class."""
     with mutated("leader-unflushed"):
         assert "_commit" in vars(QuorumMachine)
     assert "_commit" not in vars(QuorumMachine)

@@ -61,13 +61,13 @@ def test_replay_is_the_seed_that_finds_it_soonest() -> None:
 
 
 def test_search_without_success_tells_how_far_it_went() -> None:
-    """So many seeds, and nothing."""
+    """A search that catches nothing reports the number of seeds that it tried."""
     found = score_reports([report(0), report(1)], ("R13",))
     assert (found.seeds, found.caught) == (2, False)
 
 
 def test_results_survive_their_file() -> None:
-    """What is written is read again."""
+    """A result is unchanged after it is converted to a dictionary and back."""
     found = SearchResult(3, "R13", "rule", ("R1",), RecordedSeed(4, "R4", 1.5))
     assert SearchResult.from_dict(found.as_dict()) == found
 

@@ -47,7 +47,7 @@ class DeadConsumer:
 
 
 def test_consumer_whose_fetcher_has_ended_begins_anew(monkeypatch: pytest.MonkeyPatch) -> None:
-    """And leaves no connection behind."""
+    """A consumer whose fetcher has stopped is closed and replaced by a new one."""
     made: list[DeadConsumer] = []
     closed: list[str] = []
 

@@ -13,7 +13,7 @@ from minikafka.sim.simulation import Simulation
 
 
 def test_reader_is_served_by_the_broker_of_its_rack() -> None:
-    """Whoever leads, sooner or later records come from there."""
+    """The reader eventually gets records from its rack's broker, whichever broker leads."""
     served: list[int] = []
 
     async def scenario(simulation: Simulation) -> None:

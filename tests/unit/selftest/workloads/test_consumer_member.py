@@ -31,7 +31,7 @@ async def produce(simulation: Simulation) -> None:
 
 @pytest.mark.parametrize("static", [False, True])
 def test_members_share_all_partitions_and_commit_what_they_read(static: bool) -> None:
-    """Also the second time, after one of them was killed."""
+    """The group processes every record, even after a member was killed and restarted."""
 
     async def scenario(simulation: Simulation) -> GroupWorkload:
         await produce(simulation)

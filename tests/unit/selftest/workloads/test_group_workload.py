@@ -79,7 +79,7 @@ def lives(
 def test_member_whose_client_does_not_close_begins_anew_in_another_process(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """What ended the fetcher comes out of `stop`, and half of the client is left open."""
+    """If `stop` raises the fetcher's error, the member restarts in a new process."""
     from aiokafka.errors import KafkaError
 
     error = KafkaError("Unexpected error during data retrieval")

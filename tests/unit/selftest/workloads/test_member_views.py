@@ -49,7 +49,7 @@ def test_partition_that_two_members_read_is_a_case_of_g5() -> None:
 
 @pytest.mark.parametrize("way", ["gave it up", "gave up all", "down", "put out", "not sure"])
 def test_partition_is_free_without_its_owner(way: str) -> None:
-    """Who was put out may read on until it hears of it: the group has gone on (KIP-848)."""
+    """An evicted member may keep reading until its next heartbeat fails (KIP-848)."""
     world = World()
     world.views.take("a", "a", [PLACE])
     match way:
@@ -87,7 +87,7 @@ def test_owner_that_is_told_of_less_than_was_committed_is_a_case_of_g4() -> None
 
 
 def test_commit_without_an_answer_may_come_late() -> None:
-    """Also after later ones; and where the records are gone a group begins anew."""
+    """An unanswered commit may apply after later ones, and a reset may restart the group."""
     world = World()
     world.views.unanswered(PLACE, 3)
     world.views.acknowledged(PLACE, 5)

@@ -25,7 +25,7 @@ async def produce(simulation: Simulation, count: int) -> None:
 
 @pytest.mark.slow
 def test_members_are_given_everything_and_say_what_becomes_of_it() -> None:
-    """Also what was there before the group; and after one of them was killed, and a leader."""
+    """Members get every record, including older ones, despite a member and a leader crash."""
     kinds: dict[int, None] = {}
 
     def hear(answer: Answer) -> None:

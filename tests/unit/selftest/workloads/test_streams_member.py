@@ -32,7 +32,7 @@ async def produce(simulation: Simulation) -> None:
 @pytest.mark.parametrize("static", [False, True])
 @pytest.mark.slow
 def test_threads_share_all_tasks_and_commit_what_they_read(static: bool) -> None:
-    """Also after one of them was killed and has come back. Heartbeats report tasks and offsets."""
+    """Threads recover from a kill, and their heartbeats report tasks and offsets."""
     reported: dict[str, None] = {}
     plan = GroupPlan("g0", 3, "", True, static, 3_000, "streams")
 

@@ -80,7 +80,7 @@ def test_a_value_is_there_once_and_where_it_was_sent() -> None:
 
 
 def test_a_reader_is_given_what_was_asked_for_and_what_stays() -> None:
-    """What it was given before is there still, and what was aborted never."""
+    """A record that was read must stay at its offset, and must not belong to an abort."""
     made = ledger(asked=True)
     assert made.read(PLACE, [(0, b"x")]) is None
     assert made.read(PLACE, [(0, b"x")]) is None
@@ -94,7 +94,7 @@ def test_a_reader_is_given_what_was_asked_for_and_what_stays() -> None:
 
 
 def test_open_and_aborted_transactions_have_no_committed_values() -> None:
-    """And nothing above the watermark."""
+    """Only the values of committed transactions are returned."""
     assert list(committed_values(written(PLACE, b"x", committed=None))) == []
     assert list(committed_values(written(PLACE, b"x", committed=False))) == []
     log = written(PLACE, b"x", b"y")

@@ -132,7 +132,7 @@ def test_full_disk_refuses_to_grow() -> None:
 
 
 def test_mended_disk_works() -> None:
-    """What was asked to fail and did not yet is forgiven."""
+    """A repair cancels the disk failures that have not happened yet."""
 
     def work(loop: SimLoop, disk: SimDisk) -> bytes:
         disk.fail_next("append")

@@ -144,7 +144,7 @@ def test_wall_clock_of_a_host_may_be_wrong() -> None:
 
 
 def test_tasks_and_timers_stay_on_the_host_that_made_them() -> None:
-    """What a host's code starts dies with the host, also through futures of others."""
+    """A host's tasks die with the host, even if they wait for another host's future."""
 
     async def main(loop: SimLoop) -> list[str]:
         host = loop.network.host("h")
@@ -170,7 +170,7 @@ def test_tasks_and_timers_stay_on_the_host_that_made_them() -> None:
 
 
 def test_hooks_hear_of_each_crash_once() -> None:
-    """Whoever keeps a table of what is up hears of a crash; a second crash is none."""
+    """Crashing a host that is already down does not call the hooks again."""
 
     async def main(loop: SimLoop) -> int:
         host = loop.network.host("h")

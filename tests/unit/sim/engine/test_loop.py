@@ -124,7 +124,7 @@ def test_time_limit_ends_a_run() -> None:
 
 
 def test_sets_of_tasks_iterate_alike_in_every_run() -> None:
-    """What `asyncio.wait` returns is a set: its order is a number of the loop, not an address."""
+    """The sets that `asyncio.wait` returns are ordered by a task number, not by address."""
 
     async def main(loop: SimLoop) -> list[str]:
         tasks = [loop.create_task(asyncio.sleep(0), name=f"t{n}") for n in range(30)]
@@ -147,7 +147,7 @@ def test_executor_runs_inline() -> None:
 
 
 def test_executor_hands_errors_on() -> None:
-    """What the function raises is raised where it is awaited."""
+    """An exception of the function is raised where its result is awaited."""
 
     async def main(loop: SimLoop) -> None:
         await asyncio.to_thread(int, "x")
@@ -218,7 +218,7 @@ def test_what_is_not_simulated_says_so(name: str) -> None:
 
 
 def test_unhandled_exceptions_are_kept_with_their_host() -> None:
-    """What reaches the loop's exception handler is not lost."""
+    """An exception that reaches the loop's handler is recorded with its host."""
 
     async def main(loop: SimLoop) -> None:
         async def fail() -> None:

@@ -104,7 +104,7 @@ def test_socket_behind_a_transport_can_be_asked_and_tuned(run: Run) -> None:
 
 @pytest.mark.parametrize("first", ["client", "server"])
 def test_either_side_may_speak_first(run: Run, first: str) -> None:
-    """What is written at once on connecting, by whoever, arrives."""
+    """Data that either side writes in `connection_made` arrives."""
 
     class Speaking(Recorder):
         def connection_made(self, transport: asyncio.BaseTransport) -> None:

@@ -68,7 +68,7 @@ def test_calendar_is_virtual() -> None:
 
 
 def test_real_dates_are_still_dates_in_a_run() -> None:
-    """What was made before the run, or by C code, passes as a date in it."""
+    """A date that was created before the run still passes `isinstance` during it."""
     outcome = run(
         lambda: isinstance(EPOCH, datetime.datetime) and isinstance(EPOCH, datetime.date)
     )

@@ -167,7 +167,7 @@ def test_serving_for_ever_ends_with_the_server(run: Run) -> None:
 
 
 def test_waiting_for_a_server_waits_for_its_connections(run: Run) -> None:
-    """Who waits when the server is closed goes on once its last connection has ended."""
+    """`wait_closed` returns only when the closed server's last connection has closed."""
 
     async def main() -> None:
         loop = asyncio.get_running_loop()

@@ -272,7 +272,7 @@ def test_connection_to_a_machine_that_lost_power_is_half_open() -> None:
 
 
 def test_sender_gives_up_after_a_quarter_of_an_hour() -> None:
-    """What is never acknowledged ends in ETIMEDOUT at the sender, as tcp_retries2 has it."""
+    """Unacknowledged data fails with ETIMEDOUT at the sender, as with `tcp_retries2`."""
 
     async def main(loop: SimLoop) -> float:
         serve(loop)
@@ -377,7 +377,7 @@ def test_paused_process_is_connected_to_and_answers_later() -> None:
 
 
 def test_cut_in_the_middle_of_a_stream_keeps_its_order() -> None:
-    """What was on its way when the link was cut stays before what was sent after."""
+    """Data in flight when the link is cut arrives before the data that is sent later."""
 
     async def main(loop: SimLoop) -> bytes:
         seen = serve(loop)

@@ -246,7 +246,7 @@ def test_drain_waits_for_the_reader(run: Run) -> None:
 
 
 def test_cancelled_drain_loses_nothing(run: Run) -> None:
-    """Who gives up waiting has still written: all of it arrives, and the next drain works."""
+    """All written data arrives after a cancelled drain, and the next drain works."""
 
     async def main() -> None:
         async with streams() as (near, far):
@@ -362,7 +362,7 @@ def test_full_stream_reader_stops_its_peer(run: Run) -> None:
 
 @pytest.mark.parametrize("how", ["cancelled", "timed out"])
 def test_read_that_is_given_up_loses_nothing(run: Run, how: str) -> None:
-    """What comes after a cancelled read is for the next one, with what had come before."""
+    """The next read gets the data from both before and after a cancelled read."""
 
     async def main() -> None:
         async with streams() as (near, far):

@@ -218,7 +218,7 @@ def hear() -> list[Any]:
 def test_error_while_receiving_ends_the_connection(
     run: Run, kind: type[Recorder] | type[BufferedRecorder], method: str
 ) -> None:
-    """What a protocol raises goes to the loop's handler and to its own connection_lost."""
+    """A protocol's exception goes to the loop's handler and to its `connection_lost`."""
 
     def fail(*_: object) -> None:
         raise DeliberateError(method)

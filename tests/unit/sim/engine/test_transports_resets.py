@@ -68,7 +68,7 @@ def test_leaving_something_unread_resets_the_peer(run: Run, how: str) -> None:
 
 
 def test_data_before_a_reset_is_a_first_part(run: Run) -> None:
-    """What a reset leaves of a stream is a prefix, perhaps an empty one; no EOF is faked."""
+    """A reset delivers a prefix of the stream, perhaps an empty one, and no EOF."""
 
     async def main() -> None:
         near, far = Recorder(), Recorder()
@@ -138,7 +138,7 @@ def test_reset_ends_a_closing_connection(run: Run) -> None:
 
 
 def test_reset_is_not_noticed_while_reading_is_paused(run: Run) -> None:
-    """Who does not read hears of a reset once it does."""
+    """A paused transport notices a reset when it resumes reading."""
 
     async def main() -> None:
         near, far = Recorder(), Recorder()
@@ -173,7 +173,7 @@ def test_writer_notices_a_reset_though_it_does_not_read(run: Run) -> None:
 
 @pytest.mark.parametrize("how", ["close", "abort"])
 def test_writing_after_the_end_is_ignored(run: Run, how: str) -> None:
-    """What is written to an ended transport goes nowhere and raises nothing."""
+    """A write to a closed transport is discarded without an error."""
 
     async def main() -> None:
         near, far = Recorder(), Recorder()

@@ -111,7 +111,7 @@ def test_plain_connection_can_become_a_secured_one(run: Run, tmp_path: Path) -> 
 
 
 def test_plain_bytes_do_not_reach_a_tls_protocol(run: Run, tmp_path: Path) -> None:
-    """Who speaks no TLS to a TLS server loses the connection; the protocol never hears of it."""
+    """A plaintext client of a TLS server is disconnected, and the protocol is never called."""
     _, theirs = contexts(tmp_path)
 
     async def main() -> None:

@@ -26,7 +26,7 @@ class Client:
 @pytest.mark.parametrize("crash", [False, True])
 @pytest.mark.parametrize("fails", [False, True])
 def test_clients_are_gone_with_the_run(crash: bool, fails: bool) -> None:
-    """Else they would complain in the middle of whatever comes next."""
+    """Clients are freed when the run ends, so their warnings cannot disturb later code."""
     left: list[weakref.ref[Any]] = []
 
     async def application() -> None:

@@ -40,7 +40,7 @@ def test_whole_log_ends_with_its_last_batch() -> None:
 
 
 def test_torn_batch_ends_the_log() -> None:
-    """What follows it does not count."""
+    """The log counts only up to its first torn batch."""
     storage = disk()
     storage.truncate(f"t-0/{0:020}.log", storage.size(f"t-0/{0:020}.log") - 1)
     assert sound_ends(storage) == {"t-0": 1}

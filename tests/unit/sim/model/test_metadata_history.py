@@ -9,7 +9,7 @@ from minikafka.sim.simulation import Simulation
 
 
 def test_every_record_is_seen_once_in_order_with_the_states_around_it() -> None:
-    """What the history holds is what the brokers have applied."""
+    """The history contains the same metadata that the brokers have applied."""
     seen: list[Recorded] = []
 
     async def scenario(s: Simulation) -> None:

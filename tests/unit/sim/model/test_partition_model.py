@@ -59,7 +59,7 @@ def test_cut_takes_nothing_that_compaction_has_taken_before() -> None:
 
 
 def test_opened_log_stands_for_what_it_held_before_the_crash() -> None:
-    """Also where compaction has thinned it, and the history it belongs to was given up since."""
+    """A reopened log is matched to its old history, even if compacted and since abandoned."""
     expected = PartitionModel("t-0", internal=False, compacted_below=2)
     old, found = chain(batch(0), batch(1), batch(2)), chain()
     assert [entry.base_offset for entry in expected.followed(found, batch(1), old)] == [0, 1]
@@ -96,7 +96,7 @@ def test_log_that_begins_behind_an_entry_is_not_held_against_it() -> None:
 
 
 def test_permitted_loss_forgets_what_was_committed_and_seen() -> None:
-    """What is gone with a licence may be written anew, and is counted."""
+    """A permitted loss is counted, and the lost offsets may be written again."""
     expected = PartitionModel("t-0", internal=False)
     log = chain(batch(0), batch(1), batch(2))
     expected.committed = list(log.entries)

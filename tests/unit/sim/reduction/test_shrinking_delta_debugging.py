@@ -38,7 +38,7 @@ def test_failure_keeps_exactly_its_causes(count: int) -> None:
 
 
 def test_last_item_is_found_at_once() -> None:
-    """What caused a failure is mostly close to it: two tests are enough."""
+    """Two tests find a cause at the end of the list, which is where most causes are."""
     failure = Failure(199)
     assert list(minimized(range(200), failure.first)) == [199]
     assert failure.count == 2

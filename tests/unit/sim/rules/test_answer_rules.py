@@ -84,7 +84,7 @@ def test_consumer_sent_to_a_replica_out_of_sync_breaks_r16() -> None:
 
 
 def test_another_record_than_was_seen_before_breaks_r19() -> None:
-    """What was exposed at an offset stays there."""
+    """A record that consumers have seen at an offset must never change."""
 
     async def scenario(s: Simulation) -> None:
         await produced(s)

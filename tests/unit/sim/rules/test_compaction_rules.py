@@ -79,7 +79,7 @@ def test_tombstone_with_a_horizon_too_near_breaks_s4() -> None:
 
 
 def test_compaction_that_loses_what_it_has_not_read_breaks_s4() -> None:
-    """Or that restores a batch that was deleted meanwhile; its own segments may change."""
+    """Compaction may change its own segments, but must not lose or restore other batches."""
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", "2"))
@@ -96,7 +96,7 @@ def test_compaction_that_loses_what_it_has_not_read_breaks_s4() -> None:
 
 
 def test_tombstone_that_is_passed_over_is_missed() -> None:
-    """Who copies it is none the worse, nor who was behind it already."""
+    """A tombstone is missed only by a reader that skips it without having passed it before."""
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", None))

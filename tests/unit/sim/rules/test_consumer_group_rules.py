@@ -106,7 +106,7 @@ def test_static_member_may_be_away() -> None:
 
 
 def test_session_of_a_new_member_counts_from_when_it_was_heard() -> None:
-    """Not from when that is written down, which may take a while."""
+    """The session starts at the member's request, not when its record is written."""
     cell = ConsumerCell("a")
     cell.table.join_new("b")
     cell.desk.now_ms += 50
@@ -128,7 +128,7 @@ def test_group_epoch_that_falls_breaks_g1() -> None:
 
 
 def test_member_epoch_that_falls_breaks_g1() -> None:
-    """What it did before would be told from what it does now no more."""
+    """A member epoch must not fall, or old requests could not be told from new ones."""
     cell = ConsumerCell()
     cell.change("a", epoch=1)
     cell.look()

@@ -148,14 +148,14 @@ def test_new_leader_in_an_old_epoch_breaks_c1() -> None:
 
 
 def test_second_leader_of_an_epoch_breaks_c4() -> None:
-    """Whoever was recorded first is the leader of that epoch for ever."""
+    """The first recorded leader of an epoch is its only valid leader."""
     model = ClusterModel()
     model.leader_of[ID, 0, 6] = 3
     assert wrong(change(state(1, (1, 2)), 2, (2,), model=model)) == ["C4"]
 
 
 def test_two_brokers_that_lead_in_one_epoch_break_c4() -> None:
-    """What brokers do is looked at, too."""
+    """C4 checks which brokers act as leaders, as well as the controller's records."""
     partition = PartitionModel("t-0", internal=False)
     log: Any = SimpleNamespace(topic_id=ID, name="t-0", storage=MemoryStorage())
     claim_directory(log.storage, "t-0", ID)
@@ -245,7 +245,7 @@ def test_registration_of_a_fenced_broker_breaks_nothing() -> None:
 def test_second_life_beside_the_first_breaks_c7(
     record: BrokerRegistered, before: MetadataImage
 ) -> None:
-    """Not fenced, still in an ISR, an epoch that is no offset or not the largest, two for one."""
+    """C7 rejects a registration with a live predecessor, a wrong epoch or a duplicate."""
     assert wrong(other(record, before)) == ["C7"]
 
 
@@ -286,7 +286,7 @@ def test_reassignment_that_ends_too_early_breaks_c9(
 
 
 def test_way_back_that_is_given_up_is_no_move_that_ends() -> None:
-    """Who is sent back while it moves keeps what is being added until that is gone (KIP-455)."""
+    """A reverted move keeps its adding replicas until they are removed (KIP-455)."""
     back = state(1, (1,), adding=(3,), removing=(3,))
     given_up = change(back, 1, (1,), replicas=(1, 2), leader_epoch=6)
     assert "C9" not in wrong(given_up)
@@ -301,7 +301,7 @@ def test_topic_id_that_was_there_before_breaks_c11() -> None:
 
 
 def test_leader_in_another_topics_directory_breaks_c11() -> None:
-    """What it would serve is not this topic's."""
+    """A leader must not serve a directory that belongs to another topic id."""
     storage = MemoryStorage()
     claim_directory(storage, "t-0", UUID(int=7))
     log = cast("Any", SimpleNamespace(topic_id=ID, name="t-0", storage=storage))

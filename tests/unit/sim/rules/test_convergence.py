@@ -206,7 +206,7 @@ def test_compacted_replicas_may_differ_only_after_a_permitted_loss() -> None:
 
 
 def test_replicas_that_know_other_producers_break_r21() -> None:
-    """Who leads next would take a retry for a new batch."""
+    """A replica with other producer state would, as leader, take a retry for a new batch."""
 
     async def scenario(s: Simulation) -> Any:
         client = s.cluster.client()
@@ -233,7 +233,7 @@ def test_committed_record_on_no_disk_breaks_r20() -> None:
 
 
 def test_busy_idle_cluster_breaks_l9() -> None:
-    """Who has nothing to do and does a lot goes round in circles."""
+    """An idle cluster that takes many steps is caught in a busy loop."""
 
     async def scenario(s: Simulation) -> Any:
         before = s.loop.steps

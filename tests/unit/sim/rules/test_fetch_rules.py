@@ -40,7 +40,7 @@ def test_sound_answers_break_nothing() -> None:
 
 
 def test_latest_offset_below_an_earlier_answer_breaks_r8() -> None:
-    """Who was told an offset may rely on it."""
+    """The latest offset must not fall below an offset that was already returned."""
 
     async def scenario(s: Simulation) -> None:
         partition = await produced(s)
@@ -113,7 +113,7 @@ def test_epoch_before_a_log_without_records_breaks_nothing() -> None:
 
 
 def test_answer_of_a_leader_that_its_metadata_has_deposed_breaks_w3() -> None:
-    """What is applied is obeyed."""
+    """A leader must respond in the epoch of the metadata that it has applied."""
 
     async def scenario(s: Simulation) -> None:
         partition = await produced(s)

@@ -51,7 +51,7 @@ def test_generation_that_falls_breaks_g1() -> None:
 
 
 def test_rebalance_that_ends_in_the_same_generation_breaks_g1() -> None:
-    """Who was in it before could not be told from who is in it now."""
+    """A rebalance needs a new generation to distinguish old members from current ones."""
     cell = GroupCell()
     cell.stable(None)
     cell.offsets.seen["g"].state = GroupState.PREPARING_REBALANCE
@@ -219,7 +219,7 @@ def test_generation_that_waits_for_ever_for_its_assignment_breaks_l7() -> None:
 
 
 def test_only_the_latest_coordinator_is_looked_at() -> None:
-    """Who was deposed and does not know it can commit nothing."""
+    """A deposed coordinator is ignored, because it cannot commit anything."""
     offsets = GroupCell().offsets
     assert offsets.enter("new", 5)
     assert not offsets.enter("old", 4)

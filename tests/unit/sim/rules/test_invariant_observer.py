@@ -10,7 +10,7 @@ from tests.support.rule_runs import broken, led
 
 @pytest.mark.slow
 def test_copy_of_a_compacted_log_is_known_by_its_leaders() -> None:
-    """Also where what was committed has been given up since, in an unclean election."""
+    """A copy of a compacted log is valid even if the committed records were since abandoned."""
 
     async def scenario(s: Simulation) -> None:
         client = s.cluster.client()

@@ -112,7 +112,7 @@ def test_watermark_over_something_else_than_was_committed_breaks_r2() -> None:
 
 
 def test_leader_without_a_committed_record_breaks_r3() -> None:
-    """Who lacks what was committed may not lead."""
+    """A replica that lacks a committed record must not become leader."""
     world = World()
     full = world.log(1, batch(0), batch(1))
     world.expected.committed = list(full.entries)
@@ -171,7 +171,7 @@ def lost(reason: str | None, min_isr: int = 1, *failed: int) -> tuple[World, Rep
 def test_loss_is_permitted_by_an_unclean_election_after_enough_failures(
     reason: str | None, min_isr: int, failed: tuple[int, ...], permitted: bool
 ) -> None:
-    """Then the committed log goes back to what the leader has, and the loss is counted."""
+    """A permitted loss cuts the committed log back to the leader's, and is counted."""
     world, event = lost(reason, min_isr, *failed)
     assert wrong("led", event) == ([] if permitted else ["R3"])
     assert (world.expected.true_watermark, world.expected.permitted_losses) == (

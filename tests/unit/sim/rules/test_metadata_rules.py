@@ -92,7 +92,7 @@ def test_unsound_partition_breaks_c2(
 
 
 def test_fenced_or_leaving_member_of_an_isr_breaks_c3() -> None:
-    """Also the last one."""
+    """C3 applies even to the last member of an ISR."""
     assert wrong(1, (1, 2), fenced=2) == ["C3"]
     assert wrong(1, (1,), shutting_down=1) == ["C3"]
     assert wrong(1, (1,), (2,), fenced=2) == []

@@ -124,7 +124,7 @@ def test_coordinator_that_has_read_other_offsets_breaks_g4() -> None:
 
 @pytest.mark.parametrize("broken", [True, False])
 def test_answer_before_the_log_is_committed_breaks_g4(broken: bool) -> None:
-    """What was seen may be lost with the leader; a refusal promises nothing."""
+    """A success must wait for the commit; an error promises nothing, so it need not wait."""
     cell = GroupCell()
     answer: Deferred[None] = Deferred()
     if broken:
@@ -200,5 +200,5 @@ def test_two_leaders_of_a_generation_break_g9() -> None:
     "data", [b"", b"\0\0\0\0\0\1\0\5t", b"\0\0\0\0\0\1\0\1t\0\0\0\2\0\0\0\1"]
 )
 def test_assignment_that_cannot_be_read_has_what_can_be(data: bytes) -> None:
-    """What members send each other is theirs."""
+    """A malformed assignment is tolerated, because its format is up to the members."""
     assert list(assigned_partitions(data)) in ([], [("t", 1)])

@@ -69,7 +69,7 @@ def test_a_new_epoch_that_does_not_begin_with_0_breaks_p1() -> None:
 
 
 def test_an_older_epoch_behind_a_newer_one_breaks_p3() -> None:
-    """Whoever writes with it does not know that there is another one."""
+    """A producer must not write with an epoch that a newer one has fenced."""
 
     async def scenario(s: Simulation) -> None:
         await send(s, 0, epoch=2)
@@ -118,7 +118,7 @@ def test_a_truncated_log_that_knows_something_else_breaks_p4(what: str) -> None:
 
 
 def test_a_batch_acknowledged_where_another_one_lies_breaks_p5() -> None:
-    """What came again is told the place of its first coming, and no other."""
+    """A batch must be acknowledged with the offset at which it was first written."""
 
     async def scenario(s: Simulation) -> None:
         await send(s, 0)

@@ -91,7 +91,7 @@ def test_second_vote_in_an_epoch_breaks_k7() -> None:
 
 
 def test_vote_that_is_not_on_the_disk_breaks_k7() -> None:
-    """What is forgotten can be given again."""
+    """A vote must be stored, or the node could vote again after a restart."""
     node = voted()
     node._store.write(ElectionState(3))
     event = answered(node, ClusterModel(), replica_epoch=3, replica_id=2, last_offset=0)

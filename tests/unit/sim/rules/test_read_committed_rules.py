@@ -93,7 +93,7 @@ def test_reading_on_into_an_open_transaction_breaks_t6() -> None:
 
 
 def test_an_aborted_transaction_that_is_not_told_breaks_t7() -> None:
-    """Who reads takes its records for committed."""
+    """A consumer would treat the records of an unlisted aborted transaction as committed."""
 
     async def scenario(s: Simulation) -> None:
         log = await aborted(s)
@@ -105,7 +105,7 @@ def test_an_aborted_transaction_that_is_not_told_breaks_t7() -> None:
 
 
 def test_a_transaction_that_was_not_aborted_and_is_told_so_breaks_t7() -> None:
-    """Who reads takes its records for nothing."""
+    """A consumer would skip the records of a transaction that is wrongly listed as aborted."""
 
     async def scenario(s: Simulation) -> None:
         log = await aborted(s)

@@ -97,13 +97,13 @@ def test_end_that_leaves_no_complete_replica_breaks_c9() -> None:
 
 
 def test_member_that_lacks_something_committed_breaks_r9() -> None:
-    """Unless its disk has lost it: then it is counted elsewhere."""
+    """A new ISR member must have all committed records, unless its disk has lost them."""
     old, new = state((1, 2, 3), (1, 2)), state((1, 2, 3), (1, 2, 3), 1)
     assert wrong(old, new, model(1, 2)) == ["R9"]
     assert wrong(old, new, model(1, 2, lost=(3,))) == []
 
 
 def test_several_steps_at_once_are_passed_over() -> None:
-    """What was in between is not known."""
+    """A change that spans several steps is not judged, because the steps are unknown."""
     new = state((1, 2, 4), (1, 2), 2)
     assert wrong(MOVING, new, model(1, 2, 3)) == []

@@ -147,7 +147,7 @@ def test_sound_replicas_break_nothing() -> None:
 
 
 def test_member_without_what_becomes_committed_breaks_r4_and_r6() -> None:
-    """Whoever may be elected, and whoever the leader counts, holds what the watermark passes."""
+    """Electable replicas and the leader's ISR must have all committed records."""
     world = World()
     world.log(3, batch(0), batch(1))
     assert world.moved() == ["R4", "R6"]
@@ -183,7 +183,7 @@ def test_electable_broker_that_its_leader_does_not_count_breaks_r5() -> None:
 
 
 def test_watermark_that_moves_under_min_isr_breaks_r6() -> None:
-    """What too few hold is not shown to anybody (KAFKA-15583)."""
+    """The high watermark must stand still while the ISR is too small (KAFKA-15583)."""
     world = World()
     world.record(PartitionImage(1, 0, 0, (1, 2, 3), (1,)))
     world.leader.isr = world.leader.maximal_isr = (1,)
@@ -191,7 +191,7 @@ def test_watermark_that_moves_under_min_isr_breaks_r6() -> None:
 
 
 def test_position_of_a_process_that_is_gone_breaks_r6() -> None:
-    """What a former registration had, its successor may have lost."""
+    """The leader must not count the position of a follower's earlier registration."""
     world = World()
     world.expected.losses[3] = Loss(3, 2)
     world.leader.progress[3].broker_epoch = 5
@@ -231,7 +231,7 @@ def test_joining_the_isr_without_all_of_the_leaders_past_breaks_r9() -> None:
 
 
 def test_idle_member_put_out_of_the_isr_breaks_r10() -> None:
-    """Who is at the end is in sync, however long nothing was written (KAFKA-7152)."""
+    """A follower at the log end is in sync, however long the log is idle (KAFKA-7152)."""
     world = World()
     assert world.considered(1, 2, now_ms=60_000) == ["R10"]
 
@@ -245,7 +245,7 @@ def test_member_that_is_behind_since_a_moment_put_out_breaks_r10() -> None:
 
 
 def test_member_that_is_behind_for_ever_and_kept_breaks_r10() -> None:
-    """Who fetches, and never reaches where the log was a lag time ago, has to go (KIP-16)."""
+    """A follower that fetches but does not catch up in time must leave the ISR (KIP-16)."""
     world = World()
     world.expected.chains[3].cut(2)
     world.leader.progress[3].log_end_offset = 2

@@ -211,7 +211,7 @@ def test_record_that_is_given_after_it_was_written_down_as_done_breaks_g11() -> 
 def test_who_is_not_the_latest_leader_or_may_have_lost_something_is_not_judged(
     why: str,
 ) -> None:
-    """What such a one says is fenced, or licensed."""
+    """A deposed leader is fenced and a permitted loss is excused, so neither is judged."""
     cell = ShareCell()
     cell.give("a", 0, 0)
     cell.say("a", 0, ACCEPT)

@@ -121,7 +121,7 @@ def test_a_commit_that_nobody_asked_for_breaks_t2() -> None:
 
 
 def test_an_epoch_that_falls_breaks_t9() -> None:
-    """Who was fenced would be owner again."""
+    """A producer epoch must not fall, or a fenced producer would own the id again."""
     assert wrong(at(S.COMPLETE_ABORT, 4), at(S.EMPTY, 3)) == ["T9"]
 
 

@@ -17,7 +17,7 @@ TARGETS = "tests.support.trial_targets"
 
 
 def test_report_survives_json() -> None:
-    """What comes out is equal to what went in, field by field."""
+    """A report is unchanged after it is converted to JSON and back."""
     report = Report(7, "ab", ["R1", "error:OSError"], 1.5, 0.5, 3, 4, "text", {"python": "3"})
     assert Report.from_dict(json.loads(json.dumps(report.as_dict()))) == report
 
@@ -96,6 +96,6 @@ def test_options_are_checked_by_those_who_know_them() -> None:
 
 
 def test_late_imports_come_before_the_run() -> None:
-    """What is not there is missed at once, not by every seed."""
+    """A missing module fails once, before the run, instead of failing every seed."""
     with pytest.raises(ModuleNotFoundError, match="no_such_client"):
         Job(f"{TARGETS}:steady", imports=["no_such_client"]).prepare()

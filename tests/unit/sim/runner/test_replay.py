@@ -87,7 +87,7 @@ def test_run_that_took_too_long_is_not_tried_again() -> None:
 
 @pytest.mark.parametrize("hash_seed", ["0", "5", "random"])
 def test_run_here_is_a_workers_where_hashes_are_not_salted(hash_seed: str) -> None:
-    """Whoever runs in a process of their own is told what it takes."""
+    """The note about an in-process run mentions PYTHONHASHSEED only if hashes are salted."""
     code = "from minikafka.sim.runner.replay import not_replayed; print(not_replayed())"
     environment = {**os.environ, "PYTHONHASHSEED": hash_seed, "PYTHONPATH": str(ROOT)}
     done = subprocess.run(

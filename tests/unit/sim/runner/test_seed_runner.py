@@ -147,7 +147,7 @@ def test_target_that_cannot_be_imported_is_a_failure_with_its_traceback(tmp_path
 
 
 def test_worker_that_dies_is_a_failure(tmp_path: Path) -> None:
-    """Whoever waits for its reports is told how it ended."""
+    """The caller gets `WorkerFailed` with the worker's exit code."""
     file = tmp_path / "deadly.py"
     file.write_text("import os\nos._exit(3)\n")
     with pytest.raises(WorkerFailed, match="exit code 3"):

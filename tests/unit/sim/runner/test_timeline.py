@@ -104,7 +104,7 @@ def texts(events: Sequence[TraceEvent], last: int = 80) -> list[str]:
 
 
 def test_requests_and_answers_are_lines_with_their_times() -> None:
-    """Who to whom, which API, which number, what is asked and what is told."""
+    """Each line shows the sender, the receiver, the API, the correlation id and the content."""
     events = written((0, produce(17)), (1, produced(17)), (0, fetch(18, (5, 6))))
     events += [TraceEvent(4_000_000_001, "tx", "7.1", fetched(18, batch(41), 5))]
     assert timeline(events).splitlines() == [
@@ -123,7 +123,7 @@ def test_error_of_an_answer_is_named() -> None:
 
 
 def test_alter_partition_shows_the_isr() -> None:
-    """What a leader proposes is what one looks for."""
+    """The line of an AlterPartition request shows the ISR that the leader proposes."""
     members = [{"broker_id": each, "broker_epoch": 9} for each in (1, 3)]
     part = {"partition_index": 0, "leader_epoch": 4, "new_isr_with_epochs": members}
     part |= {"leader_recovery_state": 0, "partition_epoch": 2}

@@ -38,7 +38,7 @@ def test_no_seed_sees_what_another_did() -> None:
 
 
 def test_seed_among_others_has_the_history_of_a_seed_alone() -> None:
-    """Even the order of a set of objects, by address, is the same for every child."""
+    """Every child has the same history, down to the order of a set of objects by address."""
     among = reports("by_address", range(30), jobs=3)
     assert len({report.hash for report in among.values()}) == 1
 
@@ -138,7 +138,7 @@ def test_run_that_does_not_hear_is_killed() -> None:
 def test_prints_of_the_target_are_no_reports(
     capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """What it writes to standard output is seen on standard error; its input is empty."""
+    """The target's standard output goes to standard error, and its input is empty."""
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
     found = reports("prints", range(2), jobs=1)
     assert {seed: report.hash for seed, report in found.items()} == {0: "''", 1: "''"}

@@ -1,4 +1,4 @@
-"""Who comes into a group, and as whom."""
+"""Admission to a classic group, and the ids that members get."""
 
 from __future__ import annotations
 
@@ -90,7 +90,7 @@ def test_new_group_is_in_the_log_with_its_first_member() -> None:
 
 
 def test_group_that_the_log_refuses_is_not_there() -> None:
-    """Whoever tried to make it hears why, and may try again."""
+    """If the group cannot be written, the joining member gets the error and can retry."""
     desk = Desk()
     desk.refuse = ErrorCode.COORDINATOR_NOT_AVAILABLE
     answer = desk.join().result()
@@ -177,7 +177,7 @@ def test_follower_that_joins_again_unchanged_gets_the_same_generation() -> None:
 
 
 def test_member_that_joins_again_before_the_assignment_gets_the_same_generation() -> None:
-    """Also the leader, with all members."""
+    """A leader that repeats its join gets the same response, including all members."""
     desk = Desk()
     leader, _ = desk.join_all(None, None)
     assert desk.join(leader.member_id).result() == leader

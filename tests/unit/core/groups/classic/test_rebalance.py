@@ -59,7 +59,7 @@ def test_who_does_not_join_in_time_is_out() -> None:
 
 
 def test_leader_that_does_not_join_leads_no_longer() -> None:
-    """Whoever has joined takes its place."""
+    """A member that has rejoined replaces the leader that has not."""
     desk = Desk()
     leader, other = desk.stable(None, None)
     newcomer = desk.join(other.member_id, rebalance_ms=REBALANCE_MS, speaks=())
@@ -72,7 +72,7 @@ def test_leader_that_does_not_join_leads_no_longer() -> None:
 
 
 def test_member_without_heartbeats_is_out_after_its_session() -> None:
-    """Not one millisecond earlier (G6)."""
+    """A member is removed exactly when its session expires, and no earlier (G6)."""
     desk = Desk()
     first, second = desk.stable(None, None)
     desk.advance(SESSION_MS - 1)

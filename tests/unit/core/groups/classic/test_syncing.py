@@ -68,7 +68,7 @@ def test_assignment_survives_failover() -> None:
 
 
 def test_failover_before_the_assignment_makes_the_group_begin_anew() -> None:
-    """What was not in the log never was: its members are unknown and come again."""
+    """Members that were never written to the log are unknown to the new coordinator."""
     desk = Desk()
     leader, other = desk.join_all(None, None)
     parked = desk.sync(other)
@@ -106,7 +106,7 @@ def test_sync_during_a_rebalance_asks_to_join() -> None:
 
 
 def test_sync_with_no_group_is_unknown() -> None:
-    """Also with one that is empty."""
+    """SyncGroup for an empty group returns UNKNOWN_MEMBER_ID."""
     desk = Desk()
     [member] = desk.stable(None)
     desk.advance(60_000)

@@ -252,7 +252,7 @@ def test_classic_member_commits_in_its_generation() -> None:
 
 
 def test_failed_write_is_told_to_who_joins() -> None:
-    """And changes nothing."""
+    """A join whose write fails gets the error and does not change the group."""
     desk = ConsumerDesk()
     desk.join_new("a")
     desk.refuse = ErrorCode.NOT_COORDINATOR

@@ -60,7 +60,7 @@ def test_more_is_given_at_once_where_it_is_free() -> None:
 
 
 def test_what_another_owns_is_waited_for() -> None:
-    """What is free comes at once, the rest when it is released."""
+    """Free partitions are assigned immediately, and the others when they are released."""
     waits = step(member({}), {T: (0, 1)}, others=((T, 1),))
     assert (waits.state, waits.epoch, waits.assigned) == (UNRELEASED, 5, {T: (0,)})
     assert step(waits, {T: (0, 1)}, others=((T, 1),)).assigned == {T: (0,)}
@@ -84,7 +84,7 @@ def test_revocation_waits_for_the_members_word(owned: Partitions | None) -> None
 
 @pytest.mark.parametrize("owned", [{}, {T: (0,)}])
 def test_acknowledged_revocation_lets_the_member_go_on(owned: Partitions) -> None:
-    """Also who owns less than it may has given up what it had to."""
+    """A member has completed its revocation even if it owns fewer partitions than it may."""
     told = member({T: (0,)}, UNREVOKED, {T: (1,)})
     done = step(told, {T: (0,), U: (0,)}, owned)
     assert (done.state, done.epoch) == (STABLE, 5)
@@ -121,7 +121,7 @@ NUMBERS = st.sets(st.integers(0, 5)).map(lambda found: tuple(sorted(found)))
 def test_nothing_owned_by_others_is_ever_assigned(
     had: tuple[int, ...], target: tuple[int, ...], others: tuple[int, ...], says: bool
 ) -> None:
-    """And what is given up is not lost sight of before the member has said so."""
+    """No owned partition is assigned, and a revoked one is tracked until it is acknowledged."""
     others = tuple(number for number in others if number not in had)
     begin = member({T: had} if had else {})
     goal = {T: target} if target else {}

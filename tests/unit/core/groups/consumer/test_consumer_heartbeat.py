@@ -35,7 +35,7 @@ def test_first_heartbeat_writes_what_kafka_writes() -> None:
 
 
 def test_heartbeat_that_changes_nothing_writes_nothing() -> None:
-    """And its answer has no assignment: the member goes on with what it has."""
+    """An idle heartbeat writes no record, and its response has no assignment."""
     desk = ConsumerDesk()
     member = desk.join_new("a")
     written = len(desk.log)
@@ -50,7 +50,7 @@ def test_heartbeat_that_changes_nothing_writes_nothing() -> None:
 
 
 def test_full_request_is_answered_with_the_assignment() -> None:
-    """Who tells all, after an error for instance, is told all."""
+    """A member that sends all fields, for example after an error, gets its assignment."""
     desk = ConsumerDesk()
     member = desk.join_new("a")
     answer = member.beat(rebalance_timeout_ms=1, topic_names=("t",))
@@ -87,7 +87,7 @@ def test_revocation_is_not_over_while_the_member_says_nothing_of_what_it_owns() 
 
 
 def test_member_that_leaves_is_followed_at_the_next_heartbeat() -> None:
-    """What it had is free at once."""
+    """The partitions of a member that leaves are free immediately."""
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     desk.settle_all(first, second)
@@ -146,7 +146,7 @@ def test_unknown_groups_and_members_are_refused() -> None:
 
 
 def test_full_group_takes_nobody_more() -> None:
-    """Who is in stays in."""
+    """A full group refuses a new member and keeps its current ones."""
     desk = ConsumerDesk()
     desk.limits_consumer(max_size=1)
     member = desk.join_new("a")
@@ -205,7 +205,7 @@ def test_other_words_of_a_member_are_written_without_a_new_epoch() -> None:
 
 
 def test_assignor_is_what_most_members_name() -> None:
-    """Else the first of group.consumer.assignors."""
+    """The members' choice of assignor overrides the first of `group.consumer.assignors`."""
     desk = ConsumerDesk()
     desk.topics(t=3, u=3)
     both = ("t", "u")
@@ -260,7 +260,7 @@ def test_other_topics_do_not_matter() -> None:
 
 
 def test_topics_are_looked_at_again_after_a_failover() -> None:
-    """What happened meanwhile is not missed."""
+    """The new coordinator notices partitions that were added during the failover."""
     desk = ConsumerDesk()
     member = desk.join_new("a")
     desk.counts = {"t": 5}

@@ -129,7 +129,7 @@ def test_expressions_are_resolved_anew_now_and_then() -> None:
     "regex", ["[a", "(", "a**", "*", r"(a)\1", "(?=a)b", "(?<!a)b", "a++", "(?P=n)", "(?>a)"]
 )
 def test_what_is_no_expression_of_re2_is_refused(regex: str) -> None:
-    """Also what Python would understand."""
+    """An expression that RE2 rejects is refused, even if Python would accept it."""
     with pytest.raises(KafkaError) as refused:
         check_expression(regex)
     assert refused.value.code == ErrorCode.INVALID_REGULAR_EXPRESSION
@@ -140,5 +140,5 @@ def test_what_is_no_expression_of_re2_is_refused(regex: str) -> None:
     "regex", ["", "a|b", "a+?", r"a\.b", "[a-z]+", "(?i)a", r"\\1", "a{2,3}"]
 )
 def test_common_expressions_are_taken(regex: str) -> None:
-    """What both understand."""
+    """Expressions that are valid in both RE2 and Python are accepted."""
     check_expression(regex)

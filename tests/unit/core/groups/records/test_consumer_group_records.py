@@ -188,7 +188,7 @@ PARTITION_METADATA = "000002112233445566778899aabbccddeeff0004666f6f000000030100
 def test_bytes_are_those_of_apache_kafka(
     record: ConsumerRecord, key: str, value: str | None
 ) -> None:
-    """What Kafka 4.1 writes we write, and read back."""
+    """Records encode to the bytes that Kafka 4.1 writes, and decode from them."""
     value_bytes = None if value is None else bytes.fromhex(value)
     assert encode_record(record) == (bytes.fromhex(key), value_bytes)
     assert decode_record(bytes.fromhex(key), value_bytes) == record

@@ -79,7 +79,7 @@ KAFKAS: list[tuple[str, GroupRecord, str, str | None]] = [
 def test_bytes_are_those_of_apache_kafka(
     record: GroupRecord, key: str, value: str | None
 ) -> None:
-    """What Kafka 4.4 writes we write, and read back."""
+    """Records encode to the bytes that Kafka 4.4 writes, and decode from them."""
     value_bytes = None if value is None else bytes.fromhex(value)
     assert encode_record(record) == (bytes.fromhex(key), value_bytes)
     assert decode_record(bytes.fromhex(key), value_bytes) == record

@@ -67,7 +67,7 @@ KAFKAS: list[tuple[ShareGroupRecord, str, str]] = [
 
 @pytest.mark.parametrize(("record", "key", "value"), KAFKAS)
 def test_records_are_kafkas(record: ShareGroupRecord, key: str, value: str) -> None:
-    """But for the state of an assignment, which has no meaning in a share group."""
+    """Records match Kafka's, except for the assignment state, which share groups do not use."""
     raw = bytes.fromhex(key), bytes.fromhex(value)
     assert encode_record(record) == raw
     assert decode_record(*raw) == record

@@ -245,7 +245,7 @@ def test_only_an_empty_group_is_deleted() -> None:
 
 
 def test_silent_member_is_out_as_soon_as_the_log_takes_it() -> None:
-    """Also where it has said good-bye, and the log did not take that."""
+    """A failed write leaves the member in the group until its expiry can be written."""
     desk = ShareDesk()
     epoch = desk.enter("a").member_epoch
     desk.refuse = ErrorCode.NOT_ENOUGH_REPLICAS

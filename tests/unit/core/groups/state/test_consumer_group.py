@@ -81,7 +81,7 @@ def test_partition_of_two_is_the_later_ones() -> None:
 
 
 def test_member_that_only_describes_itself_anew_claims_nothing() -> None:
-    """What it has by an older record may long be another's: its last word came with compaction."""
+    """A metadata record claims no partitions, because its old assignment may be stale."""
     group = folded(
         GroupEpoch("g", StoredEpoch(2)),
         CurrentAssignment("g", "a", OWNS_0),
@@ -139,7 +139,7 @@ def test_records_of_kafka_4_0_about_topics_are_deleted() -> None:
 
 
 def test_group_is_what_its_log_says() -> None:
-    """Who reads the log has the same group as who wrote it."""
+    """A coordinator that replays the log has the same group as the one that wrote it."""
     desk = ConsumerDesk()
     first, second = desk.join_new("a", instance_id="i"), desk.join_new("b", regex="t")
     desk.advance(0)

@@ -279,9 +279,9 @@ def test_the_first_member_decides_the_type_of_an_empty_group() -> None:
 
 @pytest.mark.parametrize("seed", range(20))
 def test_every_task_is_assigned_in_the_end(seed: int) -> None:
-    """Whoever joins, leaves or vanishes, and whichever broker coordinates.
+    """All tasks get assigned despite joins, leaves, expired sessions and failovers.
 
-    No task is active at two members; `check_invariants` sees that after each heartbeat.
+    No task is active at two members; `check_invariants` verifies that after each heartbeat.
     """
     draws = Random(seed)
     desk = StreamsDesk(standby_replicas=draws.randrange(3), initial_delay_ms=500)
