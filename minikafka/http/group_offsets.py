@@ -11,9 +11,9 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import counted
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.coordinator_queries import ask_broker
-from minikafka.http.data_structs import OffsetResetBody
 from minikafka.http.partition_reader import PartitionReader
 from minikafka.http.routes import Call
+from minikafka.http.structs import OffsetResetBody
 from minikafka.http.views import partitions_of
 
 _OFFSET_COMMIT_VERSION = 8

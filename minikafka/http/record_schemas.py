@@ -15,7 +15,7 @@ from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, bad_request
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.http.data_structs import SchemaChoiceBody
+from minikafka.http.structs import SchemaChoiceBody
 from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.record_decoding import (
     Decoder,

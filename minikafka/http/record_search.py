@@ -17,10 +17,10 @@ from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.http.data_structs import OffsetRangeBody, SearchBody
 from minikafka.http.partition_reader import PartitionReader
 from minikafka.http.partition_records import record_shape
 from minikafka.http.routes import Call
+from minikafka.http.structs import OffsetRangeBody, SearchBody
 from minikafka.http.views import partitions_of
 
 SLICE_RECORDS, SLICE_BYTES, SLICE_SECONDS = 20_000, 32 << 20, 3.0

@@ -8,7 +8,6 @@ from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http import (
     actions,
-    data_structs,
     fault_routes,
     partition_records,
     settings_routes,
@@ -106,36 +105,36 @@ _RECORDS = (
 _DATA = (
     Route("POST", "/v1/topics/{topic}/records", "produce_record",
           "Append one record, which schemas can encode.", partition_records.append_record,
-          data_structs.PlacedBody, body=data_structs.SingleRecordBody, errors=(404, 409, 504),
+          structs.PlacedBody, body=structs.SingleRecordBody, errors=(404, 409, 504),
           seconds=None),
     Route("POST", "/v1/topics/{topic}/search", "search",
           "Read or search the records of all partitions, one slice for each request.",
-          search_records, data_structs.FoundBody, body=data_structs.SearchBody, errors=(404,)),
+          search_records, structs.FoundBody, body=structs.SearchBody, errors=(404,)),
     Route("POST", "/v1/groups/reset-offsets", "reset_offsets",
           "Reset the offsets of a group without members.", reset_offsets,
-          data_structs.MovedOffsetsBody, body=data_structs.OffsetResetBody, errors=(404, 409)),
+          structs.MovedOffsetsBody, body=structs.OffsetResetBody, errors=(404, 409)),
     Route("GET", "/v1/groups/lag", "lag", "Show the lag of each group in the last ten minutes.",
-          views.get_lag, data_structs.LagBody),
+          views.get_lag, structs.LagBody),
     *(
         route
         for kind in ("topic", "broker")
         for route in (
             Route("GET", f"/v1/{kind}s/{{{kind}}}/configs", f"{kind}_configs",
                   f"List all configs of a {kind}.", settings_routes.get_configs,
-                  data_structs.ConfigsBody, errors=(404,)),
+                  structs.ConfigsBody, errors=(404,)),
             Route("POST", f"/v1/{kind}s/{{{kind}}}/configs", f"change_{kind}_configs",
                   f"Set or remove configs of a {kind}.", settings_routes.change_configs,
-                  data_structs.ConfigsBody, body=data_structs.NewConfigsBody, errors=(404,)),
+                  structs.ConfigsBody, body=structs.NewConfigsBody, errors=(404,)),
         )
     ),
     Route("GET", "/v1/acls", "acls", "List the ACLs.", settings_routes.get_acls,
-          data_structs.AclsBody),
+          structs.AclsBody),
     Route("GET", "/v1/subjects", "subjects", "List the subjects of the schema registry.",
-          settings_routes.get_subjects, data_structs.SubjectsBody),
+          settings_routes.get_subjects, structs.SubjectsBody),
     Route("GET", "/v1/schema", "schema", "Show a version of a subject.", settings_routes.get_schema,
-          data_structs.SchemaBody, query=data_structs.SchemaQuery, errors=(404,)),
+          structs.SchemaBody, query=structs.SchemaQuery, errors=(404,)),
     Route("GET", "/v1/broker-faults", "broker_faults", "List the faults that a broker can have.",
-          get_broker_actions, data_structs.BrokerActionsBody),
+          get_broker_actions, structs.BrokerActionsBody),
 )  # fmt: skip
 
 ROUTES = (*_READING, *_CHANGING, *_RECORDS, *_DATA)

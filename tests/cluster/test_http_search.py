@@ -12,8 +12,8 @@ import pytest
 
 from minikafka import Record
 from minikafka.http import partition_reader, record_search
-from minikafka.http.data_structs import FoundBody
 from minikafka.http.fields import checked
+from minikafka.http.structs import FoundBody
 from tests.support.http_api import Api, serving
 
 PATH = "/v1/topics/orders/search"
