@@ -8,7 +8,7 @@ from typing import Any
 
 from minikafka.cluster.overview import Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState
-from minikafka.core.base.steps import Steps, at_once
+from minikafka.core.base.steps import Steps
 
 _PARTITIONS_AT_ONCE = 200
 """The number of partitions that one step compares, which takes about a millisecond."""
@@ -29,16 +29,11 @@ class Event:
     data: dict[str, Any]
 
 
-def changes(before: Overview, after: Overview) -> list[Event]:
+def change_steps(before: Overview, after: Overview) -> Steps[list[Event]]:
     """Return the changes of brokers, controller, topics, partitions and their watermarks.
 
     If a value changed and changed back between the two overviews, only the epochs show it.
     """
-    return at_once(change_steps(before, after))
-
-
-def change_steps(before: Overview, after: Overview) -> Steps[list[Event]]:
-    """Compute the result of `changes` in steps."""
     found = list(_brokers(before, after))
     if before.controller != after.controller:
         found.append(

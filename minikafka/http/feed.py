@@ -49,27 +49,25 @@ class Listener:
 
     Args:
         offsets: receive `offsets` events instead of `watermark` events.
+
+    Attributes:
+        gone: True if the queue has ended.
     """
 
-    def __init__(self, first: Event, *, offsets: bool = False) -> None:
+    def __init__(self, *, offsets: bool = False) -> None:
         self._queue: asyncio.Queue[Event | None] = asyncio.Queue()
-        self._gone = False
+        self.gone = False
         self.offsets = offsets
-        self.put(first)
 
     def put(self, event: Event | None) -> None:
         """Add an event; None ends the queue."""
-        if self._gone or (event is not None and not self._wants(event)):
+        unwanted = "watermark" if self.offsets else "offsets"
+        if self.gone or (event is not None and event.kind == unwanted):
             return
         if event is not None and self._queue.qsize() >= QUEUE_EVENTS_MAX:
             event = None
-        self._gone = event is None
+        self.gone = event is None
         self._queue.put_nowait(event)
-
-    @property
-    def gone(self) -> bool:
-        """True if the queue has ended."""
-        return self._gone
 
     async def take(self, timeout: float) -> list[Event]:
         """Wait for events and return all that are queued; an empty list means the end.
@@ -89,9 +87,6 @@ class Listener:
             event = self._queue.get_nowait()
         self._queue.put_nowait(None)  # the next call also returns the end
         return found
-
-    def _wants(self, event: Event) -> bool:
-        return event.kind != ("watermark" if self.offsets else "offsets")
 
 
 class Feed:
@@ -136,9 +131,8 @@ class Feed:
         """
         state = self._latest
         hello = _at(state, _hello(state, brokers_of(self._cluster).hosting.cuts()))
-        first = [*self._past, hello] if past else [hello]
-        listener = Listener(first[0], offsets=offsets)
-        for event in first[1:]:
+        listener = Listener(offsets=offsets)
+        for event in [*self._past, hello] if past else [hello]:
             listener.put(event)
         where = offsets_event(None, state)
         if where is not None:
@@ -167,8 +161,7 @@ class Feed:
         for listener in self._listeners:
             listener.put(None)
         self._listeners.clear()
-        for task in (self._task, self._watching):
-            await cancel_and_wait(task)
+        await cancel_and_wait(self._task, self._watching)
 
     def _tell(self, event: Event) -> None:
         if event.kind not in ("watermark", "offsets"):

@@ -136,7 +136,7 @@ async def test_listeners_are_counted() -> None:
 
 async def test_listener_that_does_not_keep_up_is_let_go() -> None:
     """A listener's queue is bounded, and its stream ends after the queued events."""
-    listener = Listener(Event("hello", {}))
+    listener = Listener()
     for number in range(feed.QUEUE_EVENTS_MAX + 5):
         listener.put(Event("n", {"number": number}))
     assert listener.gone

@@ -12,7 +12,8 @@ import pytest
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, ReplicaState
-from minikafka.http.changes import changes, offsets_event
+from minikafka.core.base.steps import at_once
+from minikafka.http.changes import change_steps, offsets_event
 from tests.house.tree import ROOT
 
 MODEL = ROOT / "minikafka" / "http" / "console" / "model.js"
@@ -101,14 +102,16 @@ def test_model_follows_what_the_feed_tells() -> None:
     topic = TopicState("orders", "id", False, {}, (partition,), ({},))
     before = Overview("c", None, 1, brokers, {}, 0)
     now = Overview("c", 2, 2, brokers, {"orders": topic}, 0)
-    told = [*changes(before, now), offsets_event(before, now)]
+    told = [*at_once(change_steps(before, now)), offsets_event(before, now)]
     events = [(each.kind, {"time_ms": 0, **each.data}) for each in told if each is not None]
     state = """(({ leader, leaderEpoch, replicas, isr, highWatermark, underReplicated }) =>
         [leader, leaderEpoch, replicas, isr, highWatermark, underReplicated])(
             model.partition("orders", 0))"""
     assert after(events, state) == [1, 3, [1, 2], [1], 4, True]
     assert after(events, "[model.controller, model.leads(1)]") == [2, 1]
-    gone = [(each.kind, {"time_ms": 1, **each.data}) for each in changes(now, before)]
+    gone = [
+        (each.kind, {"time_ms": 1, **each.data}) for each in at_once(change_steps(now, before))
+    ]
     assert after([*events, *gone], "model.topicNames()") == []
 
 

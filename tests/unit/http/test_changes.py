@@ -6,7 +6,8 @@ from dataclasses import replace
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, ReplicaState
-from minikafka.http.changes import changes, offsets_event
+from minikafka.core.base.steps import at_once
+from minikafka.http.changes import change_steps, offsets_event
 
 PARTITION = PartitionState(
     topic="orders",
@@ -33,7 +34,7 @@ def with_partition(**changed: object) -> Overview:
 
 def told(before: Overview, after: Overview) -> list[tuple[str, dict[str, object]]]:
     """Return kind and data of the events."""
-    return [(each.kind, each.data) for each in changes(before, after)]
+    return [(each.kind, each.data) for each in at_once(change_steps(before, after))]
 
 
 def test_nothing_is_told_of_nothing() -> None:
