@@ -9,11 +9,12 @@ import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from typing import Any
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
+from minikafka.cluster.client.errors import check
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.overview import Overview
 from minikafka.cluster.waiting import cancel_and_wait
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -43,19 +44,17 @@ async def ask_broker(
     answer = await cluster.client(client_id=MANAGEMENT_CLIENT).call(
         broker, key, version, build_request(key, version, shape)
     )
-    code = getattr(answer, "error_code", ErrorCode.NONE)
-    if code != ErrorCode.NONE:
-        raise KafkaError(code)
+    check(getattr(answer, "error_code", ErrorCode.NONE))
     return answer
 
 
 async def _ask_each(
-    state: Overview, query: Callable[[int], Awaitable[list[dict[str, Any]]]]
+    cluster: AsyncCluster, query: Callable[[int], Awaitable[list[dict[str, Any]]]], key: str
 ) -> tuple[list[dict[str, Any]], list[int]]:
-    """Return the results of all brokers, and the running brokers that did not answer."""
+    """Return all brokers' results, sorted by `key`, and the running brokers that did not answer."""
     found: list[dict[str, Any]] = []
     unanswered = []
-    for broker in state.brokers:
+    for broker in cluster.overview(with_topics=False).brokers:
         if broker.condition == "down":
             continue
         if broker.condition == "paused":
@@ -66,7 +65,7 @@ async def _ask_each(
                 found += await query(broker.id)
         except (TimeoutError, KafkaError):
             unanswered.append(broker.id)
-    return found, unanswered
+    return sorted(found, key=lambda entry: str(entry[key])), unanswered
 
 
 # --- groups ---------------------------------------------------------------------------------
@@ -84,8 +83,7 @@ async def groups_of(
     async def query(broker: int) -> list[dict[str, Any]]:
         return [_group(each) for each in cluster.groups(broker, members=members)]
 
-    found, unanswered = await _ask_each(cluster.overview(with_topics=False), query)
-    return sorted(found, key=lambda group: str(group["group_id"])), unanswered
+    return await _ask_each(cluster, query, "group_id")
 
 
 def _group(group: Group) -> dict[str, Any]:
@@ -126,12 +124,7 @@ def _member(member: GroupMember) -> dict[str, Any]:
 
 async def transactions_of(cluster: AsyncCluster) -> tuple[list[dict[str, Any]], list[int]]:
     """Return the transactional ids, sorted, and the running brokers that did not answer."""
-
-    async def query(broker: int) -> list[dict[str, Any]]:
-        return await _transactions_at(cluster, broker)
-
-    found, unanswered = await _ask_each(cluster.overview(with_topics=False), query)
-    return sorted(found, key=lambda each: str(each["transactional_id"])), unanswered
+    return await _ask_each(cluster, partial(_transactions_at, cluster), "transactional_id")
 
 
 async def _transactions_at(cluster: AsyncCluster, broker: int) -> list[dict[str, Any]]:
