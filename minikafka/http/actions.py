@@ -84,12 +84,7 @@ async def create_topic(call: Call) -> dict[str, Any]:
     """Create a topic; return when every partition has a leader."""
     body = call.body
     try:
-        await call.cluster.create_topic(
-            body.name,
-            partitions=body.partitions,
-            replication_factor=body.replication_factor,
-            config=body.config,
-        )
+        await call.cluster.create_topic(**asdict(body))
     except TimeoutError:
         raise _not_everywhere("the topic was created") from None
     topic = call.cluster.overview().topics.get(body.name)

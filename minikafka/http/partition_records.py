@@ -25,8 +25,18 @@ _TIMEOUT_MS = 10_000
 
 async def append_records(call: Call) -> dict[str, Any]:
     """Append the records as one batch, with the given producer id, epoch and sequence."""
-    body = call.body
-    result = await _acknowledged(body.acks, body.timeout_ms, _produced(call))
+    given, body = call.given, call.body
+    sending = call.cluster.client().produce(
+        given["topic"],
+        given["partition"],
+        [_record(each) for each in body.records],
+        acks=body.acks,
+        producer_id=body.producer_id,
+        producer_epoch=body.producer_epoch,
+        base_sequence=body.base_sequence,
+        timeout_ms=body.timeout_ms,
+    )
+    result = await _acknowledged(body.acks, body.timeout_ms, sending)
     return {
         "base_offset": result.base_offset,
         "log_append_time_ms": result.log_append_time_ms,
@@ -63,20 +73,6 @@ async def _acknowledged(
             raise
         message = "the leader rejected the records; set acks to 1 or -1 to get the reason"
         raise HttpError(CONFLICT, ErrorCode.NETWORK_EXCEPTION, message) from error
-
-
-def _produced(call: Call) -> Awaitable[ProduceResult]:
-    given, body = call.given, call.body
-    return call.cluster.client().produce(
-        given["topic"],
-        given["partition"],
-        [_record(each) for each in body.records],
-        acks=body.acks,
-        producer_id=body.producer_id,
-        producer_epoch=body.producer_epoch,
-        base_sequence=body.base_sequence,
-        timeout_ms=body.timeout_ms,
-    )
 
 
 async def read_records(call: Call) -> dict[str, Any]:

@@ -9,6 +9,7 @@ from msgspec import to_builtins
 
 from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError, unknown_broker
 from minikafka.cluster.client.errors import check
+from minikafka.core.base.config import config_text
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.acl import PatternType, Permission
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -58,7 +59,7 @@ async def change_configs(call: Call) -> dict[str, Any]:
         {
             "name": name,
             "config_operation": _DELETE if value is None else _SET,
-            "value": str(value).lower() if isinstance(value, bool) else _text(value),
+            "value": None if value is None else config_text(value),
         }
         for name, value in call.body.config.items()
     ]
@@ -124,10 +125,6 @@ async def get_schema(call: Call) -> dict[str, Any]:
         "schema": found.schema,
         "references": to_builtins(found.references),
     }
-
-
-def _text(value: object) -> str | None:
-    return None if value is None else str(value)
 
 
 def _resource(call: Call) -> tuple[int, dict[str, Any]]:
