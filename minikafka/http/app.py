@@ -50,22 +50,6 @@ _TYPES: Mapping[str, str] = {
     "svg": "image/svg+xml",
 }
 
-PAGE_HEADERS: Mapping[str, str] = {
-    "Cache-Control": "no-store",
-    # Load scripts and styles only from this server, and never turn text into markup or code.
-    "Content-Security-Policy": (
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
-        "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-        "require-trusted-types-for 'script'; trusted-types 'none'"
-    ),
-    "Cross-Origin-Opener-Policy": "same-origin",
-    "Cross-Origin-Resource-Policy": "same-origin",
-    "Permissions-Policy": "camera=(), geolocation=(), microphone=()",
-    "Referrer-Policy": "no-referrer",
-    "X-Content-Type-Options": "nosniff",
-}
-PING_SECONDS = 15.0
-
 _HEADERS: Mapping[str, str] = {
     "Cache-Control": "no-store",
     "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
@@ -73,6 +57,19 @@ _HEADERS: Mapping[str, str] = {
     "Referrer-Policy": "no-referrer",
     "X-Content-Type-Options": "nosniff",
 }
+PAGE_HEADERS: Mapping[str, str] = {
+    **_HEADERS,
+    # Load scripts and styles only from this server, and never turn text into markup or code.
+    "Content-Security-Policy": (
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+        "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+        "require-trusted-types-for 'script'; trusted-types 'none'"
+    ),
+    "Cross-Origin-Opener-Policy": "same-origin",
+    "Permissions-Policy": "camera=(), geolocation=(), microphone=()",
+}
+PING_SECONDS = 15.0
+
 _NO_ROUTE, _PAGE = "none", "console"
 _DEFAULT_MEDIA: Media = "json"
 

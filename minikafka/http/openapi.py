@@ -93,15 +93,6 @@ def statuses(route: Route) -> list[int]:
 
 
 def _operation(route: Route, schemas: Mapping[Any, Any]) -> dict[str, Any]:
-    responses = {}
-    for status in statuses(route):
-        if status == route.status:
-            responses[str(status)] = _success(route, schemas)
-        else:
-            responses[str(status)] = {
-                "description": _ERRORS[status],
-                "content": _content(schemas[ErrorBody]),
-            }
     operation: dict[str, Any] = {
         "operationId": route.name,
         "summary": route.about,
@@ -112,7 +103,7 @@ def _operation(route: Route, schemas: Mapping[Any, Any]) -> dict[str, Any]:
                 for name, each in route.parameters.items()
             ),
         ],
-        "responses": responses,
+        "responses": {str(code): _response(route, code, schemas) for code in statuses(route)},
     }
     if route.body is not None:
         content = _content(schemas[route.body])
@@ -120,7 +111,9 @@ def _operation(route: Route, schemas: Mapping[Any, Any]) -> dict[str, Any]:
     return operation
 
 
-def _success(route: Route, schemas: Mapping[Any, Any]) -> dict[str, Any]:
+def _response(route: Route, status: int, schemas: Mapping[Any, Any]) -> dict[str, Any]:
+    if status != route.status:
+        return {"description": _ERRORS[status], "content": _content(schemas[ErrorBody])}
     if route.kind == "text":
         return {"description": route.about, "content": {"text/plain": {}}}
     if route.kind == "events":
