@@ -19,8 +19,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from minikafka.broker.apis.group_requests import unknown_partitions
-from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.transaction_requests import shown_error
+from minikafka.broker.apis.registry import api, shown_error
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import settled
 from minikafka.core.base.errors import ErrorCode, KafkaError

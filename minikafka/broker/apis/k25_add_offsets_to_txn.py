@@ -14,8 +14,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.transaction_requests import shown_error
+from minikafka.broker.apis.registry import api, shown_error
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import settled
 from minikafka.core.base.errors import ErrorCode, KafkaError
