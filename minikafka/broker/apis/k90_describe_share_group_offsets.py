@@ -23,18 +23,22 @@ from minikafka.broker.apis.permissions import refused_topics
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
-from minikafka.broker.shares.latest_offset import latest_offset
+from minikafka.broker.net.channel import ChannelClosed
+from minikafka.broker.purgatory import settled
+from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.persister import ShareSummary
 from minikafka.core.base.errors import ErrorCode, KafkaError, described
-from minikafka.core.base.ids import NO_OFFSET, ZERO_ID, TopicPartition
+from minikafka.core.base.ids import NO_LEADER, NO_OFFSET, ZERO_ID, Offset, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.shares.share_state_records import ShareKey
-from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
 _NO_STATE = ShareSummary(NO_OFFSET, 0, -1)
 # The values that Kafka returns if the leader of the partition does not answer.
 _NO_ANSWER = ShareSummary(0, 0, -1)
+_LIST_OFFSETS_VERSION = 7
+_LATEST = -1
 
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
@@ -122,5 +126,43 @@ def _partition(number: int, found: ShareSummary, lag: int, error: KafkaError | N
 async def _lag(place: TopicPartition, found: ShareSummary, context: RequestContext) -> int:
     if found.start_offset == NO_OFFSET or found.complete_count == -1:
         return -1
-    end = await latest_offset(context.broker.services, place)
+    end = await _latest_offset(context.broker.services, place)
     return end - found.start_offset - found.complete_count
+
+
+async def _latest_offset(services: BrokerServices, place: TopicPartition) -> Offset:
+    """Ask the leader of a partition for its high watermark.
+
+    Counterpart: NetworkPartitionMetadataClient.
+
+    Raises:
+        KafkaError: the error of the leader; LEADER_NOT_AVAILABLE if there is none, or if it
+            does not respond.
+    """
+    state = services.metadata.image.partition(place)
+    if state is None or state.leader == NO_LEADER:
+        raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE)
+    partition = {
+        "partition_index": place.partition,
+        "current_leader_epoch": -1,
+        "timestamp": _LATEST,
+    }
+    shape = {
+        "replica_id": -1,
+        "isolation_level": 0,
+        "topics": [{"name": place.topic, "partitions": [partition]}],
+    }
+    request = build_request(ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
+    channel = services.channels.to(state.leader, "latest-offset")
+    try:
+        answer: Any = await settled(
+            channel.request(ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, request)
+        )
+    except ChannelClosed as error:
+        raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, str(error)) from error
+    found = answer.topics[0].partitions[0]
+    code = ErrorCode(int(found.error_code))
+    if code is not ErrorCode.NONE:
+        raise KafkaError(code)
+    offset: Offset = found.offset
+    return offset
