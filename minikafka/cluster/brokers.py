@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.network import Network, Transport
-from minikafka.broker.requests.client_traffic import ClientTraffic
+from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.cluster.hosting import BrokerLocation, Hosting
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.local_hosting import LocalHosting

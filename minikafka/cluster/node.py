@@ -19,7 +19,7 @@ from minikafka.broker.net.connection import Connection, FrameHandler, Slot
 from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_server import Server
-from minikafka.broker.requests.client_traffic import ClientTraffic
+from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.cluster.hosting import BrokerLocation
 from minikafka.core.base.addresses import (
     AdvertisedListener,

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from minikafka.broker.requests.client_traffic import ClientTraffic
+from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.cluster.observe import ClusterView
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.errors import KafkaError

@@ -19,7 +19,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.forwarding import forward
 from minikafka.broker.net.connection import Connection, Slot
 from minikafka.broker.net.links import LinkTable
-from minikafka.broker.requests.client_traffic import ClientTraffic
+from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError, QuorumDataLost
 from minikafka.core.wire.codec import (

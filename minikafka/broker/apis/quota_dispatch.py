@@ -19,7 +19,7 @@ from minikafka.broker.broker import Broker
 from minikafka.broker.net.connection import Buffer, Connection, Slot
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.purgatory import Alarm
-from minikafka.broker.requests.client_traffic import ClientTraffic
+from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.core.wire.codec import RequestHeader, decode_header, encode_response
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH, FetchRequest, FetchResponse
 from minikafka.core.wire.message_fields import changed, throttle_ms_of, with_throttle_ms

@@ -9,16 +9,17 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
-from minikafka.core.wire.codec import RequestHeader
+from minikafka.core.wire.codec import RequestHeader, decode_header
 from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.message_fields import changed
-from minikafka.core.wire.primitives import Buffer
+from minikafka.core.wire.primitives import Buffer, FrameError
 from minikafka.core.wire.produce import ProduceRequest
 
 if TYPE_CHECKING:
-    from minikafka.broker.requests.fault_rules import ActiveFault
+    from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules
 
 ENTRIES_MAX = 5_000
 """Requests that the journal keeps."""
@@ -117,6 +118,30 @@ class RequestJournal:
         """Remove all requests."""
         self.exchanges.clear()
         self._size = 0
+
+
+class ClientTraffic:
+    """The request journal and the fault rules, which all brokers of a cluster share.
+
+    Attributes:
+        rules: None until the first rule is added, so that most clusters never import them.
+    """
+
+    __slots__ = ("journal", "rules")
+
+    def __init__(self) -> None:
+        self.journal = RequestJournal()
+        self.rules: FaultRules | None = None
+
+    def refused(
+        self, broker: int, client_id: str | None, reason: str, frame: memoryview | None
+    ) -> None:
+        """Record that a broker closes a connection because of a frame, or for another mistake."""
+        header = RequestHeader(NO_REQUEST, 0, 0, client_id, 0)
+        if frame is not None:
+            with suppress(FrameError):
+                header = decode_header(frame)
+        self.journal.add_close(broker, header, reason)
 
 
 def _reduced(
