@@ -55,6 +55,10 @@ _OFFSET_RESET = "share.auto.offset.reset"
 _OFFSET_RESETS = (
     r"latest|earliest|by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d{0,9})?S)?)?"
 )
+_BY_DURATION = re.compile(
+    r"by_duration:P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?"
+)
+_UNITS_MS = (86_400_000, 3_600_000, 60_000, 1_000)
 _CACHED_COUNT = 64
 
 GROUP_SYNONYMS: Mapping[str, str] = MappingProxyType(
@@ -103,6 +107,25 @@ def _resolve(
             value = min(value, high)
         values[name] = value
     return MappingProxyType(values)
+
+
+def duration_ms(reset: str) -> int | None:
+    """Return the duration in `share.auto.offset.reset`; None unless it is `by_duration:`.
+
+    Counterpart: ShareGroupAutoOffsetResetStrategy.
+
+    >>> (
+    ...     duration_ms("by_duration:P1DT2H"),
+    ...     duration_ms("by_duration:PT0.5S"),
+    ...     duration_ms("latest"),
+    ... )
+    (93600000, 500, None)
+    """
+    found = _BY_DURATION.fullmatch(reset)
+    if found is None:
+        return None
+    parts = zip(found.groups(), _UNITS_MS, strict=True)
+    return sum(int(float(number) * unit) for number, unit in parts if number is not None)
 
 
 def check_group_config(broker: BrokerConfig, overrides: Mapping[str, str]) -> None:
