@@ -17,7 +17,6 @@ from minikafka.cli.check_flags import Engine, Scheduler, check
 from minikafka.cli.cluster_flags import broker_options, cluster_options
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.fault_commands import HTTP_SECONDS, fault_command
-from minikafka.cli.schema_options import Decode, KeySchema, RegistryUrl, ValueSchema
 from minikafka.cli.topics_options import (
     Internal,
     TimeoutSeconds,
@@ -70,6 +69,31 @@ HttpUrl = Annotated[
         metavar="URL",
         envvar="MINIKAFKA_HTTP",
         help="HTTP API of the cluster. Set MINIKAFKA_HTTP_TOKEN if it needs a token.",
+    ),
+]
+ValueSchema = Annotated[
+    str | None,
+    typer.Option(
+        "--schema",
+        metavar="FILE|SUBJECT|ID",
+        help="Values are JSON; encode them with this schema. An .avsc, .proto or JSON Schema "
+        "file gets registered as TOPIC-value. Add :NAME to choose a Protobuf message.",
+    ),
+]
+KeySchema = Annotated[
+    str | None,
+    typer.Option("--key-schema", metavar="FILE|SUBJECT|ID", help="The same for keys."),
+]
+Decode = Annotated[
+    bool, typer.Option("--decode", help="Print Avro, Protobuf and JSON Schema records as JSON.")
+]
+RegistryUrl = Annotated[
+    str | None,
+    typer.Option(
+        "--schema-registry",
+        metavar="URL",
+        help="Use the schemas of this registry. Default: MINIKAFKA_SCHEMA_REGISTRY, or "
+        "http://127.0.0.1:8081.",
     ),
 ]
 Seconds = Annotated[float, typer.Option(min=0.1, help="Simulated seconds of load and faults.")]
