@@ -72,45 +72,34 @@ class RunPlan(Struct, frozen=True):
     patience: float = 1.0
 
 
-_PLANS = (
-    ProgramFault("kill", "commit"),
-    ProgramFault("stop"),
-    ProgramFault("lose-response"),
-    ProgramFault("kill", "result"),
-    ProgramFault("refuse"),
-    ProgramFault("store-down"),
-    ProgramFault("kill", "fetch"),
-    ProgramFault("abort-input"),
-    ProgramFault("kill", "result", after=False),
-    ProgramFault("slow-result"),
-    ProgramFault("kill", "commit", after=False),
-    ProgramFault("http-503"),
-    ProgramFault("store-cut"),
-    ProgramFault("lost-disk"),
-    ProgramFault("power-loss"),
-    ProgramFault("second-instance"),
-    ProgramFault("pause"),
-    ProgramFault("refuse-commit"),
-    ProgramFault("bad-record"),
-    ProgramFault("rolling-restart"),
-    ProgramFault("kill", "fetch", after=False),
-)
-"""Consecutive seeds take consecutive entries, so that a few runs cover all of them."""
-_ONCE = ("abort-input", "bad-record", "rolling-restart", "pause", "power-loss", "refuse-commit")
-"""Faults that take long, or whose moment hardly matters. Only the first seeds have them."""
-_SINK_KINDS: Mapping[ProgramFault, tuple[str, ...]] = {
-    ProgramFault("kill", "result", after=False): ("topic", "receiver", "relay", "sqlite"),
-    ProgramFault("kill", "result"): ("topic", "receiver"),
+_PLANS: Mapping[ProgramFault, tuple[str, ...]] = {
+    ProgramFault("kill", "commit"): (),
     ProgramFault("stop"): ("topic", "receiver", "relay", "sqlite"),
     ProgramFault("lose-response"): ("topic",),
+    ProgramFault("kill", "result"): ("topic", "receiver"),
     ProgramFault("refuse"): ("topic",),
-    ProgramFault("power-loss"): ("topic",),
-    ProgramFault("http-503"): ("receiver",),
-    ProgramFault("slow-result"): ("receiver", "relay", "sqlite", "topic"),
     ProgramFault("store-down"): ("receiver", "relay", "sqlite"),
+    ProgramFault("kill", "fetch"): (),
+    ProgramFault("abort-input"): (),
+    ProgramFault("kill", "result", after=False): ("topic", "receiver", "relay", "sqlite"),
+    ProgramFault("slow-result"): ("receiver", "relay", "sqlite", "topic"),
+    ProgramFault("kill", "commit", after=False): (),
+    ProgramFault("http-503"): ("receiver",),
     ProgramFault("store-cut"): ("receiver", "relay"),
+    ProgramFault("lost-disk"): (),
+    ProgramFault("power-loss"): ("topic",),
+    ProgramFault("second-instance"): (),
+    ProgramFault("pause"): (),
+    ProgramFault("refuse-commit"): (),
+    ProgramFault("bad-record"): (),
+    ProgramFault("rolling-restart"): (),
+    ProgramFault("kill", "fetch", after=False): (),
 }
-"""The kinds of sinks that each fault can disturb."""
+"""Each fault, with the kinds of sinks that it can disturb. Consecutive seeds take consecutive
+entries, so that a few runs cover all of them.
+"""
+_ONCE = ("abort-input", "bad-record", "rolling-restart", "pause", "power-loss", "refuse-commit")
+"""Faults that take long, or whose moment hardly matters. Only the first seeds have them."""
 
 
 class FaultChoice:
@@ -133,9 +122,9 @@ class FaultChoice:
         reasons = dict(_reasons(options, given, baseline, is_single=is_single))
         self.plans: list[ProgramFault] = []
         self.left_out: dict[str, str] = {}
-        for plan in _PLANS:
+        for plan, kinds in _PLANS.items():
             why = reasons.get(plan.name, reasons.get(plan.step))
-            if why is None and plan in _SINK_KINDS and not self._sinks_for(plan):
+            if why is None and kinds and not self._sinks_for(plan):
                 why = self._why_no_sink(plan)
             if plan.name not in options.faults:
                 continue
@@ -149,7 +138,7 @@ class FaultChoice:
             self.left_out |= {} if is_told else {"faults of another store": advice}
 
     def _sinks_for(self, plan: ProgramFault) -> list[SinkName]:
-        sinks = [sink for sink in self._sinks if sink.kind in _SINK_KINDS.get(plan, ())]
+        sinks = [sink for sink in self._sinks if sink.kind in _PLANS[plan]]
         if plan.name == "slow-result":  # which needs several partitions of a topic
             others = [sink for sink in sinks if sink.kind != "topic"]
             return others + [sink for sink in sinks if sink.name in self._baseline.spreadable]
@@ -172,7 +161,7 @@ class FaultChoice:
         is_log = self._baseline.is_log
         if plan.name == "stop" or (plan.step and plan.after and is_log):
             return None
-        if "relay" in _SINK_KINDS[plan] and self._uncontrolled():
+        if "relay" in _PLANS[plan] and self._uncontrolled():
             return self._uncontrolled()
         if plan.step and not is_log:
             return "the check cannot see when the program writes one"
