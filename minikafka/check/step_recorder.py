@@ -239,12 +239,14 @@ class StepRecorder:
             for position in self.fetched_offsets(response):
                 if self.is_input(position.topic) and position[:2] not in lent:
                     self._resume(position)
-        elif api == ApiKey.OFFSET_COMMIT:
-            automatic = self.commits_automatically and not self.committing
-            self._commit(self._accepted(request, response), automatic=automatic)
-        elif api == ApiKey.TXN_OFFSET_COMMIT:
-            pending = self._pending.setdefault(request.transactional_id, [])
-            pending += self._accepted(request, response)
+        elif api != ApiKey.END_TXN:
+            accepted = self.accepted_offsets(request, response)
+            positions = [position for position in accepted if self.is_input(position.topic)]
+            if api == ApiKey.TXN_OFFSET_COMMIT:
+                self._pending.setdefault(request.transactional_id, []).extend(positions)
+            else:
+                automatic = self.commits_automatically and not self.committing
+                self._commit(positions, automatic=automatic)
         elif error_code(response) == ErrorCode.NONE:
             self.usage.transactional = True
             pending = self._pending.pop(request.transactional_id, [])
@@ -286,13 +288,6 @@ class StepRecorder:
         self.committed[position[:2]] = position.offset
         ending = self._ended_ending and not automatic
         self._add(RunStep(0, "committed", (), position, "", 0, automatic, ending), late=True)
-
-    def _accepted(self, request: Any, response: Any) -> list[Position]:
-        return [
-            each
-            for each in self.accepted_offsets(request, response)
-            if self.is_input(each.topic)
-        ]
 
     def accepted_offsets(self, request: Any, response: Any) -> Iterator[Position]:
         """Yield the offsets of a request that the coordinator accepted."""
