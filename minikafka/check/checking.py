@@ -7,20 +7,15 @@ import time
 from collections.abc import Callable, Coroutine, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
-from typing import Any, TypeAlias
+from typing import Any
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions, read_options
-from minikafka.check.verdict import ApplicationFailed, Verdict
+from minikafka.check.verdict import ApplicationFailed, Drive, Progress, Verdict
 from minikafka.check.verdict_files import write_files
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.placeholders import argument_remarks
-
-Progress: TypeAlias = Callable[[str, int], None]
-"""Gets the present stage of a check, and the number of runs that have ended since the last call."""
-Drive: TypeAlias = Callable[[Coroutine[Any, Any, Any]], Any]
-"""Runs a coroutine in an event loop of its own, and returns its result."""
 
 
 class CheckInterrupted(KeyboardInterrupt):

@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, TypeAlias
 
 from msgspec.structs import replace
 
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding, finding_text, findings_summary, merged_findings
 from minikafka.core.base.words import counted, listed
+
+Progress: TypeAlias = Callable[[str, int], None]
+"""Gets the present stage of a check, and the number of runs that have ended since the last call."""
+Drive: TypeAlias = Callable[[Coroutine[Any, Any, Any]], Any]
+"""Runs a coroutine in an event loop of its own, and returns its result."""
 
 
 class ApplicationFailed(AssertionError):

@@ -15,8 +15,8 @@ from typing import Any
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import read_options
-from minikafka.check.checking import CheckInterrupted, Progress, verdict_for
-from minikafka.check.verdict import Verdict
+from minikafka.check.checking import CheckInterrupted, verdict_for
+from minikafka.check.verdict import Progress, Verdict
 from minikafka.cli.engines import scheduler_of
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.output import progress_bar, show_note, show_text

@@ -5,10 +5,10 @@ from __future__ import annotations
 import os
 import re
 from collections import deque
-from collections.abc import Callable, Coroutine, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from itertools import count, pairwise
 from pathlib import PurePath
-from typing import Any, Literal
+from typing import Literal
 
 from msgspec.structs import replace
 
@@ -28,7 +28,7 @@ from minikafka.check.process.program_input import fed_input, input_topics
 from minikafka.check.process.run_plan import FaultChoice, RunPlan
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.run_findings import run_findings
-from minikafka.check.verdict import Verdict, verdict_of
+from minikafka.check.verdict import Drive, Progress, Verdict, verdict_of
 from minikafka.cluster.timing.seed_and_clock import wall_ms
 
 JOBS_PER_CORE = 3
@@ -46,19 +46,9 @@ _WRAPPERS = (
 
 
 class ProgramCheck:
-    """The check of one program.
+    """The check of one program."""
 
-    Args:
-        progress: gets the present stage, and the number of runs that have ended.
-        drive: returns the result of a coroutine.
-    """
-
-    def __init__(
-        self,
-        options: CheckOptions,
-        progress: Callable[[str, int], None],
-        drive: Callable[[Coroutine[Any, Any, Any]], Any],
-    ) -> None:
+    def __init__(self, options: CheckOptions, progress: Progress, drive: Drive) -> None:
         self._options = options
         self._progress = progress
         self._drive = drive

@@ -3,20 +3,12 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import (
-    Callable,
-    Coroutine,
-    Generator,
-    Iterable,
-    Iterator,
-    Mapping,
-    Sequence,
-)
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import replace
 from importlib.util import find_spec
 from itertools import count, islice
-from typing import Any, TypeVar
+from typing import TypeVar
 
 import msgspec
 from msgspec import structs
@@ -30,7 +22,7 @@ from minikafka.check.findings import Finding, RunOutcome, TriedCure
 from minikafka.check.input_records import CheckInput, input_of, input_sources
 from minikafka.check.input_schemas import encoded_input
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.verdict import Verdict, verdict_of
+from minikafka.check.verdict import Drive, Progress, Verdict, verdict_of
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
@@ -44,19 +36,9 @@ TRIED_RUNS = 20
 
 
 class ApplicationCheck:
-    """The check of one application.
+    """The check of one application."""
 
-    Args:
-        progress: gets the present stage, and the number of runs that have ended.
-        drive: returns the result of a coroutine.
-    """
-
-    def __init__(
-        self,
-        options: CheckOptions,
-        progress: Callable[[str, int], None],
-        drive: Callable[[Coroutine[Any, Any, Any]], Any],
-    ) -> None:
+    def __init__(self, options: CheckOptions, progress: Progress, drive: Drive) -> None:
         self._options = options
         self._progress = progress
         self._drive = drive
