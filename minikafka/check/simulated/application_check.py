@@ -7,7 +7,6 @@ from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import replace
 from importlib.util import find_spec
-from itertools import count, islice
 from typing import TypeVar
 
 import msgspec
@@ -158,7 +157,8 @@ class ApplicationCheck:
     def _runs_without(self, finding: Finding, settings: Mapping[str, object]) -> int:
         """Run seeds with other settings; return their number, or 0 if the finding recurs."""
         runs = min(TRIED_RUNS, len(self._options.seeds))
-        seeds = list(islice(_first_and_others(finding.seeds, runs), runs))
+        first = finding.seeds[: (runs + 1) // 2]  # up to half are seeds with the finding
+        seeds = [*first, *(seed for seed in range(runs) if seed not in first)][:runs]
         with closing(self._reports("run_application", seeds, settings=settings)) as reports:
             for report in reports:
                 if not report.ok or any(
@@ -181,13 +181,6 @@ def _in_order(seeds: Iterable[int], reports: Iterable[Report]) -> Iterator[Repor
             report = next(waiting)
             ready[report.seed] = report
         yield ready.pop(seed)
-
-
-def _first_and_others(seeds: Sequence[int], runs: int) -> Iterator[int]:
-    """Yield half of the tried seeds from `seeds`, then the lowest others."""
-    first = seeds[: (runs + 1) // 2]
-    yield from first
-    yield from (seed for seed in count() if seed not in first)
 
 
 def _last_line(report: Report) -> str:

@@ -16,6 +16,7 @@ from aiokafka import AIOKafkaConsumer
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.check.application_run import StepKind
+from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import FAULTS
 from minikafka.check.simulated.application_process import ApplicationProcess
 from minikafka.check.simulated.client_calls import ClientCalls, Membership
@@ -38,9 +39,8 @@ class ApplicationFaults:
     """The faults of one run, drawn from its seed.
 
     Args:
-        outputs: the topics whose produce requests may fail.
+        baseline: produce requests to its output topics may fail.
         records: number of input records.
-        commits: False if the application never commits.
         allowed: the names of the faults that it may cause.
         last_replica: let leaders fail while they are the only replica in sync.
 
@@ -55,23 +55,22 @@ class ApplicationFaults:
         recorder: StepRecorder,
         process: ApplicationProcess,
         calls: ClientCalls,
-        outputs: Sequence[str],
+        baseline: Baseline,
         records: int,
         *,
         allowed: Sequence[str],
-        commits: bool,
         last_replica: bool,
     ) -> None:
         self._simulation = simulation
         self._recorder = recorder
         self._process = process
         self._calls = calls
-        self._outputs = outputs
+        self._outputs = baseline.outputs
         self._records = records
         self._last_replica = last_replica
         self._draws = Random(f"{simulation.seed}:application")  # noqa: S311 - reproducible
         self._allowed = allowed
-        exists = {"committed": commits, "acknowledged": bool(outputs)}
+        exists = {"committed": baseline.usage.commits > 0, "acknowledged": bool(self._outputs)}
         self._steps = [kind for kind in _STEPS if exists.get(kind, True)]
         self.lasting = False
         self.caused: list[str] = []

@@ -189,11 +189,13 @@ def run_application(
     given = msgspec.convert(setup, TrialSetup)
     options, baseline, config = given.options, given.baseline, given.options.configs
     outputs = list(options.output) if baseline is None else baseline.outputs
-    may_fail = baseline is not None and outputs and "power-loss" in options.faults
-    usage = baseline.usage if baseline is not None and may_fail else None
+    may_fail = outputs and "power-loss" in options.faults
+    brokers_fail = Random(f"{seed}:brokers").random() < FAILING_BROKERS  # noqa: S311 - reproducible
+    # Only a run in which brokers fail has a usage.
+    usage = baseline.usage if baseline is not None and may_fail and brokers_fail else None
     of_topics = {name: value for name, value in given.settings.items() if "." in name}
     # Configs that decide whether acknowledged records are lost hold for results only.
-    tested = _tested_topics(seed, usage, outputs, durability_settings(config))
+    tested = _tested_topics(usage, outputs, durability_settings(config))
     results = {name: each | of_topics for name, each in tested.items()}
     trial = _Trial(given, seed, outputs, results)
     with trial.reading_output():
@@ -203,7 +205,7 @@ def run_application(
             topics={} if results else {**given.input.topics, **dict.fromkeys(outputs, 1)},
             keep_trace=False,
             time_limit_s=TIME_LIMIT_S,
-            **_cluster(seed, usage, config, tests_topics=bool(results)),
+            **_cluster(usage, config, tests_topics=bool(results)),
         )
     if result.error is not None:
         return Report(seed, result.hash, result.violations, text=result.text())
@@ -219,27 +221,22 @@ def run_application(
     )
 
 
-def _brokers_fail(seed: int) -> bool:
-    draws = Random(f"{seed}:brokers")  # noqa: S311 - reproducible
-    return draws.random() < FAILING_BROKERS
-
-
 def _tested_topics(
-    seed: int, usage: KafkaUsage | None, outputs: Sequence[str], config: Mapping[str, str]
+    usage: KafkaUsage | None, outputs: Sequence[str], config: Mapping[str, str]
 ) -> dict[str, dict[str, str]]:
     """Return the topics with results and their known settings, if this run lets brokers fail.
 
     The result is empty if no setting is known. The check then assumes three replicas and
     `min.insync.replicas=2`, which lose nothing with acks=all.
     """
-    if usage is None or not _brokers_fail(seed):
+    if usage is None:
         return {}
-    found = {name: {**config, **usage.created.get(name, {})} for name in outputs}
-    return found if any(found.values()) else {}
+    settings = {name: {**config, **usage.created.get(name, {})} for name in outputs}
+    return settings if any(settings.values()) else {}
 
 
 def _cluster(
-    seed: int, usage: KafkaUsage | None, config: Mapping[str, str], *, tests_topics: bool
+    usage: KafkaUsage | None, config: Mapping[str, str], *, tests_topics: bool
 ) -> dict[str, Any]:
     """Return the arguments of `run` for the cluster.
 
@@ -251,7 +248,7 @@ def _cluster(
     if tests_topics:
         configs = {**CONFIG, **CONTROLLED_CLUSTER["config"], **own}
         return {**CONTROLLED_CLUSTER, "config": configs}
-    fail = usage is not None and not usage.waits_for_replicas and _brokers_fail(seed)
+    fail = usage is not None and not usage.waits_for_replicas
     return {"brokers": BROKERS if fail else 1, "config": {**CONFIG, **own}}
 
 
@@ -318,10 +315,9 @@ class _Trial:
                     recorder,
                     process,
                     self._calls,
-                    self._outputs,
+                    baseline,
                     len(self._input.records),
                     allowed=self._setup.options.faults,
-                    commits=baseline.usage.commits > 0,
                     last_replica=bool(self._topic_settings),
                 )
                 causing = simulation.loop.create_task(self._faults.cause())
@@ -336,10 +332,8 @@ class _Trial:
         results = await self._read() if calm is None else calm
         run = self.observed = await recorder.observed(results, self._decoder)
         run.before, run.owners, run.unseen = before, owners, self._calls.unseen()
-        run.output, run.errors = (
-            list(self._lines),
-            sum(log.errors for log in self._logs.values()),
-        )
+        run.output = list(self._lines)
+        run.errors = sum(log.errors for log in self._logs.values())
 
     async def input_topics(self, simulation: Simulation) -> list[str]:
         """Start the application without input; return the topics of its consumers."""
@@ -356,7 +350,7 @@ class _Trial:
 
     async def _prepare(self, simulation: Simulation) -> Host:
         """Create the topics, the registry and the observers; return the application's host."""
-        recorder, options, usage = self._recorder, self._setup.options, self._habits()
+        recorder, options, baseline = self._recorder, self._setup.options, self._baseline
         recorder.now = lambda: simulation.now
         for checks in simulation.invariants.hooks.values():
             checks.clear()  # the invariants check the brokers, not the application
@@ -366,18 +360,16 @@ class _Trial:
             self._quiet_s = QUIET_S
         if self._topic_settings:
             await create_topics(simulation, self._input.topics, self._topic_settings)
-        may_abort = self._baseline is not None and self._baseline.compare == "ids"
         transactions = (
-            may_abort
+            baseline is not None
+            and baseline.compare == "ids"
             and "abort-input" in options.faults
-            and (usage.transactional or options.asks_for("abort-input"))
+            and (baseline.usage.transactional or options.asks_for("abort-input"))
             and simulation.rng.random() < TRANSACTIONS
         )
         host = _host(simulation, options)
-        of_clients = {
-            name: each for name, each in self._setup.settings.items() if "." not in name
-        }
-        self._calls = ClientCalls(recorder, host.name, of_clients, len(simulation.brokers))
+        settings = self._setup.settings
+        self._calls = ClientCalls(recorder, host.name, settings, len(simulation.brokers))
         self._feed = ApplicationFeed(
             simulation, recorder, self._calls.broker, transactions=transactions
         )
@@ -399,9 +391,6 @@ class _Trial:
             [with_schema_ids(e, ids) for e in each] for each in (given.records, given.spare)
         )
         self._input = CheckInput(given.topics, records, spare)
-
-    def _habits(self) -> KafkaUsage:
-        return self._recorder.usage if self._baseline is None else self._baseline.usage
 
     def _answered(self, answer: Answer) -> None:
         """Pass on the offsets that a broker commits or returns, and note the leaders."""

@@ -40,7 +40,7 @@ class ClientCalls:
     """A recorder of the calls to the clients on a host. Recording does not change the calls.
 
     Args:
-        settings: arguments that replace those of the clients.
+        settings: arguments that replace those of the clients. Names with dots are left to topics.
         brokers: the number of brokers.
 
     Attributes:
@@ -111,7 +111,7 @@ class ClientCalls:
         return {
             name: value
             for name, value in self._settings.items()
-            if (name in _PRODUCER_SETTINGS) == producer
+            if "." not in name and (name in _PRODUCER_SETTINGS) == producer
         }
 
     # --- consumers ---------------------------------------------------------------------------
