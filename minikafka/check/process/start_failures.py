@@ -52,31 +52,22 @@ def not_started(
     """Return the error for a program that fetches no input yet, if its time is over."""
     output, limit_s = supervisor.output(), context.start_timeout_s
     waited_s = supervisor.clock.since(max(supervisor.started_s, view.active_s))
+    topics, slow = context.options.topics, "if it starts slowly, raise --start-timeout"
+    others = [name for name in (*view.subscribed, *view.fetched) if name not in topics]
+    is_connected = view.connected_s is not None
     if view.unserved and waited_s > limit_s / 4:
-        return CheckImpossible(f"the program has not read its input: {view.unserved}", output)
-    if view.connected_s is None:
-        if waited_s > WRONG_ADDRESS_S and _other_address(context, output):
-            return CheckImpossible(
-                f"the program has not connected: {_address_fix(context, output)}", output
-            )
-        why = f"has not connected within {limit_s:g} s: {_address_fix(context, output)}"
-    else:
-        others = [
-            name
-            for name in (*view.subscribed, *view.fetched)
-            if name not in context.options.topics
-        ]
-        if others and context.options.topic and waited_s > limit_s / 4:
-            names = listed(dict.fromkeys(others))
-            return CheckImpossible(
-                f"the program reads {names}, but not its input: correct --topic", output
-            )
-        why = f"connected, but has not read its input within {limit_s:g} s: correct --topic"
-    if waited_s <= limit_s:
+        why = f"has not read its input: {view.unserved}"
+    elif not is_connected and waited_s > WRONG_ADDRESS_S and _other_address(context, output):
+        why = f"has not connected: {_address_fix(context, output)}"
+    elif others and context.options.topic and waited_s > limit_s / 4:
+        why = f"reads {listed(dict.fromkeys(others))}, but not its input: correct --topic"
+    elif waited_s <= limit_s:
         return None
-    return CheckImpossible(
-        f"the program {why}; if it starts slowly, raise --start-timeout", output
-    )
+    elif is_connected:
+        why = f"connected, but has not read its input within {limit_s:g} s: correct --topic; {slow}"
+    else:
+        why = f"has not connected within {limit_s:g} s: {_address_fix(context, output)}; {slow}"
+    return CheckImpossible(f"the program {why}", output)
 
 
 def _other_address(context: RunContext, output: list[str]) -> str | None:
