@@ -50,7 +50,7 @@ def application_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
     known = _Known(run)
     found = []
     for record in run.inputs:
-        expected, stored = run.results_expected(record), len(run.outputs.get(record, ()))
+        expected, stored = run.expected.get(record, 1), len(run.outputs.get(record, ()))
         if record in run.aborted:
             if stored:
                 found.append(

@@ -175,7 +175,3 @@ class ApplicationRun:
     aborted: Set[str] = frozenset()
     usage: KafkaUsage = field(default_factory=KafkaUsage)
     vanished: Mapping[str, AnomalyCause] = field(default_factory=dict)
-
-    def results_expected(self, record: str) -> int:
-        """Return how many results a record has without faults."""
-        return self.expected.get(record, 1)

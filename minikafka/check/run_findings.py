@@ -128,10 +128,8 @@ class _Judge:
             missing = [each for each in missing if fingerprint(each, ignored) not in same]
         # Nothing tells the share of spare records in a total without an id.
         if not missing and baseline.names_in(self._run.results) <= self._run.inputs.keys():
-            (missing, extra), ignored = (
-                baseline.changed_sums(self._run.results),
-                baseline.sums_ignored,
-            )
+            missing, extra = baseline.changed_sums(self._run.results)
+            ignored = baseline.sums_ignored
         if missing:
             yield self._of_values(missing, extra, ignored)
 
@@ -143,10 +141,7 @@ class _Judge:
     def _changed_values(self) -> tuple[list[AppResult], list[AppResult]]:
         """Return the results that a record has only without faults, and those that it has instead."""
         baseline = self._baseline
-        expected, found = (
-            baseline.by_record(baseline.results),
-            baseline.by_record(self._run.results),
-        )
+        expected, actual = map(baseline.by_record, (baseline.results, self._run.results))
         missing: list[AppResult] = []
         extra: list[AppResult] = []
         for name in self._run.inputs:
@@ -155,14 +150,14 @@ class _Judge:
                 old, new = (
                     {
                         fingerprint(e, baseline.ignored): e
-                        for e in each[name][place]
+                        for e in results[name][place]
                         if len(baseline.names(e)) == 1
                     }
-                    for each in (expected, found)
+                    for results in (expected, actual)
                 )
                 if least == most and old.keys() - new.keys() and new.keys() - old.keys():
-                    missing += [each for mark, each in old.items() if mark not in new]
-                    extra += [each for mark, each in new.items() if mark not in old]
+                    missing += [result for mark, result in old.items() if mark not in new]
+                    extra += [result for mark, result in new.items() if mark not in old]
         return missing, extra
 
     def by_values(self) -> Iterator[Finding]:
@@ -181,10 +176,9 @@ class _Judge:
         results_per_record = math.ceil(len(baseline.results) / max(1, len(run.inputs)))
         if len(missing) <= self._set_aside() * results_per_record:
             missing = []
-        anomalies = [each for each in application_anomalies(self._assigned) if self._fits(each)]
-        anomalies = [
-            each for each in anomalies if missing or each.name not in ("lost", "stuck")
-        ]
+        refuted = () if missing else ("lost", "stuck")
+        candidates = filter(self._fits, application_anomalies(self._assigned))
+        anomalies = [anomaly for anomaly in candidates if anomaly.name not in refuted]
         yield from map(self._of_record, anomalies)
         explained = {each.record for each in anomalies}
         missing = [each for each in missing if explained.isdisjoint(baseline.names(each))]
