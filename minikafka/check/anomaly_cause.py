@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from enum import Enum
+from enum import StrEnum
 
 _TRANSACTION = "write the result and the offset in one transaction, and read with isolation.level=read_committed"
 _FLUSH = "flush the producer before the last commit, and close it before the program ends"
@@ -15,8 +15,8 @@ _GROUP = "read as a group with a fixed group.id and auto.offset.reset=earliest, 
 _RESTART = "commit only after the result is acknowledged; after an error, send again or let the program end"
 
 
-class AnomalyCause(Enum):
-    """The cause of an anomaly: a sentence, and the measures that prevent it."""
+class AnomalyCause(StrEnum):
+    """The cause of an anomaly, and the measures that prevent it. As a string, it is a sentence."""
 
     COMMIT_FIRST = (
         "the offset was committed before the record was processed.",
@@ -233,6 +233,12 @@ class AnomalyCause(Enum):
         _KEYS,
     )
 
+    def __new__(cls, sentence: str, *_: str) -> AnomalyCause:
+        """Make the sentence the value, by which JSON and pickle identify the cause."""
+        cause = str.__new__(cls, sentence)
+        cause._value_ = sentence
+        return cause
+
     def __init__(self, sentence: str, *cures: str) -> None:
         self.sentence = sentence
         self.cures = cures
@@ -309,7 +315,7 @@ def _as_argument(setting: re.Match[str]) -> str:
 _REPLICATED = {"replication.factor": "3"}
 _TWO_IN_SYNC = {"min.insync.replicas": "2"}
 _CLEAN = {"unclean.leader.election.enable": "false"}
-_SETTINGS: dict[AnomalyCause, Sequence[Mapping[str, object]]] = {
+SETTINGS_AGAINST: dict[AnomalyCause, Sequence[Mapping[str, object]]] = {
     AnomalyCause.RETRY: [{"acks": "all", "enable_idempotence": True}],
     AnomalyCause.RESULT_VANISHED: [{"acks": "all"}, {"acks": "all", **_TWO_IN_SYNC}],
     AnomalyCause.ONE_REPLICA: [_REPLICATED, _REPLICATED | _TWO_IN_SYNC],
@@ -319,6 +325,9 @@ _SETTINGS: dict[AnomalyCause, Sequence[Mapping[str, object]]] = {
     AnomalyCause.SKIPPED: [{"auto_offset_reset": "earliest"}],
     AnomalyCause.READ_ABORTED: [{"isolation_level": "read_committed"}],
 }
+"""Settings that may prevent a cause, the simplest first. Names with dots are those of topics, the
+others are arguments of aiokafka's clients.
+"""
 _BY_BROKERS = (
     AnomalyCause.RESULT_VANISHED,
     AnomalyCause.ONE_REPLICA,
@@ -328,16 +337,6 @@ _BY_BROKERS = (
 """With another setting, the same faults may lose a result for another of these causes."""
 
 
-def settings_against(sentence: str) -> Sequence[Mapping[str, object]]:
-    """Return settings that may prevent a cause, given by its sentence; the simplest first.
-
-    Names with dots are those of topics, the others are arguments of aiokafka's clients.
-    """
-    return next(
-        (settings for cause, settings in _SETTINGS.items() if cause.sentence == sentence), ()
-    )
-
-
-def is_related(one: str, other: str) -> bool:
-    """Return True if both sentences are one cause, or both blame the brokers for a loss."""
-    return one == other or {one, other} <= {cause.sentence for cause in _BY_BROKERS}
+def is_related(one: AnomalyCause, other: AnomalyCause) -> bool:
+    """Return True if both are the same cause, or both blame the brokers for a loss."""
+    return one is other or (one in _BY_BROKERS and other in _BY_BROKERS)

@@ -42,7 +42,7 @@ class Finding(Struct, frozen=True):
         record: the record that the story is about, or a result that no record explains.
         seed: of the run with the story.
         story: lines, oldest event first.
-        cause: a sentence.
+        cause: as a string, it is a sentence.
         cures: each of them prevents the anomaly.
         records: number of records with the anomaly, in all runs.
         seeds: of the runs with the anomaly, in order.
@@ -57,7 +57,7 @@ class Finding(Struct, frozen=True):
     record: str
     seed: int
     story: Sequence[str]
-    cause: str
+    cause: AnomalyCause
     cures: Sequence[str]
     records: int = 1
     seeds: Sequence[int] = ()
@@ -69,7 +69,7 @@ class Finding(Struct, frozen=True):
     @property
     def is_repeat(self) -> bool:
         """True if a record that is processed twice explains it, which `--at-least-once` accepts."""
-        return self.anomaly == "duplicated" or self.cause == AnomalyCause.COUNTED_TWICE.sentence
+        return self.anomaly == "duplicated" or self.cause is AnomalyCause.COUNTED_TWICE
 
     @property
     def title(self) -> str:

@@ -280,7 +280,7 @@ class _Judge:
         baseline = self._baseline
         cures = cures_of(cause, baseline.usage.client, has_topics=bool(baseline.outputs))
         marks = _marks(self._assigned.steps, record) if story else []
-        finding = Finding(anomaly, record, self._seed, story, cause.sentence, cures, count)
+        finding = Finding(anomaly, record, self._seed, story, cause, cures, count)
         output = () if baseline.usage.sees_calls else self._run.output
         return replace(finding, marks=marks, output=output)
 

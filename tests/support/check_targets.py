@@ -51,9 +51,9 @@ def run_application(
         steps = [RunStep(0, "received")]
         return _report(seed, ObservedRun(steps, inputs, [] if name == "mute" else results))
     anomaly, cause, records = {
-        "reader": ("aborted-read", AnomalyCause.READ_ABORTED.sentence, 2),
-        "repeater": ("duplicated", "of a reason.", 1),
-    }.get(name, ("lost", "of a reason.", 2))
+        "reader": ("aborted-read", AnomalyCause.READ_ABORTED, 2),
+        "repeater": ("duplicated", AnomalyCause.COMMIT_LATE, 1),
+    }.get(name, ("lost", AnomalyCause.COMMIT_FIRST, 2))
     story = ["it was", "and is not"][: 3 - seed // 2]
     finding = Finding(anomaly, f"order-{seed}", seed, story, cause, ["one", "another"], records)
     is_found = seed % 2 and name != "clean" and "settings" not in setup

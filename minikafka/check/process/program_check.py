@@ -326,10 +326,8 @@ class ProgramCheck:
 
     def _refuse_unknown_requests(self, verdict: Verdict) -> None:
         """Refuse to call a result lost if the check cannot know that its request was accepted."""
-        is_missing = any(
-            each.cause == AnomalyCause.NOT_SENT_AGAIN.sentence for each in verdict.findings
-        )
-        if is_missing and self._baseline.usage.serves_requests:
+        causes = [finding.cause for finding in verdict.findings]
+        if AnomalyCause.NOT_SENT_AGAIN in causes and self._baseline.usage.serves_requests:
             raise CheckImpossible(
                 "results are missing after a fault, but the program serves requests, and the check "
                 "cannot see which of them it accepted: let the check send them with --request. If "

@@ -12,7 +12,7 @@ from typing import TypeVar
 import msgspec
 from msgspec import structs
 
-from minikafka.check.anomaly_cause import is_related, settings_against
+from minikafka.check.anomaly_cause import SETTINGS_AGAINST, is_related
 from minikafka.check.baseline import Baseline
 from minikafka.check.baseline_reading import baseline_of
 from minikafka.check.check_impossible import CheckImpossible
@@ -147,7 +147,7 @@ class ApplicationCheck:
 
     def _with_trial(self, finding: Finding) -> Finding:
         """Return the finding, with the first settings that prevent it if there are any."""
-        for settings in settings_against(finding.cause):
+        for settings in SETTINGS_AGAINST.get(finding.cause, ()):
             self._progress("trying a setting", 0)
             if runs := self._runs_without(finding, settings):
                 named = ", ".join(f"{name}={value}" for name, value in settings.items())

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import msgspec
+import pytest
+
+from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.findings import Finding, finding_text, findings_summary, merged_findings
 
 
@@ -36,3 +40,13 @@ def test_text_names_cause_cures_and_the_command_that_repeats_the_run() -> None:
         "  or: another",
         "Again: check 'my app' --seed 7",
     ]
+
+
+@pytest.mark.parametrize("name", AnomalyCause.__members__)
+def test_cause_is_a_sentence_for_users_and_a_member_for_the_check(name: str) -> None:
+    """A worker sends its findings as JSON. Two causes with one sentence would be one member."""
+    cause = AnomalyCause[name]
+    finding = Finding("lost", "order-1", 0, [], cause, cause.cures)
+    assert cause.name == name
+    assert f"{finding.cause}" == finding.as_dict()["cause"] == cause.sentence
+    assert msgspec.json.decode(msgspec.json.encode(finding), type=Finding).cause is cause

@@ -34,7 +34,7 @@ def test_basis_is_first_and_coverage_is_last() -> None:
 )
 def test_at_least_once_accepts_repeats_and_says_so(anomaly: str, cause: AnomalyCause) -> None:
     """It never says that nothing was repeated, and it accepts no loss."""
-    repeat = Finding(anomaly, "order-1", 0, [], cause.sentence, cause.cures)
+    repeat = Finding(anomaly, "order-1", 0, [], cause, cause.cures)
     assert len(verdict(repeat).findings) == 1
     accepted = verdict(repeat, at_least_once=True)
     assert not accepted.findings
@@ -48,7 +48,7 @@ def test_at_least_once_accepts_repeats_and_says_so(anomaly: str, cause: AnomalyC
 @pytest.mark.parametrize("anomaly", ["lost", "different", "reordered", "aborted-read", "stuck"])
 def test_at_least_once_accepts_nothing_else(anomaly: str) -> None:
     """A repeat does not explain these findings."""
-    finding = Finding(anomaly, "order-1", 0, [], AnomalyCause.STATE_LOST.sentence, [])
+    finding = Finding(anomaly, "order-1", 0, [], AnomalyCause.STATE_LOST, [])
     assert len(verdict(finding, at_least_once=True).findings) == 1
 
 

@@ -17,7 +17,7 @@ from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process.program_check import ProgramCheck
 from minikafka.check.process.run_plan import FaultChoice
 
-MISSING = Finding("lost", "7", 0, [], AnomalyCause.NOT_SENT_AGAIN.sentence, [])
+MISSING = Finding("lost", "7", 0, [], AnomalyCause.NOT_SENT_AGAIN, [])
 
 
 def check_after(run: ObservedRun, *findings: Finding, serves: bool = False) -> ProgramCheck:
