@@ -12,7 +12,7 @@ from math import inf
 from typing import NamedTuple
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_run import CLEAN_END, ApplicationRun, Position, RunStep
+from minikafka.check.application_run import ApplicationRun, Position, RunStep
 
 _WORK = ("received", "sent", "acknowledged", "refused", "committed")
 _EARLY = (
@@ -174,7 +174,7 @@ class _Known:
         """Return why a committed record has no result, by what became of the process."""
         if (end := self._end_after(commit)) is None:
             return self._why_omitted(record, commit)
-        if end.text == CLEAN_END and not self._steps(record, "refused"):
+        if end.clean and not self._steps(record, "refused"):
             return AnomalyCause.NOT_FLUSHED
         return self._why_early_commit(record, commit)
 
@@ -388,7 +388,7 @@ class _Known:
         if self._is_one_behind(position):
             return AnomalyCause.ONE_BEHIND
         signals = _between(self._of_kind["signalled"], self._start_before(end), end.at_s)
-        is_stopped = end.text == CLEAN_END and signals
+        is_stopped = end.clean and signals
         return AnomalyCause.UNCOMMITTED_AT_STOP if is_stopped else AnomalyCause.COMMIT_LATE
 
     def _is_one_behind(self, position: Position) -> bool:

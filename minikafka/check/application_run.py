@@ -14,9 +14,6 @@ from msgspec import Struct
 
 from minikafka.check.anomaly_cause import AnomalyCause
 
-CLEAN_END = "exit code 0"
-"""The text of a step in which a program ends without an error."""
-
 StepKind: TypeAlias = Literal[
     "stored",
     "answered",
@@ -81,6 +78,7 @@ class RunStep(NamedTuple):
         number: of the result.
         automatic: True for a commit that the application did not request.
         ending: True for a commit that the application requested after SIGTERM.
+        clean: True if a program stopped with exit code 0.
     """
 
     at_s: float
@@ -91,6 +89,7 @@ class RunStep(NamedTuple):
     number: int = 0
     automatic: bool = False
     ending: bool = False
+    clean: bool = False
 
 
 class KafkaUsage(Struct):

@@ -207,13 +207,15 @@ class StepRecorder:
         self._signalled = True
         self.add("signalled")
 
-    def ended(self, kind: Literal["killed", "stopped"], text: str = "") -> None:
+    def ended(
+        self, kind: Literal["killed", "stopped"], text: str = "", *, clean: bool = False
+    ) -> None:
         """Add the end of the application's process; no effect if it has ended already."""
         if self._runs:
             self._ended_committing = self.committing > 0 or not self.commits_automatically
             self._ended_ending = self._commits_ending
             self._runs, self._last_end = False, len(self.steps)
-            self.add(kind, text=text)
+            self._add(RunStep(self.now(), kind, text=text, clean=clean))
 
     # --- offsets -------------------------------------------------------------------------------
 

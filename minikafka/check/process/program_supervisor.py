@@ -8,7 +8,6 @@ import signal
 from collections import deque
 from collections.abc import Callable, Sequence
 
-from minikafka.check.application_run import CLEAN_END
 from minikafka.check.process.broker_view import BrokerView, Place
 from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.run_context import OUTPUT_LINES, RunContext
@@ -168,7 +167,7 @@ class ProgramSupervisor:
             elif each.is_ended_by_check and code in (None, -signal.SIGTERM):
                 self._recorder.ended("killed")
             else:
-                self._recorder.ended("stopped", CLEAN_END if code == 0 else how)
+                self._recorder.ended("stopped", how, clean=code == 0)
             if not self._instances and not each.is_ended_by_check:
                 self.exits.append(1 if code is None else code)
             await self.expire()

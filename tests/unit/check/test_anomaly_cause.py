@@ -9,7 +9,6 @@ import pytest
 from minikafka.check.anomaly_cause import AnomalyCause, cures_of
 from minikafka.check.application_anomalies import application_anomalies
 from minikafka.check.application_run import (
-    CLEAN_END,
     ApplicationRun,
     KafkaUsage,
     Position,
@@ -56,7 +55,7 @@ def cause(
             AnomalyCause.COMMITTED_EARLY,
         ),
         (
-            [RECEIVED, COMMITTED, RunStep(5, "stopped", text=CLEAN_END)],
+            [RECEIVED, COMMITTED, RunStep(5, "stopped", clean=True)],
             of_process(commit_s=5),
             AnomalyCause.NOT_FLUSHED,
         ),

@@ -7,7 +7,6 @@ import pytest
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_anomalies import application_anomalies
 from minikafka.check.application_run import (
-    CLEAN_END,
     ApplicationRun,
     KafkaUsage,
     Position,
@@ -184,7 +183,7 @@ def test_avoidable_repetition_is_not_blamed_on_a_kill(
     """Each cause is shown once, so the repeats after a kill would hide those of a mistake."""
     again = [("resumed", 0), RECEIVED, SENT, *(("committed", each) for each in commits)]
     given = [
-        step._replace(text=CLEAN_END) if step.kind == "stopped" else step
+        step._replace(clean=True) if step.kind == "stopped" else step
         for step in steps(RECEIVED, SENT, *end, *again)  # type: ignore[arg-type]
     ]
     outputs = {"order-1": [RESULT, OTHER], "order-2": [RESULT]}
