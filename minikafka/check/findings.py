@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from msgspec import Struct, to_builtins
@@ -106,7 +106,7 @@ def merged_findings(findings: Iterable[Finding]) -> list[Finding]:
     return sorted(merged, key=lambda each: (order.index(each.anomaly), -each.records))
 
 
-def findings_summary(findings: Sequence[Finding]) -> str:
+def findings_summary(findings: Sequence[Finding], *, with_runs: bool = True) -> str:
     """Return e.g. `3 records lost in 2 runs, 11 records repeated in 5 runs`."""
     parts = []
     for anomaly, word in _WORDS.items():
@@ -115,23 +115,22 @@ def findings_summary(findings: Sequence[Finding]) -> str:
             noun = "result" if anomaly == "different" else "record"
             records = counted(sum(each.records for each in same), noun)
             seeds = len({seed for each in same for seed in each.seeds})
-            parts.append(f"{records} {word} in {counted(seeds, 'run')}")
+            parts.append(f"{records} {word}" + f" in {counted(seeds, 'run')}" * with_runs)
     return ", ".join(parts)
 
 
 def finding_text(finding: Finding, again: str) -> str:
-    """Return the story of a finding, its cause and its cures.
+    """Return the title and the story of a finding, followed by its `finding_advice`."""
+    advice = (f"{label}: {text}" for label, text in finding_advice(finding, again))
+    return "\n".join([finding.title, *finding.story, *advice])
 
-    Args:
-        again: the command that repeats its run.
-    """
-    lines = [
-        finding.title,
-        *finding.story,
-        f"Why: {finding.cause}",
-        "Cure: " + "\n  or: ".join(finding.cures),
-    ]
+
+def finding_advice(finding: Finding, again: str) -> Iterator[tuple[str, str]]:
+    """Yield the cause, the cures and the command that repeats the run, each with its label."""
+    yield "Why", finding.cause
+    for number, cure in enumerate(finding.cures):
+        yield "  or" if number else "Cure", cure
     if finding.tried is not None:
         runs = counted(finding.tried.runs, "run")
-        lines.append(f"Tried: with {finding.tried.settings}, it did not happen in {runs}")
-    return "\n".join([*lines, f"Again: {again}"])
+        yield "Tried", f"with {finding.tried.settings}, it did not happen in {runs}"
+    yield "Again", again

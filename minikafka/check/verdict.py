@@ -8,7 +8,7 @@ from typing import Any, TypeAlias
 
 from msgspec.structs import replace
 
-from minikafka.check.check_options import CheckOptions
+from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.findings import Finding, finding_text, findings_summary, merged_findings
 from minikafka.core.base.words import counted, listed
 
@@ -75,10 +75,11 @@ class Verdict:
     @property
     def coverage(self) -> str:
         """The last line: the faults that took place, and those that did not."""
-        kills = [name for name in self.covered if name.startswith("a kill ")]
-        faults = [name for name in self.covered if name not in kills]
-        if kills:
-            faults.insert(0, f"a kill {listed(name.removeprefix('a kill ') for name in kills)}")
+        kill = f"{FAULTS['kill']} "  # the moment of the kill follows
+        moments = [name.removeprefix(kill) for name in self.covered if name.startswith(kill)]
+        faults = [name for name in self.covered if not name.startswith(kill)]
+        if moments:
+            faults.insert(0, kill + listed(moments))
         text = f"Covered: {'; '.join(faults) or 'no fault'}"
         reasons: dict[str, list[str]] = {}
         for name, why in self.not_covered.items():

@@ -9,7 +9,7 @@ from xml.etree.ElementTree import Element, SubElement, indent, tostring
 from minikafka import __version__
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.findings import Finding
+from minikafka.check.findings import Finding, finding_advice
 from minikafka.check.verdict import Verdict
 from minikafka.report.axes import number_text, time_axis
 from minikafka.report.page import Markup, document, drawings, element, joined, table, xml_text
@@ -144,9 +144,8 @@ def _finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]
         yield drawings(caption, _WIDTH, partial(_picture, finding))
         yield element("p", "dim", caption)
     yield element("pre", "", "\n".join(finding.story))
-    for line in verdict.story(finding).split("\n")[1 + len(finding.story) :]:
-        label, _, rest = line.partition(": ")
-        yield element("p", "", element("b", "", f"{label}: "), rest)
+    for label, text in finding_advice(finding, verdict.options.again(finding.seed)):
+        yield element("p", "", element("b", "", f"{label}: "), text)
     if finding.output:
         yield element("h4", "", "The last output of the program")
         yield element("pre", "output", "\n".join(finding.output))

@@ -303,11 +303,11 @@ class ProgramCheck:
     def _side_remarks(self, seed: int, findings: Sequence[Finding]) -> list[str]:
         """Return the remark for a fault that the program need not survive."""
         fault = self._choice.fault_of(seed)
-        found = merged_findings(each for each in findings if not each.is_repeat)
-        if not found:
+        merged = merged_findings(finding for finding in findings if not finding.is_repeat)
+        if not merged:
             return []
-        what = findings_summary(found).replace(" in 1 run", "")
-        cure = found[0].cures[0]
+        what = findings_summary(merged, with_runs=False)
+        cure = merged[0].cures[0]
         if fault.name == "bad-record":
             cure = "catch the error, and write the record to a topic for dead letters"
         return [
