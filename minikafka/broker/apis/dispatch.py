@@ -487,7 +487,11 @@ class Dispatcher:
     def _unserved(self, header: RequestHeader, frame: memoryview, slot: Slot) -> None:
         """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""
         if header.api_key != ApiKey.API_VERSIONS:
-            slot.refuse(_not_served(header.api_key, header.api_version, self._release), frame)
+            reason, other = _not_served(header.api_key, header.api_version, self._release)
+            if other is not None:
+                self._traffic.journal.add_unserved(reason, other)
+                reason += f'; use another release of the client, or version="{other}"'
+            slot.refuse(reason, frame)
             return
         # Imported here because a cluster that no client connects to does not need it.
         from minikafka.broker.apis.k18_api_versions import unsupported_version
@@ -496,15 +500,15 @@ class Dispatcher:
         slot.answer(encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response))
 
 
-def _not_served(key: int, version: int, release: Release) -> str:
+def _not_served(key: int, version: int, release: Release) -> tuple[str, str | None]:
     """Describe a request that a release does not serve, and name a release that serves it."""
     served = release.served.get(key)
     has = f"v{served[0]} to v{served[-1]}" if served else "no version of it for clients"
     text = f"it sent {SERVED[key].title} v{version}, and Kafka {release.name} serves {has}"
-    for name in reversed(RELEASES):
-        if version in get_release(name).served.get(key, ()):
-            return f'{text}; use another release of the client, or version="{name}"'
-    return text
+    others = (
+        name for name in reversed(RELEASES) if version in get_release(name).served.get(key, ())
+    )
+    return text, next(others, None)
 
 
 def as_object(api_key: int, version: int, value: Any) -> Any:

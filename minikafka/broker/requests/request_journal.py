@@ -108,6 +108,9 @@ class RequestJournal:
         self._size += _OBJECT_BYTES
         self._trim()
 
+    def add_unserved(self, problem: str, release: str) -> None:
+        """Let a subclass note a request that only another release of Kafka serves."""
+
     def _trim(self) -> None:
         """Remove the oldest requests until the journal is within its limits."""
         exchanges = self.exchanges

@@ -8,7 +8,6 @@ brokers got the result.
 from __future__ import annotations
 
 import asyncio
-import re
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Any
@@ -137,12 +136,11 @@ class BrokerView(RequestJournal):
     def add_call(self, *_: object, **__: object) -> None:
         """Ignore the requests of this process, which writes the input records."""
 
-    def add_close(self, broker: int, header: RequestHeader, reason: str) -> None:
+    add_close = add_call  # no step depends on the reason for a closed connection
+
+    def add_unserved(self, problem: str, release: str) -> None:
         """Note a request whose version the brokers do not serve."""
-        if found := re.search(r'(it sent .*);.* version="(.*)"', reason):
-            self.unserved = (
-                f"{found[1]}; upgrade its client, or add --config {RELEASE}={found[2]}"
-            )
+        self.unserved = f"{problem}; upgrade its client, or add --config {RELEASE}={release}"
 
     def add_frame(
         self,
