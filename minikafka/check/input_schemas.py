@@ -82,8 +82,9 @@ def _encoded(record: InputRecord, encoders: Mapping[str, tuple[int, Encoder]]) -
 class SchemaFiles:
     """Registers schema files, so that the registry finds their mistakes before the first run."""
 
-    def __init__(self, registry: RegistryClient) -> None:
+    def __init__(self, registry: RegistryClient, option: str = "--schema") -> None:
         self._registry = registry
+        self._option = option
         self._versions: dict[str, int] = {}
         self.registered: list[InputSchema] = []
 
@@ -97,17 +98,17 @@ class SchemaFiles:
         try:
             return number, encoder_of(schema, message)
         except ValueError as error:
-            raise CheckImpossible(f"--schema: {path}: {error}") from error
+            raise CheckImpossible(f"{self._option}: {path}: {error}") from error
 
     async def _add(self, subject: str, path: Path) -> int:
         if path.suffix.lower() == ".proto":
             return await self._add_protobuf(subject, path, path.parent)
-        text = read_text(path, "--schema")
+        text = read_text(path, self._option)
         try:
             schema = json.loads(text)
         except (ValueError, RecursionError) as error:
             raise CheckImpossible(
-                f"--schema: {path} is no JSON ({error}): name an .avsc, .proto or JSON Schema file"
+                f"{self._option}: {path} is no JSON ({error}): name an .avsc, .proto or JSON Schema file"
             ) from error
         is_record = isinstance(schema, dict) and schema.get("type") == "record"
         is_avro = is_record or path.suffix.lower() == ".avsc"
@@ -115,13 +116,13 @@ class SchemaFiles:
         return await self._register(subject, body)
 
     async def _register(self, subject: str, body: dict[str, Any]) -> int:
-        number = await self._registry.register(subject, body)
+        number = await self._registry.register(subject, body, self._option)
         self.registered.append(InputSchema(number, subject, body))
         return number
 
     async def _add_protobuf(self, subject: str, path: Path, root: Path) -> int:
         """Register a file after the files that it imports, which are in its folder or above."""
-        text = read_text(path, "--schema")
+        text = read_text(path, self._option)
         names = [name for name in _IMPORT.findall(text) if not name.startswith(WELL_KNOWN)]
         for name in names:
             if name not in self._versions:

@@ -76,8 +76,10 @@ class RegistryClient:
         with counting_steps():
             return decoder(data.data)
 
-    async def register(self, subject: str, body: Mapping[str, Any]) -> int:
-        """Register a schema; return its id.
+    async def register(
+        self, subject: str, body: Mapping[str, Any], option: str = "--schema"
+    ) -> int:
+        """Register the schema that an option names; return its id.
 
         Raises:
             CheckImpossible: the registry refuses the schema.
@@ -85,7 +87,7 @@ class RegistryClient:
         status, answer = await self._ask(f"/subjects/{quote(subject, safe='')}/versions", body)
         if status != 200:
             why = answer.get("message")
-            raise CheckImpossible(f"--schema: the registry refuses {subject}: {why}")
+            raise CheckImpossible(f"{option}: the registry refuses {subject}: {why}")
         return int(answer["id"])
 
     async def version_of(self, subject: str, body: Mapping[str, Any]) -> int:

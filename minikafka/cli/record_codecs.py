@@ -52,9 +52,11 @@ class LineEncoder:
         for part, name in names.items():
             option = "--key-schema" if part == "key" else "--schema"
             try:
-                encoders[part] = await _encoder(registry, f"{topic}-{part}", name.strip())
-            except CheckImpossible as error:
-                raise ValueError(option + str(error).removeprefix("--schema")) from error
+                encoders[part] = await _encoder(
+                    registry, f"{topic}-{part}", name.strip(), option
+                )
+            except CheckImpossible:
+                raise  # its message names the option
             except ValueError as error:
                 raise ValueError(f"{option}: {error}") from error
         return cls(encoders)
@@ -90,7 +92,7 @@ class LineEncoder:
             raise ValueError(f"the {part} does not fit its schema: {error}") from None
 
 
-async def _encoder(registry: RegistryClient, subject: str, name: str) -> Encoder:
+async def _encoder(registry: RegistryClient, subject: str, name: str, option: str) -> Encoder:
     """Return the encoder of a file, which gets registered in `subject`, of an id or a subject."""
     message = None
     if found := _MESSAGE.fullmatch(name):
@@ -101,7 +103,7 @@ async def _encoder(registry: RegistryClient, subject: str, name: str) -> Encoder
         path, is_file = Path(name), _is_file(name)
         schema = None if is_file else await registry.latest_schema(name)
         if is_file or (schema is None and name.lower().endswith(_SUFFIXES)):
-            return (await SchemaFiles(registry).encoder(subject, path, message))[1]
+            return (await SchemaFiles(registry, option).encoder(subject, path, message))[1]
     if schema is None:
         raise ValueError(
             f"the registry has no subject or id {name!r}; name one that it has, or a schema file"
