@@ -139,13 +139,13 @@ def finish(
     files: BenchFiles,
     content: dict[str, Any] | None = None,
     *,
-    has_bars: bool = False,
+    bars: tuple[str, str] | None = None,
 ) -> int:
     """Print the results and write the files; return the exit code.
 
     Args:
         content: of the JSON file, in place of the results.
-        has_bars: the chart shows the first figure of each row, not the writes over time.
+        bars: the title and path of a figure that the chart shows, not the writes over time.
     """
     lines = [f"{command}: {' '.join(results.failure.split())}"] if results.failure else []
     if results.left_behind:
@@ -154,7 +154,7 @@ def finish(
     try:
         with failures_of(command):
             if results.rows:
-                _write(results, files, content, has_bars)
+                _write(results, files, content, bars)
     finally:
         try:
             if results.rows:
@@ -174,7 +174,7 @@ def finish(
 
 
 def _write(
-    results: ExperimentResults, files: BenchFiles, content: object, has_bars: bool
+    results: ExperimentResults, files: BenchFiles, content: object, bars: tuple[str, str] | None
 ) -> None:
     from minikafka.bench.report import charts, page
 
@@ -184,10 +184,7 @@ def _write(
     if files.report is not None:
         Path(files.report).write_text(page.results_page(results), "utf-8")
     if files.chart is not None:
-        figure = next(iter(results.rows[0].figures))
-        chart = (
-            charts.bar_chart(results, figure) if has_bars else charts.timeline_chart(results)
-        )
+        chart = charts.bar_chart(results, *bars) if bars else charts.timeline_chart(results)
         Path(files.chart).write_text(chart, "utf-8")
 
 

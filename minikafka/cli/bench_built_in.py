@@ -11,7 +11,7 @@ import msgspec
 
 from minikafka import bench
 from minikafka.bench.clients.client_configs import CommitPolicy
-from minikafka.bench.figures import figure_text
+from minikafka.bench.figures import figure_columns, figure_text
 from minikafka.bench.file.sweep import read_sweep, typed_value
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
 from minikafka.cli.bench import BenchFiles, finish, run_file
@@ -123,10 +123,10 @@ def run_built_in(
     if is_failover:
         for data, row in zip(content["rows"], results.rows, strict=True):
             data |= _failover_keys(row)
-        content |= _conditions(results, file, changes)
-    else:
-        content["client"] = _value("client", flags.get("client", "confluent-kafka"))
-    return finish(command, results, files, content, has_bars=not is_failover)
+        return finish(command, results, files, content | _conditions(results, file, changes))
+    content["client"] = _value("client", flags.get("client", "confluent-kafka"))
+    columns = figure_columns(read_sweep(file.read_text("utf-8"), file, changes)[0].experiment)
+    return finish(command, results, files, content, bars=next(iter(columns.items())))
 
 
 def _value(flag: str, typed: Any, *, is_list: bool = False) -> Any:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 
+from minikafka.bench.figures import figure_of
 from minikafka.bench.report.labels import common_text, row_names, shortened, text_width
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults
@@ -14,7 +14,6 @@ from minikafka.report.page import DRAWING_STYLE, Markup, element, in_light_colou
 _WIDTH, _MARGIN, _HEAD = 960, 24, 60
 _INNER = _WIDTH - 2 * _MARGIN
 _ROW, _NAMES_MAX, _VALUES = 34, 480, 110
-_NUMBER = re.compile(r"\d[\d,]*(\.\d+)?")
 
 
 def timeline_chart(results: ExperimentResults) -> str:
@@ -33,19 +32,17 @@ def timeline_chart(results: ExperimentResults) -> str:
     return _document(results.title, common_text(results.rows), top, parts)
 
 
-def bar_chart(results: ExperimentResults, figure: str) -> str:
+def bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
     """Draw one figure as a bar for each row. The bar of a row that lost records is red.
 
     Args:
         results: the rows.
-        figure: a key of `row.figures`. The number at the start of its text is the length.
+        figure: a key of `row.figures`, whose text labels the bar.
+        path: of the same figure, for example `latency_ms.p50`. Its value is the bar's length.
     """
     rows, names = results.rows, row_names(results.rows)
     texts = [row.figures[figure] for row in rows]
-    numbers = [
-        float(found[0].replace(",", "")) if (found := _NUMBER.match(text)) else 0.0
-        for text in texts
-    ]
+    numbers = [float(figure_of(row, path) or 0) for row in rows]
     is_whole = all(number.is_integer() for number in numbers)
     left = min(max([0.0, *map(text_width, names)]), _NAMES_MAX) + 12
     length, bottom = _INNER - left - _VALUES, len(rows) * _ROW

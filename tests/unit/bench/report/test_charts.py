@@ -86,10 +86,12 @@ def test_batches_are_drawn_as_a_steady_rate_and_one_line() -> None:
 
 
 def test_bars_agree_with_the_axis() -> None:
-    """A figure may have separators, a unit or no number."""
-    texts = ("1,200", "300.5 ms", "-")
-    rows = [ExperimentRow(figures={"x": text}, lost=n) for n, text in enumerate(texts)]
-    chart = fromstring(bar_chart(results_of(*rows), "x"))
+    """The length comes from the figure's value, which may be missing, and not from its text."""
+    rows = [
+        ExperimentRow(figures={"x": "any text"}, recovered_s=value, lost=n)
+        for n, value in enumerate((1200, 300.5, None))
+    ]
+    chart = fromstring(bar_chart(results_of(*rows), "x", "recovered_s"))
     bars = [each for each in chart.iter() if each.get("class") in ("bar", "loss")]
     assert [each.get("class") for each in bars] == ["bar", "loss", "loss"]
     scale = per_pixel(of_class(chart, "tick"))
@@ -103,7 +105,10 @@ def test_text_of_users_stays_text() -> None:
     def tags(text: str) -> list[str]:
         rows = paused_row(2, lost=1, text=text), paused_row(1, rate=9, text=text)
         results = results_of(*rows, text=text)
-        charts = timeline_chart(results), bar_chart(results, f"pause (s){text}")
+        charts = (
+            timeline_chart(results),
+            bar_chart(results, f"pause (s){text}", "longest_pause_s"),
+        )
         drawn = [each.tag for chart in charts for each in fromstring(chart.encode()).iter()]
         return drawn + re.findall(r"<(/?\w+)", results_page(results).encode().decode())
 
