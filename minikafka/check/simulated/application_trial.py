@@ -557,12 +557,9 @@ class _Trial:
                 name: int(settings.get("min.insync.replicas", 2))
                 for name, settings in self._topic_settings.items()
             }
-            events = self._brokers.steps
-            run = replace(
-                run,
-                steps=with_broker_steps(run.steps, run.outputs, events),
-                vanished=why_vanished(run.steps, run.outputs, events, in_sync_min),
-            )
+            vanished = why_vanished(run, self._brokers.steps, in_sync_min)
+            steps = with_broker_steps(run, self._brokers.steps)
+            run = replace(run, steps=steps, vanished=vanished)
         faults = [] if self._faults is None else self._faults.caused
         faults += [FAULTS["abort-input"]] if run.aborted else []
         name = short_name(self._application)

@@ -5,34 +5,25 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_run import Position, RunStep
+from minikafka.check.application_run import ApplicationRun, Position, RunStep
 from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 
 
 def with_broker_steps(
-    steps: Sequence[RunStep],
-    results: Mapping[str, Sequence[Position]],
-    cluster_steps: Sequence[ClusterStep],
+    run: ApplicationRun, cluster_steps: Sequence[ClusterStep]
 ) -> list[RunStep]:
-    """Return the steps of a run, and those of the brokers that lost an acknowledged result.
-
-    Args:
-        results: the positions of the results that a consumer can read.
-    """
-    found = [
+    """Return the steps of a run, and those of the brokers that lost an acknowledged result."""
+    losses = [
         RunStep(at_s, "fault", step.records, step.position, text)
-        for step, position in _vanished(steps, results)
+        for step, position in _vanished(run)
         for at_s, text in _loss(position, step.at_s, cluster_steps)
     ]
-    return sorted([*steps, *found], key=lambda step: step.at_s)
+    return sorted([*run.steps, *losses], key=lambda step: step.at_s)
 
 
 def why_vanished(
-    steps: Sequence[RunStep],
-    results: Mapping[str, Sequence[Position]],
-    cluster_steps: Sequence[ClusterStep],
-    in_sync_min: Mapping[str, int],
+    run: ApplicationRun, cluster_steps: Sequence[ClusterStep], in_sync_min: Mapping[str, int]
 ) -> dict[str, AnomalyCause]:
     """Return why brokers lost the acknowledged results of records, by the records' names.
 
@@ -41,20 +32,18 @@ def why_vanished(
     """
     return {
         record: _cause(position, step.at_s, cluster_steps, in_sync_min.get(position.topic, 2))
-        for step, position in _vanished(steps, results)
+        for step, position in _vanished(run)
         for record in step.records
     }
 
 
-def _vanished(
-    steps: Sequence[RunStep], results: Mapping[str, Sequence[Position]]
-) -> Iterator[tuple[RunStep, Position]]:
+def _vanished(run: ApplicationRun) -> Iterator[tuple[RunStep, Position]]:
     """Yield the acknowledgements of results that no consumer can read, and their positions."""
-    for step in steps:
+    for step in run.steps:
         if (
             step.kind == "acknowledged"
             and step.position is not None
-            and not any(step.position in results.get(name, ()) for name in step.records)
+            and not any(step.position in run.outputs.get(name, ()) for name in step.records)
         ):
             yield step, step.position
 

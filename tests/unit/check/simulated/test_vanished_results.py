@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_run import Position, RunStep
+from minikafka.check.application_run import ApplicationRun, Position, RunStep
 from minikafka.check.simulated.vanished_results import why_vanished, with_broker_steps
 from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Crash
@@ -28,7 +28,7 @@ CLUSTER = [
 def test_result_is_lost_with_its_leader() -> None:
     """Other brokers and later elections are no part of the story."""
     committed = RunStep(2.1, "committed")
-    steps = with_broker_steps([ACKNOWLEDGED, committed], {}, CLUSTER)
+    steps = with_broker_steps(ApplicationRun([ACKNOWLEDGED, committed], {}, {}), CLUSTER)
     assert steps[:2] == [ACKNOWLEDGED, committed]
     assert [(step.at_s, step.text) for step in steps[2:]] == [
         (3.0, "broker 2 lost power"),
@@ -40,7 +40,8 @@ def test_result_is_lost_with_its_leader() -> None:
 def test_result_that_is_in_the_log_has_no_broker_steps() -> None:
     """A consumer can read it."""
     results = {"order-1": [Position("invoices", 0, 4)]}
-    assert with_broker_steps([ACKNOWLEDGED], results, CLUSTER) == [ACKNOWLEDGED]
+    run = ApplicationRun([ACKNOWLEDGED], {}, results)
+    assert with_broker_steps(run, CLUSTER) == [ACKNOWLEDGED]
 
 
 def led(at_s: float, broker: int, *isr: int, **more: Any) -> ClusterStep:
@@ -78,12 +79,14 @@ def test_cause_follows_from_the_settings(
 ) -> None:
     """Each has another cure."""
     steps = sorted([*elections, acknowledged(acks)])
-    found = why_vanished([ACKNOWLEDGED], {}, steps, {"invoices": in_sync_min})
+    found = why_vanished(
+        ApplicationRun([ACKNOWLEDGED], {}, {}), steps, {"invoices": in_sync_min}
+    )
     assert found == {"order-1": cause}
 
 
 def test_last_replica_in_sync_is_named() -> None:
     """The reader sees why no other broker had the result."""
     alone = ClusterStep(2.5, "isr", 2, INVOICES, isr=(2,))
-    steps = with_broker_steps([ACKNOWLEDGED], {}, sorted([*CLUSTER, alone]))
+    steps = with_broker_steps(ApplicationRun([ACKNOWLEDGED], {}, {}), sorted([*CLUSTER, alone]))
     assert steps[1].text == "broker 2 lost power while only it was in sync with invoices-0"
