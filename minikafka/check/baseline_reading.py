@@ -30,7 +30,9 @@ from minikafka.check.results import COMMAND, LOGS, NO_SCHEMA, RECEIVER, AppResul
 from minikafka.core.base.words import counted, listed
 
 AGREEMENT = 0.8
-"""The runs without faults must agree on this fraction of the records that have results."""
+"""The runs without faults must agree on this fraction of the records that have results.
+Otherwise the verdict would cover only a small part of the input.
+"""
 EPOCH_MIN = 1e9
 """A greater number may be a time, which is higher in each run."""
 
@@ -146,6 +148,7 @@ def _refuse_errors(options: CheckOptions, baseline: Baseline, run: ObservedRun) 
         and (each.looks_rejected or each.place in options.dead_letters)
     ]
     has_results = not baseline.is_log and any(e.place in baseline.places for e in run.results)
+    # A program may reject some records on purpose, so both rules need half of the input.
     if dead and not has_results and 2 * len(dead) >= len(run.inputs):
         topics = listed(dict.fromkeys(each.place for each in dead))
         fix = error_fix(run.output) if run.errors else f"if it cannot read them, {OWN_INPUT}"
@@ -273,6 +276,7 @@ def _count_results(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
     baseline.results = baseline.relevant(runs[0].results)
     baseline.ignored |= set(_serial_fields(baseline.results))
     lasts = [last_results(baseline.relevant(run.results)) for run in runs]
+    # Two results per key, on average, suggest updates of a state such as a running total.
     if len(runs) > 1 and 2 * len(lasts[0]) <= len(baseline.results) and not baseline.is_log:
         # Only numbers are totals. Other fields of the last result belong to its record.
         steady = baseline.ignored - differing_fields(lasts)
@@ -290,6 +294,7 @@ def _find_sums(
     rows = [fields_of(each) for each in found[0]]
     # Totals can be consecutive by chance, but they do not begin at 1 as serial ids do.
     serials = {n for n in _serial_fields(found[0]) if any(row[n] == "1" for row in rows)}
+    # A count of attempts is 0 or 1 without faults, and may rightly be higher after a fault.
     counts = {name for row in rows for name, text in row.items() if text not in ("0", "1")}
     attempts = {name for row in rows for name in row} - counts
     ignored = baseline.sums_ignored = given | serials | attempts | differing_fields(found)
@@ -339,6 +344,7 @@ def _serial_fields(results: Sequence[AppResult]) -> Iterator[str]:
         for name, value in fields_of(each).items():
             values[name].append(value)
     for name, texts in values.items():
+        # A sequence has at most 64 bits, and so fewer than 20 digits.
         numbers = {int(each) for each in texts if each.isdecimal() and len(each) < 20}
         if 1 < len(results) == len(numbers) == max(numbers) - min(numbers) + 1:
             yield name
@@ -364,12 +370,14 @@ def _choose_comparison(
     is_steadier = _has_same_size(lasts) and (
         not _has_same_size(everything) or differing_fields(lasts) < differing_fields(everything)
     )
+    # Only a program that updates its keys, twice on average, has a last state to compare.
     if is_free and is_steadier and 2 * len(lasts[0]) <= len(everything[0]):
         baseline.compare = "last"
     compared = lasts if baseline.compare == "last" else everything
     differing = differing_fields(compared) - baseline.ignored
     baseline.ignored |= differing
     if baseline.compare == "all" and baseline.places == [COMMAND] and len(runs) > 1:
+        # A table numbers its rows in order of arrival, usually in its first column or in `id`.
         baseline.ignored |= {"1", "id"} & _shuffled_serials(compared, baseline.ignored)
     baseline.startup = {fingerprint(each, baseline.ignored) for each in runs[0].before}
     baseline.results = everything[0]
@@ -395,7 +403,10 @@ def _shuffled_serials(runs: Sequence[Sequence[AppResult]], ignored: set[str]) ->
 
 
 def _grows(field: str, lasts: Sequence[Sequence[AppResult]]) -> bool:
-    """Return True if a total goes on from the value at which the first run ended."""
+    """Return True if a total goes on from the value at which the first run ended.
+
+    A run that shares a store with the first one adds the same input again, which doubles each total.
+    """
     first, *later = (
         {each.key: fields_of(each).get(field, "") for each in results} for results in lasts
     )
@@ -414,6 +425,7 @@ def _choose_lines(
     """Keep the lines of a log that all runs have, and that appeared after an input record."""
     for name in differing_fields(lines):
         values = [{fields_of(each).get(name) for each in found} - {None} for found in lines]
+        # A field with hardly any common values, such as a duration, would make all lines differ.
         if len(reduce(and_, values)) < (1 - AGREEMENT) * len(values[0]):
             baseline.ignored.add(name)
     marks = [Counter(fingerprint(each, baseline.ignored) for each in found) for found in lines]
@@ -423,6 +435,7 @@ def _choose_lines(
         if common[mark] > 0:
             common[mark] -= 1
             baseline.results.append(each)
+    # Many lines of a log are not results, so a small common part is enough.
     if len(baseline.results) < (1 - AGREEMENT) * len(lines[0]) or not baseline.results:
         raise _disagreement(baseline, runs)
     _assign_owners(baseline, runs)

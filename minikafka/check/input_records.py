@@ -25,7 +25,7 @@ from minikafka.harness.template import from_template
 
 RECORDS = 50
 """The number of records from templates, if the user gives none."""
-SPARE_RECORDS = 60
+SPARE_RECORDS = 60  # 50 to fill a waiting batch, and 10 to follow the copies in a simulation
 TEMPLATE = '{"id": "{id}", "number": {n}}'
 
 _PLACE = {"topic", "partition", "offset"}

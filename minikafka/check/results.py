@@ -181,7 +181,7 @@ def _text(data: object) -> str | None:
     data = bytes(data)
     if (text := _printable(data)) is not None:
         return text
-    if len(data) in (4, 8):
+    if len(data) in (4, 8):  # Kafka's IntegerSerializer and LongSerializer
         return str(int.from_bytes(data, "big", signed=True))
     fields = _protobuf_fields(data)
     return json.dumps(fields, ensure_ascii=False) if fields else None

@@ -38,8 +38,8 @@ Place = tuple[str, int]
 SESSION_S = 46.0
 """Longer than the session of a member with the consumer protocol, which the broker chooses."""
 DELIVERIES_MAX = 12
-"""Further deliveries of a record to one process are no steps of the run."""
-SLOW_FETCH_MS = 1_000
+"""Further deliveries of a record to one process are not steps: a retry loop would flood the run."""
+SLOW_FETCH_MS = 1_000  # most clients wait for 500 ms, but kafka-go waits for 10 s
 
 
 class BrokerView(RequestJournal):

@@ -12,7 +12,7 @@ FEED_S = 0.5
 FEED_STEPS = 50
 SINGLE_S = 1.0
 """The longest wait for the result of a single record, beside the program's time for a step."""
-SINGLE_RECORDS_MAX = 200
+SINGLE_RECORDS_MAX = 200  # each record costs a wait for its results
 PROBES = 2
 """The commit of the first probe can follow its result by chance. It then shows the timer's phase."""
 UNRELATED_S = 0.3
@@ -101,7 +101,7 @@ async def _feed_singly(run: ProgramRun) -> None:
     assert run.plan.baseline is not None
     results, now = run.results, run.recorder.now
     patience_s = SINGLE_S + run.plan.baseline.usage.step_s
-    end_s = now() + run.context.timeout_s / 8
+    end_s = now() + run.context.timeout_s / 8  # the rest of the run needs time too
     while run.feed.left and now() < end_s:
         known, version, began_s = set(results.counted), results.version, now()
         await run.feed.write(1)
@@ -109,6 +109,7 @@ async def _feed_singly(run: ProgramRun) -> None:
             await run.sleep(0.005)
             await results.read()
         if results.version != version:
+            # A record that a filter drops costs the whole wait, so fit the wait to the program.
             patience_s = min(patience_s, 0.1 + 4 * (now() - began_s))
         while results.version != version:
             version = results.version

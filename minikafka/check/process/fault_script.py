@@ -63,6 +63,7 @@ class FaultScript:
 
         def is_done() -> bool:
             if not self.has_input:
+                # No offsets show the progress of such a program, so its silence must be long.
                 return progress.is_whole or progress.quiet_s > run.context.start_timeout_s / 4
             needed_s = WORK_S + 2 * self.usage.step_s
             is_finished = progress.has_caught_up and (
@@ -96,4 +97,5 @@ class FaultScript:
         per_run = len(self.baseline.results)
         if not self.has_input:
             return self.draws.randint(1, max(1, min(per_run // 2, 3)))
+        # Unless each record has several results, the whole portion may take only one write.
         return self.draws.randint(1, 3) if per_run > 10 * self.second else 1

@@ -78,6 +78,7 @@ class KillAfterResult(FaultScript):
                 run, "Produce", topic=sink.name, nth=self.nth_write(), after=True
             )
         else:
+            # A small portion may have no second or third result.
             nth = self.draws.randint(1, 3) if self.second > 3 else 1
             killing = run.recorder.at_step("sent", run.supervisor.kill, nth)
         with killing as has_met:
@@ -98,6 +99,7 @@ class KillAtCommit(FaultScript):
         )
         if self.fault.after and self.fault.turn % 2 and can_tell:
             return await self._kill_at_early_commit()
+        # Such a program commits about three times or more in the second portion of its input.
         is_frequent = 2 * usage.commits > len(self.baseline.counts) > 20
         nth = self.draws.randint(1, 3) if is_frequent else 1
         with _killing(run, api, nth=nth, after=self.fault.after) as has_met:
@@ -199,6 +201,7 @@ class SecondInstance(FaultScript):
 
         for _ in range(self.second):
             await run.feed.write(1)
+            # The records span one heartbeat, 3 s by default, at which the old member rejoins.
             await run.sleep(0 if is_over() else 3.5 / self.second)
         await run.until(is_over, run.context.start_timeout_s)
         await self.until_idle()

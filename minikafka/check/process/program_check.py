@@ -169,7 +169,7 @@ class ProgramCheck:
                 break
             except TopicsMissing as error:
                 self._topics = [*self._topics, *error.args[0]]
-                if len(self._topics) > 100:
+                if len(self._topics) > 100:  # random names would repeat this run endlessly
                     raise CheckImpossible(
                         "the program asks for more than 100 topics"
                     ) from error

@@ -252,6 +252,7 @@ class ProgramRun:
         sinks = self._measure(usage) if self.plan.baseline is None else []
         await self._last_reading()
         await self.supervisor.end(in_order=not self.progress.is_whole)
+        # Until a transaction has ended, only its timeout (60 s by default) reveals it.
         if usage.transactional or self.view.timeout_s > 60:
             await self.supervisor.expire()  # an open transaction hides later results
         await self._reading_after_the_end(usage)

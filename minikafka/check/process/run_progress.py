@@ -172,6 +172,7 @@ class RunProgress:
         ]
 
     def _usual_patience_s(self) -> float:
+        """Return the wait, with margins: a step or a timer can be slower than without faults."""
         baseline = self._baseline
         if baseline is None:
             return max(self._first_patience_s(), 2 * self._results.step_s)
@@ -212,6 +213,7 @@ class RunProgress:
             return max(LONG_S, self.unfinished_s)  # it may write and commit in rare batches
         if not counted or not self.has_caught_up:
             patience_s = max(LONG_S, FIRST_RESULT_SHARE * self._timeout_s)
+            # A program that has committed all its input is less likely to write more.
             return patience_s / 2 if self._recorder.inputs and self.is_committed else patience_s
         if not is_finished and (usage.commit_s is None or self.lacking()):
             return LONG_S

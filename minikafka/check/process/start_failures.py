@@ -55,6 +55,7 @@ def not_started(
     topics, slow = context.options.topics, "if it starts slowly, raise --start-timeout"
     others = [name for name in (*view.subscribed, *view.fetched) if name not in topics]
     is_connected = view.connected_s is not None
+    # If the requests show a likely mistake, the user need not wait for the whole limit.
     if view.unserved and waited_s > limit_s / 4:
         why = f"has not read its input: {view.unserved}"
     elif not is_connected and waited_s > WRONG_ADDRESS_S and _other_address(context, output):

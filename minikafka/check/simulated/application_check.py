@@ -31,7 +31,7 @@ TRIAL = "minikafka.check.simulated.application_trial"
 CLIENTS = "aiokafka"
 ENOUGH_RUNS = 25
 """After a finding, the check ends if this many further runs show no other cause."""
-TRIED_RUNS = 20
+TRIED_RUNS = 20  # for each setting; runs are not a proof, so the verdict gives their number
 
 
 class ApplicationCheck:

@@ -9,11 +9,11 @@ from random import Random
 
 from minikafka.sim.simulation import Simulation
 
-_SLOW_S = 0.5
-_PATIENCE_S = 5.0
+_SLOW_S = 0.5  # delays the followers, so that only the leader has an acknowledged result
+_PATIENCE_S = 5.0  # a producer with acks=all may get no acknowledgement at all
 _DOWN_S = (10.0, 15.0)
 """Longer than it takes to elect another leader."""
-_ISR_S = 15.0
+_ISR_S = 15.0  # several times the cluster's replica.lag.time.max.ms
 _BACK_S = 0.5
 _LEADS_S = 4.0
 """Longer than it takes to elect the same leader again."""
