@@ -28,12 +28,12 @@ from minikafka.harness.template import from_template
 
 FLUSH_S = 60.0
 """The time after the load in which the last records can be acknowledged."""
-LATE_S = 0.1
+LATE_S = 0.1  # twice the longest wait of the loop, which therefore makes no record late
 UNSETTLED_RECORDS_MAX = 100_000
 UNSETTLED_BYTES_MAX = 256 << 20
 _CHUNK = 200
 _REPORT_S = 0.05
-_SAME_TIME_S = 0.0005
+_SAME_TIME_S = 0.0005  # acknowledgements this close share one event, and so one time
 
 
 class ScheduledProducer:

@@ -36,6 +36,7 @@ TIMEOUT_S = 120.0
 ROLE_CHANGES_MAX = 50_000
 _REQUEST_S = 3.0
 _OFTEN_S, _SELDOM_S, _EAGER_S = 0.05, 1.0, 3.0
+"""The polls time each change of a role, so they are frequent for a while after a fault."""
 
 
 class ClusterWatch:

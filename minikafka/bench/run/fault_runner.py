@@ -50,7 +50,7 @@ _CLIENT_TEXTS = {
     "resume": "continued",
 }
 _LOOK_S = 0.02
-_RETRANSMISSION_MAX_S = 120.0
+_RETRANSMISSION_MAX_S = 120.0  # the longest retransmission timeout of TCP on Linux
 
 
 @dataclass(eq=False)

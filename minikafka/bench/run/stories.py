@@ -25,9 +25,9 @@ from minikafka.bench.run.record_states import RecordStates
 from minikafka.core.base.words import counted, listed
 from minikafka.harness.story import Story, in_order
 
-LATE_PART_MAX = 0.05
-CPU_PART_MAX = 0.9
-STALLED_PART_MAX = 0.1
+LATE_PART_MAX = 0.05  # with more late records, the cluster did not get the planned load
+CPU_PART_MAX = 0.9  # an event loop can use only one core, so it is then nearly saturated
+STALLED_PART_MAX = 0.1  # stalls of the machine count as pauses and latency of the cluster
 _KAFKA_TIMEOUTS_MS = {
     "broker.session.timeout.ms": 9_000,
     "replica.lag.time.max.ms": 30_000,

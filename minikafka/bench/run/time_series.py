@@ -15,7 +15,7 @@ from ddsketch import DDSketch
 from minikafka.bench.results import Latency, RoleChange, Series
 
 STEPS_MAX = 1_200
-ACCURACY = 0.01
+ACCURACY = 0.01  # the relative error of a percentile; the sketch grows with its inverse
 _LEAST_MS = 0.01
 
 
