@@ -1,4 +1,4 @@
-"""Identifiers use Kafka's words, and no file names a path of one particular machine."""
+"""Identifiers use Kafka's words, test docstrings stand alone, and no file has a local path."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.house.tree import ROOT, Rule, modules, parsed, plant, tracked
+from tests.house.tree import ROOT, Rule, functions, modules, parsed, plant, tracked
 
 # Joined here so that this file does not contain such a path itself.
 MACHINE_PATHS = re.compile(
@@ -19,6 +19,7 @@ NOT_OUR_WORDS = frozenset(
     {"tp", "pd", "hw", "leo", "lso", "pid", "txn_id", "opcode", "low_watermark_offset"}
 )
 """Abbreviations and other projects' words that docs/maintainers/glossary.md replaces."""
+CONTINUATION = re.compile(r"(And|Also|Nor|So)\b")
 
 
 def foreign_paths(root: Path) -> list[str]:
@@ -61,6 +62,16 @@ def other_words(root: Path) -> list[str]:
     ]
 
 
+def continued_names(root: Path) -> list[str]:
+    """Return the tests whose docstring only continues the test's name."""
+    return [
+        f"{path.relative_to(root)}:{test.lineno}: state the claim as a complete sentence"
+        for path in modules(root, "tests")
+        for test in functions(parsed(path))
+        if test.name.startswith("test_") and CONTINUATION.match(ast.get_docstring(test) or "")
+    ]
+
+
 @pytest.mark.parametrize("rule", [foreign_paths, other_words])
 def test_words_are_our_own(rule: Rule) -> None:
     """No file has a path of one machine or a word that the glossary replaces."""
@@ -80,3 +91,25 @@ def test_words_are_our_own(rule: Rule) -> None:
 def test_planted_word_is_found(rule: Rule, text: str, tmp_path: Path) -> None:
     """Each foreign path and each foreign word is a complaint."""
     assert len(rule(plant(tmp_path, "minikafka/a.py", text))) == 1
+
+
+def test_docstrings_of_tests_stand_alone() -> None:
+    """No docstring of a test begins with "And", "Also", "Nor" or "So"."""
+    assert continued_names(ROOT) == []
+
+
+@pytest.mark.parametrize(
+    ("docstring", "complaints"),
+    [
+        ("And changes nothing.", 1),
+        ("Also the last one.", 1),
+        ("Nor are their details.", 1),
+        ("So that it can begin there.", 1),
+        ("Sockets are closed.", 0),
+        ("Normal exits are clean.", 0),
+    ],
+)
+def test_planted_continuation_is_found(docstring: str, complaints: int, tmp_path: Path) -> None:
+    """Each of the four words is a complaint, but a word that merely starts with one is not."""
+    root = plant(tmp_path, "tests/test_a.py", f'async def test_a():\n    """{docstring}"""\n')
+    assert len(continued_names(root)) == complaints
