@@ -94,7 +94,7 @@ def _has_had_records(cluster: AsyncCluster, topic: str) -> bool:
 
 
 def _differences(cluster: AsyncCluster, spec: TopicSpec) -> str:
-    """Return what an existing topic has in place of the wishes of `--topic`."""
+    """Return the settings in which an existing topic differs from `--topic`."""
     topic = cluster.overview().topics[spec.name]
     count, factor = len(topic.partitions), len(topic.partitions[0].replicas)
     found = [f"{count} partition{'s' * (count > 1)}"] if count != spec.partitions else []

@@ -82,7 +82,7 @@ class Snapshots:
         self._waits = waits
         self._faults = faults
         self._restoring = asyncio.Lock()
-        self._guests: set[_Member] = set()
+        self._provisional: set[_Member] = set()
 
     async def snapshot(self) -> ClusterSnapshot:
         """Return the state of the cluster, for `restore`.
@@ -311,18 +311,18 @@ class Snapshots:
 
         A group that began after the snapshot may belong to an application that was slow to start,
         or to a consumer that a test has left open and that would never rejoin. So its members are
-        guests, which give way to the next client of the group.
+        provisional, and give way to the next client of the group.
         """
         earlier = {name for name, _ in snapshot._members}
-        self._guests = {
-            each for each in members if each[0] not in earlier or each in self._guests
+        self._provisional = {
+            each for each in members if each[0] not in earlier or each in self._provisional
         }
         runners = self._group_runners()
         await self._waits.wait_until(lambda: not any(runner.loading for runner in runners))
         for runner in runners:
             await settled(runner.end_sessions({*members}))
-            if self._guests:
-                runner.end_on_newcomer({*self._guests})
+            if self._provisional:
+                runner.end_on_newcomer({*self._provisional})
 
     def _group_runners(self) -> list[GroupCoordinatorRunner]:
         return [

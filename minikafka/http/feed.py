@@ -102,8 +102,8 @@ class Feed:
         self._listeners_max = listeners_max
         self._task: asyncio.Task[None] | None = None
         self._latest = cluster.overview(with_topics=False)
-        self._looking = asyncio.Lock()
-        self._has_looked = False
+        self._refreshing = asyncio.Lock()
+        self._has_polled = False
         cluster.on_fault.append(self._fault)
         self._past: deque[Event] = deque(maxlen=PAST_EVENTS_MAX)
         self._watching: asyncio.Task[None] | None = None
@@ -121,7 +121,7 @@ class Feed:
     async def refresh(self) -> None:
         """Read the state of the cluster, unless the polling task is running."""
         if not self._polls:
-            await self._look()
+            await self._refresh()
 
     def listen(self, *, offsets: bool = False, past: bool = False) -> Listener:
         """Return a new listener; its first event is `hello`, with the state of the last poll.
@@ -173,16 +173,16 @@ class Feed:
     def _polls(self) -> bool:
         return self._task is not None and not self._task.done()
 
-    async def _look(self) -> Overview:
+    async def _refresh(self) -> Overview:
         """Send the changes since the last poll; return the previous state."""
-        async with self._looking:
+        async with self._refreshing:
             steps = overview_steps(brokers_of(self._cluster))
             before, now = self._latest, await _in_turns(steps)
             for event in await _in_turns(change_steps(before, now)):
-                if event.kind == "topic_created" and not self._has_looked:
+                if event.kind == "topic_created" and not self._has_polled:
                     event.data["existed"] = True  # the time of its creation is unknown
                 self._tell(_at(now, event))
-            self._has_looked = True
+            self._has_polled = True
             self._latest = now
             return before
 
@@ -193,7 +193,7 @@ class Feed:
         while True:
             if not self._polls:
                 began = loop.time()
-                await self._look()
+                await self._refresh()
                 took = loop.time() - began
             await asyncio.sleep(max(IDLE_SECONDS, IDLE_RATIO * took))
 
@@ -205,7 +205,7 @@ class Feed:
             while self._listeners:
                 await asyncio.sleep(max(POLL_SECONDS, PAUSE_RATIO * took))
                 began = loop.time()
-                before = await self._look()
+                before = await self._refresh()
                 if any(each.offsets for each in self._listeners):
                     where = offsets_event(before, self._latest)
                     if where is not None:

@@ -45,7 +45,7 @@ class FailedRun:
         self._standstill: list[str] = []
         self._down: list[BrokerId] = []
 
-    def look(self) -> None:
+    def capture(self) -> None:
         """Store the state of the cluster. Call this before the simulated machines stop."""
         simulation = self.simulation
         self._standstill = simulation.standstill()

@@ -257,7 +257,7 @@ def _result(
     outcome = simulate(
         partial(main, made),
         forbidden=FORBIDDEN,
-        on_error=lambda: made[0].look() if made else None,
+        on_error=lambda: made[0].capture() if made else None,
         **options,
     )
     return Result(outcome, made[0].simulation, made[0]) if made else Result(outcome, None)

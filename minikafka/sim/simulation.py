@@ -451,9 +451,7 @@ class Simulation:
         if known is None:
             return []
         topic_id = known.topic_id
-        return self._looked_up(
-            (topic, acks), lambda: self._acked.records(topic, topic_id, acks)
-        )
+        return self._cached((topic, acks), lambda: self._acked.records(topic, topic_id, acks))
 
     def records(self, topic: str, *, isolation: Isolation = "read_committed") -> list[Record]:
         """Return the records that a consumer can read now, ordered by partition and offset.
@@ -467,16 +465,16 @@ class Simulation:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE if a partition has no
                 running leader.
         """
-        return self._looked_up(
+        return self._cached(
             (topic, isolation), lambda: self.cluster.records(topic, isolation=isolation)
         )
 
-    def _looked_up(self, key: object, look: Callable[[], list[Record]]) -> list[Record]:
-        """Return the result of `look`. It is cached for the duration of one call of `check`."""
+    def _cached(self, key: object, read: Callable[[], list[Record]]) -> list[Record]:
+        """Return the result of `read`. It is cached for the duration of one call of `check`."""
         if self._found is None:
-            return look()
+            return read()
         if key not in self._found:
-            self._found[key] = look()
+            self._found[key] = read()
         return list(self._found[key])
 
     def check(self, *checks: UserCheck) -> None:

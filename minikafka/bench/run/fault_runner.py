@@ -49,7 +49,7 @@ _CLIENT_TEXTS = {
     "pause": "was paused",
     "resume": "continued",
 }
-_LOOK_S = 0.02
+_POLL_S = 0.02
 _RETRANSMISSION_MAX_S = 120.0  # the longest retransmission timeout of TCP on Linux
 
 
@@ -390,7 +390,7 @@ class FaultRunner:
     async def _wait(self, condition: Callable[[], bool], timeout_s: float) -> bool:
         deadline_s = self._watch.now_s() + timeout_s
         while not condition() and self._watch.now_s() < deadline_s:  # noqa: ASYNC110 - several sources
-            await asyncio.sleep(_LOOK_S)
+            await asyncio.sleep(_POLL_S)
         return condition()
 
     def _phase_of(self, planned_s: float) -> str:

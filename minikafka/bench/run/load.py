@@ -47,7 +47,7 @@ from minikafka.core.base.placeholders import address_values, expand
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
 
-_LOOK_S = 0.02
+_POLL_S = 0.02
 _END_S = 15.0
 """The time that a client gets for an orderly end."""
 
@@ -179,7 +179,7 @@ class Load:
             await self.tend()
             if time() >= deadline_s:
                 return False
-            await asyncio.sleep(_LOOK_S)
+            await asyncio.sleep(_POLL_S)
         return True
 
     async def start(self, name: str) -> None:

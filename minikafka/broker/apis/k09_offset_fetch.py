@@ -107,7 +107,7 @@ async def _of_group(
     """Return a group's error and its topics, which are empty after an error."""
     unstable: dict[TopicPartition, None] = {}
 
-    def look(groups: GroupCoordinator) -> dict[TopicPartition, CommittedOffset]:
+    def query(groups: GroupCoordinator) -> dict[TopicPartition, CommittedOffset]:
         groups.check_fetch(group_id, *member)
         if stable:
             unstable.update(dict.fromkeys(groups.unstable(group_id)))
@@ -117,9 +117,9 @@ async def _of_group(
         context.require(Operation.DESCRIBE, ResourceType.GROUP, group_id)
         coordinator = context.broker.groups.of(group_id)
         if stable:
-            offsets = await settled(coordinator.read_stable(look))
+            offsets = await settled(coordinator.read_stable(query))
         else:
-            offsets = coordinator.read(look)
+            offsets = coordinator.read(query)
     except KafkaError as error:
         elsewhere = error.code in _LOOK_ELSEWHERE
         return (ErrorCode.NOT_COORDINATOR if elsewhere else error.code), []

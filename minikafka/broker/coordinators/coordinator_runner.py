@@ -207,16 +207,16 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self._arm()
         return answer
 
-    def read(self, look: Callable[[C], T]) -> T:
+    def read(self, query: Callable[[C], T]) -> T:
         """Read the committed state; raise KafkaError as `write`."""
         self._check_active()
-        return look(self.coordinator)
+        return query(self.coordinator)
 
-    def read_stable(self, look: Callable[[C], T]) -> Deferred[T]:
+    def read_stable(self, query: Callable[[C], T]) -> Deferred[T]:
         """Wait until everything written so far is committed, then read the state."""
         self._check_active()
         reached: Deferred[None] = Deferred()
-        answer = mapped(reached, lambda _: look(self.coordinator))
+        answer = mapped(reached, lambda _: query(self.coordinator))
         self._carry_out(Decision((), None), reached)
         return answer
 

@@ -102,15 +102,15 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         self.tick()
         return self.read_stable(lambda coordinator: None)
 
-    def end_on_newcomer(self, guests: Container[tuple[str, ...]]) -> None:
+    def end_on_newcomer(self, leaving: Container[tuple[str, ...]]) -> None:
         """Remove these members from a group as soon as another client uses the group."""
         coordinator = self.coordinator
 
         def check(command: MemberCommand, now: Moment) -> None:
             group = command.group_id
-            if (group, getattr(command, "member_id", "")) not in guests:
+            if (group, getattr(command, "member_id", "")) not in leaving:
                 members = coordinator.members()
-                staying = {each for each in members if each[0] != group or each not in guests}
+                staying = {each for each in members if each[0] != group or each not in leaving}
                 coordinator.end_sessions(staying, now)
 
         coordinator.on_command = check

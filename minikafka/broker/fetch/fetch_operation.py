@@ -99,7 +99,7 @@ class FetchOperation(ParkedFetch):
 
     def try_complete(self) -> bool:
         """Answer if there are enough records."""
-        gathered = self._gather(last_look=False)
+        gathered = self._gather(last_try=False)
         if (
             not gathered.urgent
             and gathered.size < self._request.min_bytes
@@ -137,7 +137,7 @@ class FetchOperation(ParkedFetch):
         may end as soon as this broker applies the next metadata.
         """
         first_of_session = self._full and self._session is not None
-        self._respond(self._gather(last_look=not first_of_session))
+        self._respond(self._gather(last_try=not first_of_session))
 
     def release(self) -> None:
         """Answer now, because the session has sent its next request.
@@ -146,9 +146,9 @@ class FetchOperation(ParkedFetch):
         """
         if not self.done:
             self.finish()
-            self._respond(self._gather(last_look=False))
+            self._respond(self._gather(last_try=False))
 
-    def _gather(self, *, last_look: bool) -> _Gathered:
+    def _gather(self, *, last_try: bool) -> _Gathered:
         gathered = _Gathered([], [])
         replicas, left = self._replicas, self._max_bytes
         committed_only = self._request.isolation_level == READ_COMMITTED
@@ -180,7 +180,7 @@ class FetchOperation(ParkedFetch):
             else:
                 if response.error_code:
                     left = max(0, left)
-                if not self._weigh(gathered, target, response, last_look=last_look):
+                if not self._weigh(gathered, target, response, last_try=last_try):
                     continue
             gathered.found.append((key, target, response))
         return gathered
@@ -191,12 +191,12 @@ class FetchOperation(ParkedFetch):
         target: FetchTarget,
         response: FetchPartitionResponse,
         *,
-        last_look: bool,
+        last_try: bool,
     ) -> bool:
         """Note whether a response without records is urgent; return whether to include it."""
         if response.error_code:
             gathered.refused = True
-            if not last_look and self._may_wait(target, response):
+            if not last_try and self._may_wait(target, response):
                 # The follower has applied metadata that this broker has not applied yet.
                 return False
             # As in Kafka, the response waits for records of the partitions that are permitted.

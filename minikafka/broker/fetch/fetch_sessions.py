@@ -167,9 +167,9 @@ class FetchSession(Watcher):
         """Retry the parked request once for all changes of this turn."""
         if self.parked is not None and not self._scheduled:
             self._scheduled = True
-            self._schedule(self._look)
+            self._schedule(self._retry)
 
-    def _look(self) -> None:
+    def _retry(self) -> None:
         self._scheduled = False
         parked = self.parked
         if parked is not None and not parked.done and parked.try_complete():

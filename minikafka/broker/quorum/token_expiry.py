@@ -10,7 +10,7 @@ from minikafka.core.metadata.delegation_tokens import remove_expired_tokens
 def expire_tokens(quorum: QuorumDriver, services: BrokerServices) -> None:
     """Look for expired tokens periodically, while this broker is the active controller."""
 
-    def look() -> None:
+    def sweep() -> None:
         if quorum.controller is not None:
             now_ms = services.clock.wall_ms()
             services.work.spawn(
@@ -20,4 +20,4 @@ def expire_tokens(quorum: QuorumDriver, services: BrokerServices) -> None:
             )
 
     interval_ms = services.config.get_int("delegation.token.expiry.check.interval.ms")
-    services.work.every("delegation tokens", interval_ms, look)
+    services.work.every("delegation tokens", interval_ms, sweep)

@@ -149,11 +149,11 @@ class ShareGroupState:
     def initialized(self, group_id: str) -> Partitions:
         """Return the partitions for which a group has share state; raise NOT_COORDINATOR."""
 
-        def look(coordinator: GroupCoordinator) -> Partitions:
+        def query(coordinator: GroupCoordinator) -> Partitions:
             group = coordinator.table.shares.get(group_id)
             return NO_PARTITIONS if group is None else group.state.initialized
 
-        return self._groups.of(group_id).read(look)
+        return self._groups.of(group_id).read(query)
 
     async def delete_state(self, group_id: str) -> None:
         """Delete all share state of a group without members, before the group is deleted.

@@ -100,17 +100,17 @@ async def _feed_singly(run: ProgramRun) -> None:
     """
     assert run.plan.baseline is not None
     results, now = run.results, run.recorder.now
-    patience_s = SINGLE_S + run.plan.baseline.usage.step_s
+    wait_s = SINGLE_S + run.plan.baseline.usage.step_s
     end_s = now() + run.context.timeout_s / 8  # the rest of the run needs time too
     while run.feed.left and now() < end_s:
         known, version, began_s = set(results.counted), results.version, now()
         await run.feed.write(1)
-        while results.version == version and now() < began_s + patience_s:
+        while results.version == version and now() < began_s + wait_s:
             await run.sleep(0.005)
             await results.read()
         if results.version != version:
             # A record that a filter drops costs the whole wait, so fit the wait to the program.
-            patience_s = min(patience_s, 0.1 + 4 * (now() - began_s))
+            wait_s = min(wait_s, 0.1 + 4 * (now() - began_s))
         while results.version != version:
             version = results.version
             await run.sleep(0.01)

@@ -219,11 +219,11 @@ class ProgramCheck:
 
     # --- with faults ---------------------------------------------------------------------------
 
-    async def _run_seed(self, seed: int, patience: float = 1.0) -> None:
+    async def _run_seed(self, seed: int, wait_factor: float = 1.0) -> None:
         fault = self._choice.fault_of(seed)
         self._progress(fault.words, 0)
         run = await self._run(
-            RunPlan("", seed, fault, baseline=self._baseline, patience=patience)
+            RunPlan("", seed, fault, baseline=self._baseline, wait_factor=wait_factor)
         )
         refuse_old_results(self._baseline, run, self._first)
         findings = run_findings(run, self._baseline, self._name, seed)
@@ -281,7 +281,7 @@ class ProgramCheck:
         )
 
     async def _confirm(self) -> None:
-        """Repeat, alone and with more patience, a run whose program may only have been slow.
+        """Repeat, alone and with longer waits, a run whose program may only have been slow.
 
         Raises:
             CheckImpossible: the repeated run fails.

@@ -396,8 +396,8 @@ class ProgramRun:
         if not self._places and self.view.connected_s is None:
             is_late = self.progress.quiet_s > self.context.start_timeout_s
             return is_late and self.plan.baseline is not None
-        patience_s = self.progress.patience_s() * self.plan.patience
-        return bool(is_reading) and self.progress.quiet_s > patience_s
+        limit_s = self.progress.quiet_max_s() * self.plan.wait_factor
+        return bool(is_reading) and self.progress.quiet_s > limit_s
 
     def _measure(self, usage: KafkaUsage) -> list[str]:
         """Add what the processes show to the usage; return the files and servers that they use."""

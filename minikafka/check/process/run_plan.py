@@ -59,7 +59,7 @@ class RunPlan(Struct, frozen=True):
         baseline: None for the first run.
         topics: more topics to create, which the program needs and does not create.
         is_single: True if two instances of the program cannot run at once.
-        patience: a factor for the times that the run waits for a silent program.
+        wait_factor: a factor for the times that the run waits for a silent program.
     """
 
     number: str
@@ -69,7 +69,7 @@ class RunPlan(Struct, frozen=True):
     baseline: Baseline | None = None
     topics: Sequence[str] = ()
     is_single: bool = False
-    patience: float = 1.0
+    wait_factor: float = 1.0
 
 
 _PLANS: Mapping[ProgramFault, tuple[str, ...]] = {

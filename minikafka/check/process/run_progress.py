@@ -148,12 +148,12 @@ class RunProgress:
             return self.unreached() is not None
         return any(name in self.canaries for name in lacking)
 
-    def patience_s(self) -> float:
+    def quiet_max_s(self) -> float:
         """Return the time of silence after which the run ends."""
-        patience_s = self._usual_patience_s()
+        limit_s = self._usual_quiet_max_s()
         if self.is_whole and self.has_caught_up:
-            return patience_s
-        return max(patience_s, self._late_s, self.unfinished_s * bool(self.forwarded()))
+            return limit_s
+        return max(limit_s, self._late_s, self.unfinished_s * bool(self.forwarded()))
 
     @property
     def unfinished_s(self) -> float:
@@ -171,11 +171,11 @@ class RunProgress:
             and not is_own_topic(each.place)
         ]
 
-    def _usual_patience_s(self) -> float:
+    def _usual_quiet_max_s(self) -> float:
         """Return the wait, with margins: a step or a timer can be slower than without faults."""
         baseline = self._baseline
         if baseline is None:
-            return max(self._first_patience_s(), 2 * self._results.step_s)
+            return max(self._first_quiet_max_s(), 2 * self._results.step_s)
         usage, step_s = baseline.usage, baseline.usage.step_s
         lacking, is_same = self._compared()
         long_s = max(LONG_S, 3 * step_s, (usage.commit_s or 0) + 2, usage.fetch_wait_s + 2)
@@ -199,8 +199,8 @@ class RunProgress:
             for name in lacking
         )
 
-    def _first_patience_s(self) -> float:
-        """Return the patience of the run that shows what the program does."""
+    def _first_quiet_max_s(self) -> float:
+        """Return the limit of silence for the run that shows what the program does."""
         counted = self._results.counted
         is_finished = self.has_caught_up and self.unreached() is None
         usage = self._recorder.usage
@@ -212,9 +212,9 @@ class RunProgress:
         ):
             return max(LONG_S, self.unfinished_s)  # it may write and commit in rare batches
         if not counted or not self.has_caught_up:
-            patience_s = max(LONG_S, FIRST_RESULT_SHARE * self._timeout_s)
+            limit_s = max(LONG_S, FIRST_RESULT_SHARE * self._timeout_s)
             # A program that has committed all its input is less likely to write more.
-            return patience_s / 2 if self._recorder.inputs and self.is_committed else patience_s
+            return limit_s / 2 if self._recorder.inputs and self.is_committed else limit_s
         if not is_finished and (usage.commit_s is None or self.lacking()):
             return LONG_S
         only_lines = all(each.place in LOGS.values() for each in counted)

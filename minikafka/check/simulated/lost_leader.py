@@ -10,7 +10,7 @@ from random import Random
 from minikafka.sim.simulation import Simulation
 
 _SLOW_S = 0.5  # delays the followers, so that only the leader has an acknowledged result
-_PATIENCE_S = 5.0  # a producer with acks=all may get no acknowledgement at all
+_ACK_TIMEOUT_S = 5.0  # a producer with acks=all may get no acknowledgement at all
 _DOWN_S = (10.0, 15.0)
 """Longer than it takes to elect another leader."""
 _ISR_S = 15.0  # several times the cluster's replica.lag.time.max.ms
@@ -34,7 +34,7 @@ async def lose_leader(
     followers = [other.host.name for other in simulation.brokers if other is not leader]
     simulation.network.set_link(leader.host.name, followers, latency=_SLOW_S)
     with suppress(TimeoutError):
-        await asyncio.wait_for(acknowledged(), _PATIENCE_S)
+        await asyncio.wait_for(acknowledged(), _ACK_TIMEOUT_S)
     leader.crash("power")
     simulation.network.clear_links()
     await asyncio.sleep(draws.uniform(*_DOWN_S))
@@ -66,7 +66,7 @@ async def lose_last_replica(
             network.partition(simulation.broker(follower).host, hosts)
     with suppress(TimeoutError):
         await simulation.wait_until(lambda: cluster.describe(topic, 0).isr == {number}, _ISR_S)
-        await asyncio.wait_for(acknowledged(), _PATIENCE_S)
+        await asyncio.wait_for(acknowledged(), _ACK_TIMEOUT_S)
     if draws.random() < 0.5:
         leader.crash("kill")
         network.heal()

@@ -32,7 +32,7 @@ SCENARIOS = (
 """Every scenario, in a fixed order."""
 _AT_ONCE = 4
 _HOST = "admin"
-_LOOKS = 5
+_READ_ATTEMPTS = 5
 
 
 class AdminWorkload:
@@ -90,7 +90,7 @@ class AdminWorkload:
     async def _check_promises(self) -> None:
         for text, read_back, expected, admin in self._changes:
             found: object = None
-            for _ in range(_LOOKS):
+            for _ in range(_READ_ATTEMPTS):
                 try:
                     found = await read_back()
                     break

@@ -23,9 +23,9 @@ from minikafka.selftest.mutations.mutation import (
 
 
 @wrapping(CoordinatorRunner, "read_stable")
-def _reads_before_it_waits(real: Any, self: Any, look: Any) -> Any:
+def _reads_before_it_waits(real: Any, self: Any, query: Any) -> Any:
     self._check_active()
-    found = look(self.coordinator)
+    found = query(self.coordinator)
     return real(self, lambda coordinator: found)
 
 

@@ -157,10 +157,10 @@ class ConsumerGroupModel:
             known.heard_ms = now_ms
             known.joined_ms = now_ms if isinstance(command, JoinGroup) else known.joined_ms
 
-    def look(self, groups: Iterable[Group], now_ms: int) -> None:
+    def observe(self, groups: Iterable[Group], now_ms: int) -> None:
         """Store the current state of the latest coordinator's groups."""
         self.seen = {
-            group.group_id: _look(self.seen.get(group.group_id), group, now_ms, self._joined)
+            group.group_id: _seen(self.seen.get(group.group_id), group, now_ms, self._joined)
             for group in groups
         }
         self._joined = None
@@ -181,7 +181,7 @@ def tasks_of(assigned: AssignedTasks) -> TargetTasks:
     return TargetTasks(frozenset(assigned.active), assigned.standby, assigned.warmup)
 
 
-def _look(
+def _seen(
     before: SeenConsumers | None,
     group: Group,
     now_ms: int,

@@ -246,14 +246,14 @@ class OffsetsModel:
             for member_id, assignment in command.assignments:
                 seen.sent.setdefault((command.generation_id, member_id), assignment)
 
-    def look(self, groups: Iterable[ClassicGroup], now_ms: int) -> None:
+    def observe(self, groups: Iterable[ClassicGroup], now_ms: int) -> None:
         """Store the current state of the latest coordinator's groups."""
         self.seen = {
-            group.group_id: self._look(self.seen.get(group.group_id), group, now_ms)
+            group.group_id: self._seen(self.seen.get(group.group_id), group, now_ms)
             for group in groups
         }
 
-    def _look(self, before: SeenGroup | None, group: ClassicGroup, now_ms: int) -> SeenGroup:
+    def _seen(self, before: SeenGroup | None, group: ClassicGroup, now_ms: int) -> SeenGroup:
         longest_ms = group.rebalance_timeout_ms()
         seen = before or SeenGroup(
             group.state, group.generation_id, now_ms, now_ms, longest_ms, longest_ms

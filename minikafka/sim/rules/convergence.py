@@ -46,8 +46,8 @@ def unmet(simulation: Simulation, core: Sequence[int] | None = None) -> Unmet | 
     image = model.image
     if image is None:
         return "L2", "no broker has applied any metadata"
-    for look in (_controller, _brokers):
-        missing = look(simulation, model, image, well)
+    for check in (_controller, _brokers):
+        missing = check(simulation, model, image, well)
         if missing is not None:
             return missing
     for name, state in _partitions(image):

@@ -360,8 +360,8 @@ class InvariantObserver:
         if latest:
             # The coordinator decided before it wrote the records, and the disk may be slow.
             began_ms = self._began_ms()
-            offsets.look(groups.coordinator.groups(), began_ms)
-            offsets.consumers.look(modern_groups(groups.coordinator.table), began_ms)
+            offsets.observe(groups.coordinator.groups(), began_ms)
+            offsets.consumers.observe(modern_groups(groups.coordinator.table), began_ms)
             if decision is not None:
                 offsets.command = None
 

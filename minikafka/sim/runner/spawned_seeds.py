@@ -22,7 +22,7 @@ from minikafka import system
 from minikafka.sim.runner.job import Report
 from minikafka.sim.runner.worker import (
     crash_report,
-    patience_s,
+    kill_after_s,
     run_seed,
     take_job,
     timeout_report,
@@ -69,7 +69,7 @@ class SpawnedSeed:
     ) -> None:
         process = self._process
         assert process.stdin is not None and process.stdout is not None
-        limit = threading.Timer(patience_s(asked["wall_limit_s"]), self._kill_late)
+        limit = threading.Timer(kill_after_s(asked["wall_limit_s"]), self._kill_late)
         limit.daemon = True
         try:
             with suppress(OSError):  # the process has ended

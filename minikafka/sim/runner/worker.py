@@ -168,7 +168,7 @@ def _watch(
     stream: socket.socket, child: int, ended: int, seed: int, wall_limit_s: float
 ) -> None:
     # Wait until the child ends, the runner closes the socket, or the time is over.
-    events = readable(ended, stream, timeout_s=patience_s(wall_limit_s))
+    events = readable(ended, stream, timeout_s=kill_after_s(wall_limit_s))
     if ended not in events:
         system.kill_process(child)
     _, status = os.waitpid(child, 0)
@@ -179,13 +179,13 @@ def _watch(
         stream.sendall(report_line(crash_report(seed, code)))
 
 
-def patience_s(wall_limit_s: float) -> float:
+def kill_after_s(wall_limit_s: float) -> float:
     """Return the real seconds after which the process of a seed is killed."""
     return _LIMITS_REAL * wall_limit_s + _GRACE_S
 
 
 def timeout_report(seed: int) -> Report:
-    """Return the report of a seed whose process was killed after `patience_s`."""
+    """Return the report of a seed whose process was killed after `kill_after_s`."""
     text = "it used up its real time and did not say where: killed"
     return Report(seed, violations=["wall-clock"], text=text)
 

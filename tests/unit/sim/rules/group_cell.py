@@ -76,8 +76,8 @@ class GroupCell:
             self.model,
         )
         self._run("coordinated", event)
-        self.offsets.look(self.desk.coordinator.groups(), now_ms)
-        self.offsets.consumers.look(modern_groups(self.desk.coordinator.table), now_ms)
+        self.offsets.observe(self.desk.coordinator.groups(), now_ms)
+        self.offsets.consumers.observe(modern_groups(self.desk.coordinator.table), now_ms)
         self.offsets.command = None
         self.first = False
 

@@ -174,7 +174,7 @@ def test_partition_of_two_breaks_g5() -> None:
         cell.change("b", **wanted)
         cell.look()
         cell.change("b", assigned={T: (2, 3)}, pending_revocation={})
-        cell.offsets.consumers.look(cell.table.coordinator.table.consumers.values(), 0)
+        cell.offsets.consumers.observe(cell.table.coordinator.table.consumers.values(), 0)
     assert cell.wrong == ["G5", "G5"]
 
 
