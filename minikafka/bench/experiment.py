@@ -14,6 +14,7 @@ _Between: TypeAlias = Annotated[list[_Seconds], Meta(min_length=2, max_length=2)
 _Few: TypeAlias = Annotated[int, Meta(ge=1, le=100)]
 _Many: TypeAlias = Annotated[int, Meta(ge=1, le=10_000)]
 _Configs: TypeAlias = dict[str, bool | int | float | str]
+RECORD_BYTES = 100
 
 
 class ExperimentFailed(Exception):
@@ -64,7 +65,7 @@ class ProducerPlan(ClientPlan):
     """`[[producers]]`."""
 
     rate: Annotated[float, Meta(ge=0.01, le=10_000_000)] = 100.0
-    record_bytes: Annotated[int, Meta(ge=0, le=100 << 20)] = 100
+    record_bytes: Annotated[int, Meta(ge=0, le=100 << 20)] = RECORD_BYTES
     value: str | None = None
     partitions: list[Annotated[int, Meta(ge=0)]] = []
     keys: _Many | None = None

@@ -23,7 +23,10 @@ Faults = Annotated[
 Lag = Annotated[
     int,
     typer.Option(
-        min=0, max=900, help="Latency of the leader's links before a fault, in ms each way."
+        min=0,
+        max=900,
+        help="Latency of the leader's links before a fault, in ms each way. There is none "
+        "with --processes, or if the leader is alone.",
     ),
 ]
 Acks = Annotated[

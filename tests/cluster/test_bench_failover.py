@@ -91,6 +91,12 @@ def test_killed_and_stopped_processes_lose_nothing(failover, fault, target, clie
     check(failover, fault, target, client, "--processes")
 
 
+def test_json_reports_no_lag_that_the_run_did_not_have(failover, tmp_path):
+    """The followers of a leader that is alone are cut off, not delayed."""
+    failover("aiokafka", "--fault=alone", "--acks=1", "--lag=150", virtual=True)
+    assert json.loads((tmp_path / "o.json").read_text("utf-8"))["lag_ms"] == 0
+
+
 def test_config_replaces_the_sweep_of_the_same_setting(failover):
     """`--config` is not overridden by the default of `--min-insync-replicas`."""
     options = ("--fault=pause", "--acks=all", "--lag=0", "--config=min.insync.replicas=1")

@@ -26,12 +26,17 @@ from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.bench.run.row_figures import row_of
-from minikafka.bench.run.stories import conditions_of, explain, limits_of, overload_of
+from minikafka.bench.run.stories import (
+    conditions_of,
+    explain,
+    limits_of,
+    overload_of,
+    unused_keys,
+)
 from minikafka.bench.run.undo_log import UndoLog
 from minikafka.core.base.config import config_text
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
-from minikafka.core.base.words import listed
 from minikafka.system import processor_waits
 
 if TYPE_CHECKING:
@@ -52,8 +57,7 @@ _TICK_S = 0.1
 _STALL_S = 0.05
 """A tick that is later than this shows that the machine has stalled the run."""
 _RETENTION = ("retention.bytes", "retention.ms", "retention.minutes")
-_OF_OWN_CLUSTERS = ("config", "racks", "voters", "version", "defaults", "security")
-_RECORD_BYTES = 30  # key and framing
+_OVERHEAD_BYTES = 30  # key and framing
 
 
 async def run_on_sockets(experiment: Experiment, progress: Progress) -> ExperimentRow:
@@ -174,10 +178,8 @@ class _Run:
             *self._load.notes.values(),
             *self._faults.notes,
             *self._notes,
+            *unused_keys(experiment),
         ]
-        unused = [name for name in _OF_OWN_CLUSTERS if getattr(plan, name)]
-        if self._cluster.is_kept and unused:
-            row.notes.append(f"The running cluster kept its own {listed(unused)}.")
         explain(row, experiment, ledger, states, seen)
         return row
 
@@ -219,7 +221,8 @@ class _Run:
             own = [
                 each for each in experiment.producers if each.topic == name and not each.command
             ]
-            per_s = sum(each.rate * (each.record_bytes + _RECORD_BYTES) for each in own)
+            sizes = {p.name: p.record_bytes if p.value is None else len(p.value) for p in own}
+            per_s = sum(each.rate * (sizes[each.name] + _OVERHEAD_BYTES) for each in own)
             if per_s * (experiment.seconds or 0) > KEPT_BYTES_MAX and not self._expires(name):
                 kept = max(KEPT_BYTES_MAX, int(per_s * _KEPT_S)) // topic.partitions
                 topic.config |= {

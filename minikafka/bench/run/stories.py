@@ -10,7 +10,7 @@ from typing import Literal, NamedTuple
 from minikafka.bench.clients.client_configs import acks_of, is_transactional, setting_of
 from minikafka.bench.clients.events import AckedRun
 from minikafka.bench.clients.producing import LATE_S
-from minikafka.bench.experiment import Experiment
+from minikafka.bench.experiment import RECORD_BYTES, ClusterPlan, Experiment
 from minikafka.bench.results import (
     ExperimentRow,
     OutcomeCause,
@@ -375,6 +375,22 @@ def limits_of(
             yield f"{limit} sent {late}, by up to {status.late_max_s:.1f} s. {fix}"
         elif status.cpu > CPU_PART_MAX:
             yield f"{limit} used {status.cpu:.0%} of a core. {fix}"
+
+
+def unused_keys(experiment: Experiment) -> Iterator[str]:
+    """Yield a note for the keys that had no effect. A file may serve both kinds of cluster."""
+    plan, default = experiment.cluster, ClusterPlan()
+    if plan.bootstrap_servers is None:
+        names = ["client_config", "commands"]
+        note = "Without bootstrap_servers, the run did not use {}."
+    else:
+        names = ["brokers", "config", "racks", "voters", "version", "defaults", "security"]
+        note = "The running cluster kept its own {}."
+    if unused := [name for name in names if getattr(plan, name) != getattr(default, name)]:
+        yield note.format(listed(unused))
+    for producer in experiment.producers:
+        if producer.value is not None and producer.record_bytes != RECORD_BYTES:
+            yield f"{producer.name} has a value, so its record_bytes had no effect."
 
 
 def overload_of(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str]:

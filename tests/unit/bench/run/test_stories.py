@@ -1,0 +1,27 @@
+"""No key of an experiment is accepted and then silently ignored."""
+
+import msgspec
+import pytest
+
+from minikafka.bench.experiment import Experiment
+from minikafka.bench.run.stories import unused_keys
+
+RUNNING = {"bootstrap_servers": "localhost:9092"}
+LOGIN = {"client_config": {"security.protocol": "SSL"}}
+
+
+@pytest.mark.parametrize(
+    ("cluster", "producer", "unused"),
+    [
+        ({"brokers": 5, "voters": 1}, {"record_bytes": 5}, None),
+        (RUNNING | LOGIN, {"value": "order-{n}"}, None),
+        (RUNNING | {"brokers": 5, "voters": 1}, {}, "brokers and voters"),
+        (LOGIN | {"commands": {"stop": "true"}}, {}, "client_config and commands"),
+        ({}, {"value": "order-{n}", "record_bytes": 5}, "record_bytes"),
+    ],
+)
+def test_key_without_an_effect_gets_a_note(cluster, producer, unused):
+    """The note names exactly the keys that the run does not use."""
+    content = {"cluster": cluster, "producers": [{"topic": "orders", **producer}]}
+    notes = list(unused_keys(msgspec.convert(content, Experiment)))
+    assert [unused in note for note in notes] == [True] * bool(unused)
