@@ -83,6 +83,7 @@ peers receive nothing more, and the disk loses data that was not flushed."""
 Ending: TypeAlias = Literal["close", "reset", "silent"]
 """How a connection ends. A silent one stays open and carries nothing more."""
 
+_ENDPOINT_FIELDS = ("a", "b", "broker", "client", "host", "replicas", "to")
 _NAMED_MAX = 3
 _ENDED = {"close": "closed", "reset": "reset", "silent": "dropped silently"}
 
@@ -106,12 +107,16 @@ class Fault(Struct, frozen=True):
 
     def apply(self, target: Any) -> Any:
         """Cause the fault on a cluster or simulation; await the result if it is a coroutine."""
-        raise NotImplementedError
+        return getattr(getattr(target, "cluster", target), self.name)(**structs.asdict(self))
 
     @property
     def endpoints(self) -> tuple[Endpoint, ...]:
-        """The brokers and clients that the fault names."""
-        return ()
+        """The brokers and clients that the fault names, in the order of its fields."""
+        endpoints: list[Endpoint] = []
+        for field, value in structs.asdict(self).items():
+            if field in _ENDPOINT_FIELDS and value is not None:
+                endpoints += value if isinstance(value, tuple | list) else [value]
+        return tuple(endpoints)
 
     @classmethod
     def summary(cls) -> str:
@@ -146,11 +151,6 @@ class BrokerFault(Fault, frozen=True):
 
     def _owner(self, target: Any) -> Any:
         return (target.host if isinstance(self.broker, str) else target.broker)(self.broker)
-
-    @property
-    def endpoints(self) -> tuple[Endpoint, ...]:
-        """The broker."""
-        return (self.broker,)
 
     @property
     def _who(self) -> str:
@@ -377,10 +377,6 @@ class _Between(LinkFault, frozen=True):
     a: tuple[Endpoint, ...]
     b: tuple[Endpoint, ...]
 
-    @property
-    def endpoints(self) -> tuple[Endpoint, ...]:
-        return (*self.a, *self.b)
-
     def _ends(self, *, oneway: bool = False) -> str:
         form = "from {} to {}" if oneway else "between {} and {}"
         return form.format(named(self.a), named(self.b))
@@ -455,11 +451,6 @@ class Disconnect(LinkFault, frozen=True):
     how: Ending = "close"
 
     @property
-    def endpoints(self) -> tuple[Endpoint, ...]:
-        """The client, and the broker if one is named."""
-        return (self.client,) if self.broker is None else (self.client, self.broker)
-
-    @property
     def reason(self) -> str:
         """The reason that `cluster.connections` shows."""
         return f"it was {_ENDED[self.how]} by network.disconnect"
@@ -493,11 +484,6 @@ class DropConnects(LinkFault, frozen=True):
 
     name, repair = "drop_connects", "heal"
     broker: int
-
-    @property
-    def endpoints(self) -> tuple[Endpoint, ...]:
-        """The broker."""
-        return (self.broker,)
 
     def __str__(self) -> str:
         return f"connects of clients to broker {self.broker} began to get no answer"
@@ -537,11 +523,6 @@ class Refuse(LinkFault, frozen=True):
     host: Endpoint
     refuse: bool = True
 
-    @property
-    def endpoints(self) -> tuple[Endpoint, ...]:
-        """The host."""
-        return (self.host,)
-
     def __str__(self) -> str:
         what = "refused new connections" if self.refuse else "accepted new connections again"
         return f"{named(self.endpoints)} {what}"
@@ -554,10 +535,6 @@ class LeaderFault(Fault, frozen=True):
     """A change of a leader that the test chooses."""
 
     path = "/v1/cluster"
-
-    def apply(self, target: Any) -> Any:
-        """Call the method of the cluster, or of the simulation's cluster."""
-        return getattr(getattr(target, "cluster", target), self.name)(**structs.asdict(self))
 
 
 class MoveLeader(LeaderFault, frozen=True):
@@ -573,11 +550,6 @@ class MoveLeader(LeaderFault, frozen=True):
     topic: str
     partition: int
     to: int
-
-    @property
-    def endpoints(self) -> tuple[Endpoint, ...]:
-        """The new leader."""
-        return (self.to,)
 
     def __str__(self) -> str:
         return f"broker {self.to} was chosen to lead {self.topic}-{self.partition}"
@@ -597,11 +569,6 @@ class MoveCoordinator(LeaderFault, frozen=True):
     group: str | None = None
     transactional_id: str | None = None
 
-    @property
-    def endpoints(self) -> tuple[Endpoint, ...]:
-        """The new coordinator."""
-        return (self.to,)
-
     def __str__(self) -> str:
         what = (
             f"transaction {self.transactional_id}"
@@ -618,10 +585,6 @@ class RegistryFault(Fault, frozen=True):
     """A fault of the schema registry."""
 
     path = "/v1/cluster"
-
-    def apply(self, target: Any) -> Any:
-        """Call the method of the cluster, or of the simulation's cluster."""
-        return getattr(getattr(target, "cluster", target), self.name)(**structs.asdict(self))
 
 
 class FailSchemaRegistry(RegistryFault, frozen=True):
@@ -783,11 +746,6 @@ class Reassign(TopicChange, frozen=True):
     name = "reassign"
     partition: int
     replicas: tuple[int, ...] | None
-
-    @property
-    def endpoints(self) -> tuple[Endpoint, ...]:
-        """The new replicas."""
-        return self.replicas or ()
 
     def __str__(self) -> str:
         if self.replicas is None:

@@ -26,6 +26,8 @@ UNDO = "undo"
 class ClusterCall(Fault, frozen=True):
     """A call of one of `_CALLS`. Its fields are the parameters of the method."""
 
+    endpoints = ()  # a rule's `broker` only selects requests, so reports do not show it as hit
+
     def apply(self, target: Any) -> Any:
         """Call the method."""
         return getattr(target, self.name)(**structs.asdict(self))

@@ -9,7 +9,7 @@ from typing import Any
 
 from msgspec import structs
 
-from minikafka.faults import Endpoint, Fault
+from minikafka.faults import Fault
 
 
 class MethodCall(Fault, frozen=True):
@@ -38,11 +38,6 @@ class RetireBroker(MethodCall, frozen=True):
 
     name = "retire_broker"
     broker: int
-
-    @property
-    def endpoints(self) -> tuple[Endpoint, ...]:
-        """The broker."""
-        return (self.broker,)
 
 
 class StopSchemaRegistry(MethodCall, frozen=True):
