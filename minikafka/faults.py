@@ -2,7 +2,8 @@
 
 A fault has one name, which is also the name of its method, its HTTP route and its command.
 `apply` causes it on a `Cluster`, an `AsyncCluster` or a `Simulation`, and `str` describes it.
-Each of them passes the faults that happen to the functions in its list `on_fault`.
+Each of them passes the faults that happen to the functions in its list `on_fault`. A value checks
+its arguments when it is created, so sockets and the simulator refuse the same ones.
 
 docs/maintainers/maintaining.md explains how to add one. Faults of single requests are `FaultRule`s.
 """
@@ -11,7 +12,8 @@ from __future__ import annotations
 
 import errno
 from collections.abc import Iterable, Sequence
-from typing import Any, ClassVar, Literal, TypeAlias
+from math import inf
+from typing import Any, ClassVar, Literal, TypeAlias, get_args
 
 from msgspec import Struct, structs
 
@@ -176,6 +178,9 @@ class Crash(BrokerFault, frozen=True):
     name, repair = "crash", "restart"
     mode: CrashMode = "kill"
 
+    def __post_init__(self) -> None:
+        _choose(self, "mode", CrashMode)
+
     def __str__(self) -> str:
         return f"{self._who} {'lost power' if self.mode == 'power' else 'was killed'}"
 
@@ -222,6 +227,9 @@ class Pause(BrokerFault, frozen=True):
 
     name, repair = "pause", "resume"
     seconds: float | None = None
+
+    def __post_init__(self) -> None:
+        _check_amount("seconds", self.seconds)
 
     def __str__(self) -> str:
         length = "" if self.seconds is None else f" for {_seconds(self.seconds)}"
@@ -422,6 +430,19 @@ class SetLink(_Between, frozen=True):
     oneway: bool = False
     jitter: float | None = None
 
+    def __post_init__(self) -> None:
+        if self.latency is self.jitter is self.loss is self.bandwidth is None:
+            raise ValueError("set_link changes nothing: give a latency, jitter or bandwidth")
+        if isinstance(self.latency, tuple) and (len(self.latency) != 2 or None in self.latency):
+            raise ValueError(f"latency must be a number or (least, greatest): {self.latency}")
+        for bound in self.latency if isinstance(self.latency, tuple) else [self.latency]:
+            _check_amount("latency", bound, below=inf)
+        _check_amount("jitter", self.jitter, below=inf)
+        _check_amount("loss", self.loss, below=1)
+        _check_amount("bandwidth", self.bandwidth)
+        if self.bandwidth == 0:
+            raise ValueError("bandwidth must be above 0, not 0: use partition")
+
     def __str__(self) -> str:
         changes = []
         if self.latency is not None:
@@ -450,6 +471,11 @@ class Disconnect(LinkFault, frozen=True):
     broker: int | None = None
     how: Ending = "close"
 
+    def __post_init__(self) -> None:
+        if not isinstance(self.client, str):
+            raise TypeError(f"client must be a string, not {self.client!r}")
+        _choose(self, "how", Ending)
+
     @property
     def reason(self) -> str:
         """The reason that `cluster.connections` shows."""
@@ -470,6 +496,11 @@ class DropIdle(LinkFault, frozen=True):
     name, repair = "drop_idle", "heal"
     reason: ClassVar[str] = "it was idle, and dropped silently by network.drop_idle"
     after: float
+
+    def __post_init__(self) -> None:
+        _check_amount("after", self.after)
+        if not self.after:
+            raise ValueError(f"after must be above 0 seconds, not {self.after}")
 
     def __str__(self) -> str:
         return f"the network began to drop connections that are idle for {_seconds(self.after)}"
@@ -784,6 +815,28 @@ def listed(names: Sequence[object]) -> str:
     if len(words) > _NAMED_MAX + 1:
         words[_NAMED_MAX:] = [f"{len(words) - _NAMED_MAX} more"]
     return " and ".join(filter(None, [", ".join(words[:-1]), words[-1]])) if words else "none"
+
+
+def _choose(fault: Fault, field: str, choices: Any) -> None:
+    """Check that a field has one of the words of a `Literal`, and write it in lower case."""
+    given, words = getattr(fault, field), get_args(choices)
+    if (word := str(given).strip().lower()) not in words:
+        wanted = f"{', '.join(map(repr, words[:-1]))} or {words[-1]!r}"
+        raise ValueError(f"{field} must be {wanted}, not {given!r}")
+    structs.force_setattr(fault, field, word)
+
+
+def _check_amount(field: str, amount: Any, below: float | None = None) -> None:
+    """Accept None, or a number from 0 on. At the limit `below`, a link would carry nothing."""
+    if amount is None:
+        return
+    # The numbers of numpy also have `__float__`, and nan differs from itself.
+    if isinstance(amount, bool) or not hasattr(amount, "__float__") or amount != amount:
+        raise TypeError(f"{field} must be a number, not {amount!r}")
+    if amount < 0:
+        raise ValueError(f"{field} must not be negative: {amount}")
+    if below is not None and amount >= below:
+        raise ValueError(f"{field} must be less than {below}, not {amount}: use partition")
 
 
 def _sentence(text: str) -> str:

@@ -6,16 +6,23 @@ This module checks a call. The cluster's `Hosting` carries it out and publishes 
 from __future__ import annotations
 
 from collections.abc import Container, Mapping
-from typing import get_args
 
 from minikafka.cluster.broker_changes import changed_broker
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.forwarding import of_broker
 from minikafka.cluster.links import ClusterNetwork
 from minikafka.cluster.security_plan import SecurityPlan
-from minikafka.core.base.arguments import checks_arguments, one_of
+from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.faults import CrashMode, FreezeMetadata, Restart, RotateCertificate, ThawMetadata
+from minikafka.faults import (
+    Crash,
+    CrashMode,
+    FreezeMetadata,
+    Pause,
+    Restart,
+    RotateCertificate,
+    ThawMetadata,
+)
 
 
 @checks_arguments
@@ -39,9 +46,9 @@ class BrokerFaults:
         Raises:
             RuntimeError: the broker is not running.
         """
-        mode = one_of("mode", mode, get_args(CrashMode))
+        fault = Crash(broker, mode)
         self._brokers.running(broker)
-        await self._brokers.hosting.crash(broker, mode)
+        await self._brokers.hosting.crash(broker, fault.mode)
 
     async def restart(
         self,
@@ -110,11 +117,10 @@ class BrokerFaults:
         Raises:
             RuntimeError: the broker is not running or does not exist.
         """
-        if seconds is not None and seconds < 0:
-            raise ValueError(f"seconds must not be negative: {seconds}")
+        fault = Pause(broker, seconds)
         node, hosting = self._brokers.running(broker), self._brokers.hosting
         node.pause()
-        hosting.pause(broker, seconds)
+        hosting.pause(broker, fault.seconds)
         self._pauses[broker] = pause = object()
 
         def end() -> None:

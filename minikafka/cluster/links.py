@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from math import inf
-from typing import TypeAlias, get_args
+from typing import TypeAlias
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.core.base.arguments import checks_arguments, one_of
+from minikafka.core.base.arguments import checks_arguments
 from minikafka.faults import (
     Disconnect,
     DropConnects,
@@ -77,20 +76,6 @@ class ClusterNetwork:
         Raises:
             ValueError: an endpoint does not exist, both are clients, or a value is out of range.
         """
-        if latency is jitter is loss is bandwidth is None:
-            raise ValueError(
-                "set_link changes nothing: give a latency, a jitter or a bandwidth"
-            )
-        if isinstance(latency, tuple) and len(latency) != 2:
-            raise ValueError(f"latency must be a number or (least, greatest), not {latency}")
-        for each in (
-            () if latency is None else latency if isinstance(latency, tuple) else [latency]
-        ):
-            _check_latency(each)
-        if jitter is not None and not 0 <= jitter < inf:
-            raise ValueError(f"jitter must be at least 0 seconds, and finite, not {jitter}")
-        if bandwidth is not None and bandwidth <= 0:
-            raise ValueError(f"bandwidth must be above 0, not {bandwidth}: use partition for 0")
         fault = SetLink(*self._ends(a, b), latency, loss, bandwidth, oneway, jitter)
         self._brokers.hosting.change_links(fault)
 
@@ -106,7 +91,7 @@ class ClusterNetwork:
         Raises:
             ValueError: the client or the broker does not exist.
         """
-        fault = Disconnect(client, broker, one_of("how", how, get_args(Ending)))
+        fault = Disconnect(client, broker, how)
         self._check(fault.endpoints)
         self._brokers.hosting.change_links(fault)
 
@@ -122,8 +107,6 @@ class ClusterNetwork:
         Raises:
             ValueError: the time is not above 0.
         """
-        if after <= 0:
-            raise ValueError(f"after must be above 0 seconds, not {after}")
         self._brokers.hosting.change_links(DropIdle(after))
 
     def drop_connects(self, broker: int) -> None:
@@ -165,12 +148,6 @@ class ClusterNetwork:
             elif endpoint not in brokers:
                 ids = ", ".join(map(str, brokers))
                 raise UnknownEndpoint(f"there is no broker {endpoint!r}: the brokers are {ids}")
-
-
-@checks_arguments
-def _check_latency(latency: float) -> None:
-    if latency < 0:
-        raise ValueError(f"latency must not be negative: {latency}")
 
 
 def _listed(name: str, endpoints: Endpoints) -> tuple[Endpoint, ...]:

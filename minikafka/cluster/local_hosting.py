@@ -190,9 +190,8 @@ class LocalHosting:
                 for node in self._nodes.values():
                     node.answer_connects()
             case _:
-                raise ValueError(
-                    "links over sockets lose no segments: use a simulation for loss"
-                )
+                missing = "packet loss" if isinstance(fault, SetLink) else fault.name
+                raise ValueError(f"links over sockets have no {missing}: use a simulation")
         self.publish(fault)
 
     @cached_property

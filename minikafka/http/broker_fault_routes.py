@@ -164,7 +164,10 @@ async def _cause(kind: type[Fault], fixed: Mapping[str, Any], call: Call) -> dic
     values = {**call.given, **body, **fixed}
     if values.get("config") is not None:
         values["config"] = _configs(values["config"])
-    fault = msgspec.convert(values, kind)
+    try:
+        fault = msgspec.convert(values, kind)
+    except msgspec.ValidationError as error:
+        raise bad_request(str(error)) from None
     for each in fault.endpoints:
         if isinstance(each, int) and each not in call.cluster.brokers:
             raise unknown_broker(each, call.cluster.brokers)

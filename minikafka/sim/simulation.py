@@ -16,6 +16,7 @@ from minikafka.cluster.broker_changes import changed_broker
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.cluster_config import first_id
 from minikafka.cluster.fetched_records import Isolation
+from minikafka.cluster.forwarding import of_broker
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.partition_state import Record
 from minikafka.cluster.waiting import Attempts, cancel_and_wait
@@ -66,6 +67,7 @@ class BrokerHost:
         self.host: Host = simulation.hosting.host(broker)
         self.disk: SimDisk = simulation.hosting.disk(broker)
         self._simulation = simulation
+        self._cluster = simulation.cluster
         self._booted = 1
         self._unstarted: str | None = None
 
@@ -191,10 +193,6 @@ class BrokerHost:
         if self._unstarted is not None:
             raise SimError(f"broker {self.id} cannot start: {self._unstarted}")
 
-    def isolate(self) -> None:
-        """Cut the broker off from all other brokers; clients still reach it."""
-        self._simulation.cluster.isolate(self.id)
-
     def pause(self, seconds: float | None = None) -> None:
         """Freeze the process for some virtual seconds, or until `resume`."""
         self.host.pause(seconds)
@@ -206,17 +204,10 @@ class BrokerHost:
             node.resume()  # `cluster.pause` pauses it, too
         self.host.resume()
 
-    def freeze_metadata(self) -> None:
-        """Let the broker keep sending its present metadata to clients."""
-        self._simulation.cluster.freeze_metadata(self.id)
-
-    def thaw_metadata(self) -> None:
-        """Let the broker send current metadata again."""
-        self._simulation.cluster.thaw_metadata(self.id)
-
-    def rotate_certificate(self, *, expired: bool = False, trusted: bool = True) -> None:
-        """Raise ValueError: a simulated network has no TLS."""
-        self._simulation.cluster.rotate_certificate(self.id, expired=expired, trusted=trusted)
+    isolate = of_broker(AsyncCluster.isolate)
+    freeze_metadata = of_broker(AsyncCluster.freeze_metadata)
+    thaw_metadata = of_broker(AsyncCluster.thaw_metadata)
+    rotate_certificate = of_broker(AsyncCluster.rotate_certificate)
 
     def clock_skew(self, seconds: float) -> None:
         """Set the wall clock ahead by some seconds, or back if negative."""

@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 import re
+import struct
+from contextlib import suppress
+from math import inf, nan
 from pathlib import Path
 
 import pytest
 
 from minikafka import Cluster, faults, sim
 from minikafka.cli import main
+from minikafka.core.wire.versions import ApiKey
 from minikafka.http.route_table import ROUTES
+from minikafka.sim.engine.sim_network import SimNetwork
+from minikafka.sim.simulation import BrokerHost
+from tests.conformance.raw_client import RawClient
+from tests.support.patience import PATIENCE_S
 
 KINDS = [
     kind
@@ -127,21 +135,110 @@ def test_heal_has_one_meaning(network):
     assert sim.run(scenario, seed=1).value == (True, False)
 
 
-@pytest.mark.parametrize(
-    ("options", "message"),
-    [
-        ({"latency": -0.1}, "must not be negative"),
-        ({}, "changes nothing"),
-        ({"jitter": -1}, "jitter must be at least 0"),
-        ({"bandwidth": 0}, "use partition"),
-        ({"loss": 0.1}, "use a simulation"),
+BAD_NUMBERS = (-1, nan, "1", True, [1, 2])
+WRONG_CALLS = {
+    "partition": [
+        *({"a": end, "b": 2} for end in (9, None, [1, 9])),
+        {"a": 1, "b": 9},
     ],
-)
+    "set_link": [
+        {"a": 1, "b": 2},
+        {"a": 1, "b": 2, "oneway": True},
+        {"a": 1, "b": 9, "latency": 1},
+        *(
+            {"a": 1, "b": 2, name: amount}
+            for name, amounts in {
+                "latency": (inf, (), (1,), (1, 2, 3), (-1, 1), (0, inf), (None, 1)),
+                "jitter": (inf,),
+                "loss": (1,),
+                "bandwidth": (0,),
+            }.items()
+            for amount in (*amounts, *BAD_NUMBERS)
+        ),
+    ],
+    "disconnect": [
+        *({"client": client} for client in ("typo", 1, None)),
+        *({"client": "shop", "broker": broker} for broker in (9, "typo", 1.5)),
+        *({"client": "shop", "how": how} for how in ("rest", None)),
+    ],
+    "drop_idle": [{"after": after} for after in (0, None, *BAD_NUMBERS)],
+    "drop_connects": [{"broker": broker} for broker in (9, "typo", None, 3)],  # 3 is down
+    "heal": [],
+}
+RIGHT_CALLS = [
+    ("set_link", {"a": 1, "b": [2], "latency": 0, "jitter": 0}),
+    ("set_link", {"a": 1, "b": "shop", "latency": (0, 0.001), "bandwidth": inf}),
+    ("disconnect", {"client": "shop", "broker": 1, "how": "RESET"}),
+    ("drop_idle", {"after": inf}),
+    ("partition", {"a": "shop", "b": []}),
+]
+
+
+def check_link_calls(network, on_fault):
+    """Check that the wrong calls raise an error and have no effect, and that the others work."""
+    seen, accepted = [], []
+    on_fault.append(seen.append)
+    for name, calls in WRONG_CALLS.items():
+        for arguments in calls:
+            with suppress(TypeError, ValueError, RuntimeError):
+                getattr(network, name)(**arguments)
+                accepted.append((name, arguments))
+    assert accepted == seen == []
+    for name, arguments in RIGHT_CALLS:
+        getattr(network, name)(**arguments)
+    assert [fault.name for fault in seen] == [name for name, _ in RIGHT_CALLS]
+    assert faults.Disconnect("shop", 1, "reset") in seen
+
+
+def test_each_link_fault_has_wrong_calls():
+    """A new fault takes part in the next two tests."""
+    kinds = [kind for kind in faults.cluster_faults() if issubclass(kind, faults.LinkFault)]
+    assert {kind.name for kind in kinds} == WRONG_CALLS.keys()
+
+
 @pytest.mark.realtime
-def test_link_that_sockets_cannot_have_is_refused(options, message):
+def test_sockets_refuse_wrong_link_faults():
     """Nothing is accepted and ignored."""
-    with Cluster(2) as cluster, pytest.raises(ValueError, match=message):
-        cluster.network.set_link(1, 2, **options)
+    with Cluster(3, voters=1) as cluster:
+        with RawClient.to(cluster.bootstrap_servers, PATIENCE_S) as client:
+            client.exchange(struct.pack(">hhih4s", ApiKey.API_VERSIONS, 0, 1, 4, b"shop"))
+        cluster.crash(3)
+        check_link_calls(cluster.network, cluster.on_fault)
+        with pytest.raises(ValueError, match="no packet loss: use a simulation"):
+            cluster.network.set_link(1, 2, loss=0.1)
+
+
+@pytest.mark.parametrize("network", ["s.network", "s.cluster.network"])
+def test_simulation_refuses_the_same_link_faults(network):
+    """A test can move between sockets and the simulator without losing a check."""
+
+    async def scenario(s):
+        s.host("shop")
+        s.broker(3).crash()
+        check_link_calls(s.network if network == "s.network" else s.cluster.network, s.on_fault)
+
+    assert sim.run(scenario, seed=1, voters=1).error is None
+
+
+def test_simulation_keeps_the_calls_that_only_it_can_carry_out():
+    """A cut can name a host that is created later, and a bandwidth of 0 lifts a limit."""
+
+    async def scenario(s):
+        s.network.partition("later", 1)
+        s.network.set_link(1, 2, bandwidth=1)
+        s.network.set_link(1, 2, bandwidth=0)
+        delay_ns = s.network.arrival_ns(("b1", "b2"), 1_000, 0)
+        return s.network.is_cut(s.host("later"), "b1"), delay_ns < 10**7
+
+    assert sim.run(scenario, seed=1).value == (True, True)
+
+
+@pytest.mark.parametrize("owner", [SimNetwork, BrokerHost])
+def test_simulator_has_a_method_for_each_fault(owner):
+    """A fault that only sockets carry out would fail in a simulation with AttributeError."""
+    base = faults.LinkFault if owner is SimNetwork else faults.BrokerFault
+    names = [kind.name for kind in faults.cluster_faults() if issubclass(kind, base)]
+    assert [name for name in names if not hasattr(owner, name)] == []
 
 
 def test_manual_has_a_row_for_each_fault():

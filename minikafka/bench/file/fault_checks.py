@@ -91,6 +91,9 @@ class _Checks:
         if step.do in ("fail_next", "lose_response"):
             self._rule(step, path)
         self._times(step, path)
+        if step.do in FAULT_KINDS and not is_of_client(step):
+            with mistakes_at((*path, "do")):
+                FAULT_KINDS[step.do](**step.arguments)  # the value checks its numbers
         if not is_of_client(step) and step.do not in _BY_PROTOCOL:
             self._on_this_cluster(step, path)
 

@@ -239,11 +239,10 @@ class Host:
                 the machine off: peers notice only by timeouts, and the disk loses unflushed
                 data.
         """
-        if mode not in ("kill", "power"):
-            raise ValueError(f"mode must be 'kill' or 'power', not {mode!r}")
+        fault = Crash(self.endpoint, mode)
         if self.up:
-            self.network.publish(Crash(self.endpoint, mode), f"crash {self.name} {mode}")
-            self._end(mode)
+            self.network.publish(fault, f"crash {self.name} {fault.mode}")
+            self._end(fault.mode)
 
     def exit(self, reason: str = "") -> None:
         """End the process by its own decision; `reason` is the error that halts it."""
@@ -301,10 +300,10 @@ class Host:
         Args:
             seconds: virtual seconds; None pauses until `resume`.
         """
-        until = FOREVER_NS
-        if seconds is not None:
-            until = self.network.loop.now_ns + _nanoseconds(seconds)
         self.network.publish(Pause(self.endpoint, seconds), f"pause {self.name} {seconds}")
+        until = FOREVER_NS
+        if seconds is not None and seconds * NS < FOREVER_NS:
+            until = self.network.loop.now_ns + _nanoseconds(seconds)
         self.network.loop.stall(self.incarnation, until)
 
     @property

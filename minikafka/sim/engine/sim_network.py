@@ -7,7 +7,9 @@ import errno
 import socket
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, TypeAlias, get_args
+from itertools import product
+from math import inf
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 from minikafka.faults import (
     Disconnect,
@@ -24,7 +26,7 @@ from minikafka.faults import (
     SetLink,
 )
 from minikafka.sim.engine.chance import SeededRandom
-from minikafka.sim.engine.hosts import HOST, NS, Host, Incarnation
+from minikafka.sim.engine.hosts import FOREVER_NS, HOST, NS, Host, Incarnation
 from minikafka.sim.engine.servers import Address, SimServer
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.transports import RTO_S, Pipe, SimTransport
@@ -132,6 +134,15 @@ class SimNetwork:
                 raise ValueError(f"there is no broker {each}")
         return sorted(names)
 
+    def _existing(self, endpoint: Endpoint) -> Host:
+        """Return the host of a fault that would have no effect on a host that is created later."""
+        (name,) = self._names(endpoint)
+        if name not in self.hosts:
+            raise ValueError(
+                f"there is no host {name!r}: the hosts are {', '.join(self.hosts)}"
+            )
+        return self.hosts[name]
+
     # --- hosts -------------------------------------------------------------------------------
 
     def host(self, name: str) -> Host:
@@ -194,12 +205,9 @@ class SimNetwork:
         ones, others = self._names(a), self._names(b)
         fault = NetworkPartition(self.endpoints(ones), self.endpoints(others), oneway)
         self.publish(fault, f"partition {ones} {others} {oneway}")
-        for one in ones:
-            for other in others:
-                if one != other:
-                    self.cuts[one, other] = None
-                    if not oneway:
-                        self.cuts[other, one] = None
+        for source, target in _directions(ones, others, oneway=oneway):
+            if source != target:
+                self.cuts[source, target] = None
 
     def heal(self, a: Names | None = None, b: Names | None = None) -> None:
         """Repair all links: no cuts and no delays. With hosts, this is an alias of `reconnect`."""
@@ -218,10 +226,8 @@ class SimNetwork:
         ones, others = self._names(a), self._names(b)
         fault = Reconnect(self.endpoints(ones), self.endpoints(others))
         self.publish(fault, f"heal {ones} {others}")
-        for one in ones:
-            for other in others:
-                self.cuts.pop((one, other), None)
-                self.cuts.pop((other, one), None)
+        for pair in _directions(ones, others):
+            self.cuts.pop(pair, None)
 
     def set_link(
         self,
@@ -246,27 +252,20 @@ class SimNetwork:
             oneway: change only the direction from `a` to `b`.
 
         Raises:
-            ValueError: a value is out of range.
+            ValueError: a value is out of range, or none is given.
         """
         ones, others = self._names(a), self._names(b)
-        changes: dict[str, Any] = {}
-        if latency is not None:
-            changes["latency"] = latency if isinstance(latency, tuple) else (latency, latency)
-        if jitter is not None:
-            changes["jitter"] = jitter
-        if loss is not None:
-            changes["loss"] = loss
-        if bandwidth is not None:
-            changes["bandwidth"] = bandwidth
-        _check_link(changes)
+        pairs = _directions(ones, others, oneway=oneway)
+        links = {pair: self._links.get(pair, self.default) for pair in pairs}
+        if bandwidth == 0 and any(link.bandwidth for link in links.values()):
+            bandwidth = inf  # released scenarios lift a limit with 0
         ends = self.endpoints(ones), self.endpoints(others)
         fault = SetLink(*ends, latency, loss, bandwidth, oneway, jitter)
-        self.publish(fault, f"link {ones} {others} {sorted(changes.items())}")
-        for one in ones:
-            for other in others:
-                pairs = ((one, other),) if oneway else ((one, other), (other, one))
-                for pair in pairs:
-                    self._links[pair] = replace(self._links.get(pair, self.default), **changes)
+        bounds = latency if isinstance(latency, tuple | None) else (latency, latency)
+        given = {"bandwidth": bandwidth, "jitter": jitter, "latency": bounds, "loss": loss}
+        changes: dict[str, Any] = {key: new for key, new in given.items() if new is not None}
+        self.publish(fault, f"link {ones} {others} {list(changes.items())}")
+        self._links |= {pair: replace(link, **changes) for pair, link in links.items()}
 
     def clear_links(self) -> None:
         """Undo all changes that `set_link` made."""
@@ -296,20 +295,24 @@ class SimNetwork:
         return count
 
     def disconnect(self, client: str, broker: int | None = None, how: Ending = "close") -> None:
-        """End the connections that the host `client` has opened to one broker, or to all."""
-        if how not in get_args(Ending):
-            raise ValueError(f"how must be 'close', 'reset' or 'silent', not {how!r}")
+        """End the connections that the host named `client` has opened to one broker, or to all.
+
+        Raises:
+            ValueError: the host or the broker does not exist.
+        """
         fault = Disconnect(client, broker, how)
+        self._existing(client)
+        only = None if broker is None else self._existing(broker)
         self.publish(fault)
         for near, far in list(self._ends.values()):
-            target = far.incarnation.host.endpoint
-            is_meant = isinstance(target, int) and broker in (None, target)
+            target = far.incarnation.host
+            is_meant = isinstance(target.endpoint, int) and only in (None, target)
             if near.incarnation.host.name != client or not is_meant or far.gone:
                 continue
             far.blame(fault.reason)
-            if how == "close":
+            if fault.how == "close":
                 far.close()
-            elif how == "silent":
+            elif fault.how == "silent":
                 near.pipe.silence()
             else:
                 near.cut_off()
@@ -317,9 +320,8 @@ class SimNetwork:
 
     def drop_idle(self, after: float) -> None:
         """Silently drop each connection from a client to a broker that is idle for `after` seconds."""
-        _check_link({"after": after})
         self.publish(DropIdle(after))
-        self._set_drop_idle(max(1, int(after * NS)))
+        self._set_drop_idle(max(1, int(min(after * NS, FOREVER_NS))))
 
     def _set_drop_idle(self, after_ns: int) -> None:
         """Change the rule; the connections that the former one has dropped do not return."""
@@ -334,11 +336,11 @@ class SimNetwork:
         Raises:
             SimError: the broker is not running.
         """
-        (name,) = self._names(broker)
-        if not self.hosts[name].up:
+        host = self._existing(broker)
+        if not host.up:
             raise SimError(f"broker {broker} is not running")
         self.publish(DropConnects(broker))
-        self.hosts[name].incarnation.drops_connects = True
+        host.incarnation.drops_connects = True
 
     def refuse(self, host: Endpoint | Host, *, refuse: bool = True) -> None:
         """Refuse new connections to a host; with `refuse=False`, accept them again."""
@@ -492,6 +494,12 @@ class _Attempt:
             self.future.set_result(near)
 
 
+def _directions(a: list[str], b: list[str], *, oneway: bool = False) -> list[tuple[str, str]]:
+    """Return source and target of each link from `a` to `b`, and back unless `oneway`."""
+    both = (((one, other), (other, one)) for one, other in product(a, b))
+    return [pair for pairs in both for pair in (pairs[:1] if oneway else pairs)]
+
+
 def host_name(endpoint: Endpoint | Host) -> str:
     """Return the name of a host; broker 1 runs on `b1`.
 
@@ -505,12 +513,3 @@ def host_name(endpoint: Endpoint | Host) -> str:
             f"a host must be a broker id or a name such as 'shop', not {endpoint!r}"
         )
     return f"b{endpoint}" if isinstance(endpoint, int) else endpoint
-
-
-def _check_link(changes: dict[str, Any]) -> None:
-    for name, value in changes.items():
-        values: tuple[Any, ...] = value if isinstance(value, tuple) else (value,)
-        if not all(hasattr(each, "__float__") and each >= 0 for each in values):
-            raise ValueError(f"{name} must be a number of at least 0, not {value!r}")
-    if changes.get("loss", 0) >= 1:
-        raise ValueError(f"loss must be less than 1, not {changes['loss']}: use partition")

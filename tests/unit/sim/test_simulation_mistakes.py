@@ -28,7 +28,7 @@ WRONG: dict[str, str] = {
     "s.broker(1).disk.rot('x', 0, 0)": "the file 'x' has 0 bytes, and none at 0",
     "s.network.partition([1.0], [2])": "a host must be a broker id or a name such as 'shop', not 1.0",
     "s.network.refuse(7)": "there is no broker 7",
-    "s.network.set_link('b1', 'b1', latency='3')": "latency must be a number of at least 0",
+    "s.network.set_link('b1', 'b1', latency='3')": "latency must be a number, not '3'",
     "s.network.set_link('b1', 'b1', loss=1)": "loss must be less than 1, not 1: use partition",
     "s.check(scenario)": "scenario must be a plain function, not `async def`",
     "s.at(4, s.calm())": "function must be a function, not None: write s.at(4, s.calm)",

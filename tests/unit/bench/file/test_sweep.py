@@ -94,6 +94,7 @@ def refusal(text=FILE, changes=None, **options):
         ('"leader of orders-0"', '["each", 2]', 26, "it works only alone"),
         ("leader of orders-0", "rack b", 26, "'rack b' names no broker"),
         ('"isolate"\nbroker', '"set_link"\nloss = 0.1\na = 1\nb', 26, "run with --virtual"),
+        ('"isolate"\nbroker', '"set_link"\na = 1\nb', 25, "set_link changes nothing"),
         ('"isolate"', '"fail_next"\napi = "Metadata"\nerror = 5', 26, "add a line client_id"),
         ('"isolate"', '"fail_next"\napi = "Produce"\nerror = "NOPE"', 25, "NOPE"),
         ("brokers = 3", 'racks = ["a", "b"]', 4, "racks needs 3 names"),
