@@ -65,7 +65,9 @@ __all__ = [
     "SetLink",
     "Signal",
     "SlowFsync",
+    "StartSchemaRegistry",
     "Stop",
+    "StopSchemaRegistry",
     "ThawMetadata",
     "TopicChange",
     "cluster_faults",
@@ -616,6 +618,24 @@ class RegistryFault(Fault, frozen=True):
     """A fault of the schema registry."""
 
     path = "/v1/cluster"
+
+
+class StopSchemaRegistry(RegistryFault, frozen=True):
+    """Stop the schema registry, so that clients cannot reach it."""
+
+    name, repair = "stop_schema_registry", "start_schema_registry"
+
+    def __str__(self) -> str:
+        return "the schema registry was stopped"
+
+
+class StartSchemaRegistry(RegistryFault, frozen=True):
+    """Start the schema registry again, at the same address."""
+
+    name = "start_schema_registry"
+
+    def __str__(self) -> str:
+        return "the schema registry was started again"
 
 
 class FailSchemaRegistry(RegistryFault, frozen=True):

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from minikafka import faults
 from minikafka.core.base.addresses import check_host
 from minikafka.core.base.arguments import checks_arguments
-from minikafka.faults import FailSchemaRegistry, Fault, HealSchemaRegistry
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -59,6 +59,7 @@ class EmbeddedRegistry:
             RuntimeError: the cluster has none, or is not started.
         """
         await self.server.stop()
+        self._publish(faults.StopSchemaRegistry())
 
     async def start_schema_registry(self) -> None:
         """Start the schema registry again, at the same address.
@@ -68,6 +69,7 @@ class EmbeddedRegistry:
             RuntimeError: the cluster has none, or is not started.
         """
         await self.server.start()
+        self._publish(faults.StartSchemaRegistry())
 
     async def set_schema_registry_users(self, users: Mapping[str, str] | None) -> None:
         """Make the schema registry require basic authentication, from the next request on.
@@ -99,7 +101,7 @@ class EmbeddedRegistry:
             ValueError: there is neither a status nor a delay, or a number is out of range.
         """
         self.server.faults.fail(status, delay=delay, times=times)
-        self._publish(FailSchemaRegistry(status, delay, times))
+        self._publish(faults.FailSchemaRegistry(status, delay, times))
 
     async def heal_schema_registry(self) -> None:
         """End the errors and delays of the schema registry. Requests that wait succeed now.
@@ -108,7 +110,7 @@ class EmbeddedRegistry:
             RuntimeError: the cluster has no registry, or is not started.
         """
         self.server.faults.heal()
-        self._publish(HealSchemaRegistry())
+        self._publish(faults.HealSchemaRegistry())
 
     @property
     def server(self) -> SchemaRegistryServer:
@@ -121,7 +123,9 @@ class EmbeddedRegistry:
             raise RuntimeError("the cluster is not started: call start() or use `with`")
         return self._registry
 
-    async def open(self, cluster: SchemaCluster, publish: Callable[[Fault], None]) -> None:
+    async def open(
+        self, cluster: SchemaCluster, publish: Callable[[faults.Fault], None]
+    ) -> None:
         """Start the registry, if one is wanted. `publish` gets its faults."""
         self._publish = publish
         if self._port is not None:

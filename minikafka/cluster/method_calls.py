@@ -40,18 +40,6 @@ class RetireBroker(MethodCall, frozen=True):
     broker: int
 
 
-class StopSchemaRegistry(MethodCall, frozen=True):
-    """Stop the schema registry, so that clients cannot reach it."""
-
-    name = "stop_schema_registry"
-
-
-class StartSchemaRegistry(MethodCall, frozen=True):
-    """Start the schema registry again, at the same address."""
-
-    name = "start_schema_registry"
-
-
 class WaitCall(MethodCall, frozen=True, kw_only=True):
     """A wait. Its last argument is `timeout`, in seconds."""
 
@@ -112,12 +100,7 @@ class WaitInSync(WaitCall, frozen=True):
     topic: str | None = None
 
 
-CLUSTER_CALLS: tuple[type[Fault], ...] = (
-    AddBroker,
-    RetireBroker,
-    StopSchemaRegistry,
-    StartSchemaRegistry,
-)
+CLUSTER_CALLS: tuple[type[Fault], ...] = (AddBroker, RetireBroker)
 WAIT_CALLS: tuple[type[Fault], ...] = (WaitForGroup, WaitConsumed, WaitForRecords, WaitInSync)
 
 

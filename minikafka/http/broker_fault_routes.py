@@ -41,6 +41,8 @@ from minikafka.faults import (
     Restart,
     Resume,
     RotateCertificate,
+    StartSchemaRegistry,
+    StopSchemaRegistry,
     cluster_faults,
 )
 from minikafka.http.actions import refusals
@@ -55,6 +57,8 @@ _STATES: Mapping[type[Fault], tuple[str, ...]] = {
     ReplaceDisk: ("down",),
 }
 """All other faults need a broker that is up."""
+_SERIAL = (BrokerFault, MethodCall, StopSchemaRegistry, StartSchemaRegistry)
+"""Changes that run one after the other. They may wait for a `resume` or for a link."""
 _Name = Annotated[str, Meta(min_length=1, max_length=1_000)]
 _Amount = Annotated[float, Meta(ge=0, le=2**31 - 1)]
 _CONFIGS: Any = dict[str, Any] | None
@@ -171,10 +175,7 @@ async def _cause(kind: type[Fault], fixed: Mapping[str, Any], call: Call) -> dic
     for each in fault.endpoints:
         if isinstance(each, int) and each not in call.cluster.brokers:
             raise unknown_broker(each, call.cluster.brokers)
-    # Another change may wait for a paused broker, or for a link.
-    is_serial = isinstance(fault, BrokerFault | MethodCall) and not isinstance(
-        fault, Resume | WaitCall
-    )
+    is_serial = isinstance(fault, _SERIAL) and not isinstance(fault, Resume | WaitCall)
     lock: AbstractAsyncContextManager[None] = (
         call.server.broker_lock if is_serial else nullcontext()
     )

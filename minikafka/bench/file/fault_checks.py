@@ -29,7 +29,7 @@ _OWN_KEYS = [name for name in FaultStep.__struct_fields__ if name != "arguments"
 _BY_PROTOCOL = ("wait", "join", "move_leader", "move_coordinator", "reassign")
 """The steps that work on every cluster."""
 _SYNONYMS = {"kill": "crash", "shutdown": "stop", "freeze": "pause", "cut": "isolate"}
-_NEEDS = {"rotate_certificate": "security", "fail_schema_registry": "schema_registry"}
+_NEEDS = {"rotate_certificate": "security"}
 _SEVERAL = ("followers of", "others", "rack", "all")
 _OBSERVING_APIS = (
     None,
@@ -232,7 +232,7 @@ class _Checks:
     def _on_this_cluster(self, step: FaultStep, path: KeyPath) -> None:
         cluster = self._experiment.cluster
         given = [name for name in step.arguments if name != "broker"]
-        needed = _NEEDS.get(step.do)
+        needed = "schema_registry" if "schema_registry" in step.do else _NEEDS.get(step.do)
         if needed and not getattr(cluster, needed) and cluster.bootstrap_servers is None:
             raise BadValue((*path, "do"), f"{step.do} needs the key {needed} in [cluster]")
         if issubclass(FAULT_KINDS[step.do], ClusterCall) and cluster.bootstrap_servers:

@@ -38,6 +38,9 @@ async def test_failed_requests_have_no_effect_and_are_counted():
             )
         assert (await register(cluster, "b"))[0] == 200
         await steps[1].apply(cluster)
+        for step in (faults.StopSchemaRegistry(), faults.StartSchemaRegistry()):
+            await step.apply(cluster)
+            steps.append(step)
         assert [each for each in seen if isinstance(each, faults.RegistryFault)] == steps
         async with aiohttp.ClientSession() as session:
             response = await session.get(f"{cluster.schema_registry_url}/subjects")
