@@ -34,7 +34,7 @@ FAULTS: Mapping[str, str] = {
     "lost-disk": "a lost disk",
     "second-instance": "another member of the group",
     "pause": "a pause past the session",
-    "power-loss": "a leader that loses power",
+    "power": "a leader that loses power",
     "rolling-restart": "a rolling restart",
     "abort-input": "aborted input",
     "bad-record": "a record that cannot be parsed",
@@ -47,7 +47,7 @@ OF_SIMULATION = (
     "lose-response",
     "refuse",
     "second-instance",
-    "power-loss",
+    "power",
     "abort-input",
 )
 """The faults that exist for a simulated application, too."""
@@ -352,7 +352,8 @@ def _plain(option: str, value: Any, where: str) -> Any:
     values = [str(each) if isinstance(each, os.PathLike | int) else each for each in values]
     if option in _LOWER:
         names = (name for each in values for name in str(each).split(","))
-        return [name.strip().lower().replace("_", "-") for name in names]
+        plain = (name.strip().lower().replace("_", "-") for name in names)
+        return ["power" if name == "power-loss" else name for name in plain]  # an alias
     return values
 
 

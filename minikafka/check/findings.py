@@ -79,7 +79,8 @@ class Finding(Struct, frozen=True):
     def as_dict(self) -> dict[str, Any]:
         """Return the finding as it is printed with --json."""
         for_page = ("marks", "fatal_s", "output")
-        return {name: each for name, each in to_builtins(self).items() if name not in for_page}
+        fields = {key: value for key, value in to_builtins(self).items() if key not in for_page}
+        return fields | {"kind": "repeated" if self.anomaly == "duplicated" else self.anomaly}
 
 
 class RunOutcome(Struct, frozen=True):

@@ -20,7 +20,7 @@ from minikafka.cli.parsing import one_of, parse_pairs
 from minikafka.report.passwords import masked_values, password_mask
 
 _CLIENTS = ("aiokafka", "confluent-kafka", "kafka-python")
-_FAULTS = ("kill", "power", "pause", "cut", "cut-in", "cut-out", "alone")
+_FAULTS = ("kill", "power", "pause", "isolate", "cut-in", "cut-out", "alone", "cut")
 _MIN_ISR = "cluster.config.min.insync.replicas"
 _PRODUCER_KEYS = {
     "sweep.producers.config.acks": "acks",

@@ -15,9 +15,9 @@ bench_app = typer.Typer()
 Faults = Annotated[
     str,
     typer.Option(
-        metavar="kill,power,pause,cut,cut-in,cut-out,alone",
-        help="Faults to inject. cut disconnects a broker from the others, cut-in and cut-out in "
-        "one direction; alone cuts the power of the last in-sync replica.",
+        metavar="kill,power,pause,isolate,cut-in,cut-out,alone",
+        help="Faults to inject. isolate cuts a broker off from the others, cut-in and cut-out "
+        "in one direction; alone cuts the power of the last in-sync replica.",
     ),
 ]
 Lag = Annotated[

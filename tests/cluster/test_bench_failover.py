@@ -76,7 +76,7 @@ def test_writes_go_on_without_leader_and_controller(failover, fault, target, cli
 @pytest.mark.nightly
 @pytest.mark.parametrize("client", CLIENTS)
 @pytest.mark.parametrize("target", TARGETS)
-@pytest.mark.parametrize("fault", ["kill", "power", "pause", "cut", "cut-in", "cut-out"])
+@pytest.mark.parametrize("fault", ["kill", "power", "pause", "isolate", "cut-in", "cut-out"])
 def test_whole_matrix_loses_nothing_and_goes_on(failover, fault, target, client):
     """Each fault of each broker under each client."""
     check(failover, fault, target, client)
@@ -95,6 +95,14 @@ def test_json_reports_no_lag_that_the_run_did_not_have(failover, tmp_path):
     """The followers of a leader that is alone are cut off, not delayed."""
     failover("aiokafka", "--fault=alone", "--acks=1", "--lag=150", virtual=True)
     assert json.loads((tmp_path / "o.json").read_text("utf-8"))["lag_ms"] == 0
+
+
+def test_cut_is_an_alias_of_isolate(failover):
+    """Both names cause the same fault, and a row has the name that the user gave."""
+    options = ("--fault=isolate,cut", "--acks=all", "--lag=0")
+    rows = failover("aiokafka", *options, virtual=True)
+    assert [row["setting"]["fault"] for row in rows] == ["isolate", "cut"]
+    assert all("isolate" in [span["do"] for span in row["faults"]] for row in rows)
 
 
 def test_config_replaces_the_sweep_of_the_same_setting(failover):

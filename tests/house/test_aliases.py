@@ -21,6 +21,8 @@ ALIASES = {
     r"\.boot\(\w|\bbroker\([^()]*\)\.start\b": ("kafka.broker(2).start()", "restart"),
     r"/brokers/[^/\s]+/start\b": ("POST /v1/brokers/2/start", "restart"),
     r"minikafka (?:up|run|broker) .*--set\b": ("minikafka up --set a=1", "--config"),
+    r"--(?:skip-)?fault \S*(?<![\w-])power-loss": ("--fault kill,power-loss", "power"),
+    r"--fault \S*\bcut(?!-)": ("bench failover --fault cut", "isolate"),
 }
 """A pattern for each old name, with a line that it must find, and the present name."""
 

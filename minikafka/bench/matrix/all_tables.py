@@ -17,6 +17,15 @@ from minikafka.sim.simulation import Simulation
 
 TABLES = (PRODUCERS, TRANSACTIONS, CONSUMERS)
 """All tables, in the order of the page."""
+_OF_LEADER = {
+    "kill": "leader-killed",
+    "power": "leader-power-loss",
+    "isolate": "leader-cut-off",
+    "pause": "leader-paused",
+    "stop": "leader-restarted",
+    "lose-response": "response-lost",
+}
+"""The column in which a fault hits the leader, by the name that the fault has everywhere else."""
 
 
 @cache
@@ -40,12 +49,12 @@ def chosen_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -> list[
 
     Args:
         rows: names of rows, or settings that a row must have: `acks=all,min.insync.replicas=2`.
-        columns: names of faults.
+        columns: names of columns, or of faults that hit the leader.
 
     Raises:
         ValueError: no row or column matches one of them.
     """
-    cells = all_cells()
+    cells, columns = all_cells(), [_OF_LEADER.get(name, name) for name in columns]
     faults = list(dict.fromkeys(cell.column.name for cell in cells))
     for name in columns:
         if name not in faults:

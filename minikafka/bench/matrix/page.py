@@ -35,7 +35,7 @@ In short:
 The small number is the first seed that shows the outcome. Name the settings, the fault and the seed to see this run:
 
 ```console
-$ minikafka matrix --row acks=1 --fault leader-killed --seed 0
+$ minikafka matrix --row acks=1 --fault kill --seed 0
 acks=1, min.insync.replicas=1. The leader's process is killed.
 …
 Result: … lost

@@ -43,7 +43,7 @@ _SCRIPTS: Mapping[str, type[FaultScript]] = {
     "second-instance": process_faults.SecondInstance,
     "pause": process_faults.PausePastSession,
     "refuse-commit": kafka_faults.RefusedCommit,
-    "power-loss": kafka_faults.LeaderPowerLoss,
+    "power": kafka_faults.LeaderPowerLoss,
     "rolling-restart": kafka_faults.RollingRestart,
     "abort-input": kafka_faults.AbortedInput,
     "bad-record": kafka_faults.BadRecord,
@@ -65,7 +65,7 @@ async def run_program(options: CheckOptions, given: CheckInput, plan: RunPlan) -
         TopicsMissing: the first run needs more topics.
     """
     name = plan.fault.name if plan.fault else ""
-    replicas = BROKERS if name in ("power-loss", "rolling-restart") else 1
+    replicas = BROKERS if name in ("power", "rolling-restart") else 1
     voters = BROKERS if name == "rolling-restart" else 1
     async with run_context(options, plan.number, replicas=replicas, voters=voters) as context:
         await _create_topics(context.cluster, given, plan, options.output)
@@ -105,7 +105,7 @@ async def _create_topics(
     topics = {**given.topics, **dict.fromkeys(others, 1)}
     if plan.fault and plan.fault.name == "slow-result" and plan.fault.sink:
         topics |= {name: BROKERS for name in others if name == plan.fault.sink.name}
-    if plan.fault is None or plan.fault.name != "power-loss":
+    if plan.fault is None or plan.fault.name != "power":
         for name, partitions in topics.items():
             with suppress(KafkaError):  # the registry has created its own
                 await cluster.create_topic(name, partitions=partitions)

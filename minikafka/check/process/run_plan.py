@@ -87,7 +87,7 @@ _PLANS: Mapping[ProgramFault, tuple[str, ...]] = {
     ProgramFault("http-503"): ("receiver",),
     ProgramFault("store-cut"): ("receiver", "relay"),
     ProgramFault("lost-disk"): (),
-    ProgramFault("power-loss"): ("topic",),
+    ProgramFault("power"): ("topic",),
     ProgramFault("second-instance"): (),
     ProgramFault("pause"): (),
     ProgramFault("refuse-commit"): (),
@@ -98,7 +98,7 @@ _PLANS: Mapping[ProgramFault, tuple[str, ...]] = {
 """Each fault, with the kinds of sinks that it can disturb. Consecutive seeds take consecutive
 entries, so that a few runs cover all of them.
 """
-_ONCE = ("abort-input", "bad-record", "rolling-restart", "pause", "power-loss", "refuse-commit")
+_ONCE = ("abort-input", "bad-record", "rolling-restart", "pause", "power", "refuse-commit")
 """Faults that take long, or whose moment hardly matters. Only the first seeds have them."""
 
 
@@ -208,7 +208,7 @@ def _reasons(
     """Yield the faults and steps that do not fit, with the reason; "" if it needs no mention."""
     usage = baseline.usage
     if baseline.outputs and (lone := _lone_topics(usage.created, usage.written)):
-        yield "power-loss", f"the program creates {lone} with one replica, which it would lose"
+        yield "power", f"the program creates {lone} with one replica, which it would lose"
     if not usage.commits:
         why = "the program did not commit in time" if usage.groups and given.topics else ""
         yield from ((name, why) for name in ("commit", "refuse-commit"))

@@ -135,7 +135,7 @@ class ApplicationFaults:
         """Let the leader of a partition with results fail, after some of the results."""
         await self._reached("acknowledged", int(self._records ** self._draws.random()))
         self.lasting = True
-        self.caused.append(FAULTS["power-loss"])
+        self.caused.append(FAULTS["power"])
         topic = self._draws.choice(self._outputs)
         lose = lose_last_replica if self._last_replica else lose_leader
         await lose(

@@ -189,7 +189,7 @@ def run_application(
     given = msgspec.convert(setup, TrialSetup)
     options, baseline, config = given.options, given.baseline, given.options.configs
     outputs = list(options.output) if baseline is None else baseline.outputs
-    may_fail = outputs and "power-loss" in options.faults
+    may_fail = outputs and "power" in options.faults
     brokers_fail = Random(f"{seed}:brokers").random() < FAILING_BROKERS  # noqa: S311 - reproducible
     # Only a run in which brokers fail has a usage.
     usage = baseline.usage if baseline is not None and may_fail and brokers_fail else None

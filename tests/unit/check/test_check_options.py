@@ -97,3 +97,10 @@ def test_wrong_sink_or_request_is_refused(given: dict[str, object], complaint: s
     """The error shows the right form."""
     with pytest.raises(ValueError, match=complaint):
         read_options(None, {"program": ["worker"], **given})
+
+
+@pytest.mark.parametrize("name", ["power", "power-loss", "Power_Loss"])
+def test_power_loss_has_the_name_of_its_crash_mode(name: str) -> None:
+    """The released name selects the same fault."""
+    assert read_options("shop", {"fault": name}).faults == ["power"]
+    assert "power" not in read_options("shop", {"skip_fault": [name]}).faults

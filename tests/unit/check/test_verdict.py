@@ -58,3 +58,10 @@ def test_output_of_a_finding_is_masked_and_not_in_the_json() -> None:
     found = verdict(Finding("lost", "order-1", 0, [], "why", [], fatal_s=1.0, output=output))
     assert found.findings[0].output == ["connected to postgresql://app:***@db/shop"]
     assert not {"output", "fatal_s", "marks"} & found.findings[0].as_dict().keys()
+
+
+@pytest.mark.parametrize(("anomaly", "kind"), [("duplicated", "repeated"), ("lost", "lost")])
+def test_json_names_a_finding_as_bench_does(anomaly: str, kind: str) -> None:
+    """The released key keeps its value."""
+    fields = Finding(anomaly, "order-1", 0, [], "why", []).as_dict()
+    assert (fields["kind"], fields["anomaly"]) == (kind, anomaly)

@@ -59,6 +59,7 @@ def test_json_is_one_object(capsys: pytest.CaptureFixture[str]) -> None:
         "findings": [
             {
                 "anomaly": "lost",
+                "kind": "lost",
                 "record": "order-3",
                 "seed": 3,
                 "story": ["it was", "and is not"],

@@ -38,6 +38,22 @@ def test_settings_choose_rows() -> None:
 
 
 @pytest.mark.parametrize(
+    ("fault", "column"),
+    [
+        ("kill", "leader-killed"),
+        ("power", "leader-power-loss"),
+        ("isolate", "leader-cut-off"),
+        ("pause", "leader-paused"),
+        ("stop", "leader-restarted"),
+        ("lose-response", "response-lost"),
+    ],
+)
+def test_name_of_a_fault_chooses_the_column_of_the_leader(fault: str, column: str) -> None:
+    """The matrix takes the names that the cluster, `check` and `bench` use."""
+    assert chosen_cells([], [fault]) == chosen_cells([], [column]) != []
+
+
+@pytest.mark.parametrize(
     ("rows", "faults", "message"),
     [
         (["acks=2"], [], "acks is 0 or 1 or all"),

@@ -52,7 +52,7 @@ def test_fault_fits_the_program() -> None:
     assert FAULTS.keys() - names(faults) == STORE_FAULTS | {
         "lose-response",
         "refuse",
-        "power-loss",
+        "power",
         "http-503",
         "refuse-commit",
         "lost-disk",
