@@ -226,38 +226,15 @@ Import these names with `from minikafka import sim`. [Simulation](simulation.md)
 """
 
 
-MACHINE = ("up", "spawn", "start", "crash", "restart", "pause", "resume", "clock_skew")
-BROKER = (
-    "up",
-    "running",
-    "stop",
-    "crash",
-    "restart",
-    "replace_disk",
-    "pause",
-    "resume",
-    "clock_skew",
-)
 FAULTS = [
     kind
     for kind in map(vars(faults).get, faults.__all__)
     if inspect.isclass(kind)
+    and issubclass(kind, faults.Fault)
     and hasattr(kind, "name")
-    and not issubclass(kind, faults.BrokerEvent)
+    and not issubclass(kind, faults.BrokerEvent | faults.RegistryFault)
+    and not kind.needs_sockets
 ]
-DISK = ("fail_next", "mend", "rot")
-NETWORK = (
-    "partition",
-    "heal",
-    "set_link",
-    "reconnect",
-    "disconnect",
-    "drop_idle",
-    "reset",
-    "refuse",
-    "is_cut",
-)
-"""Members for users; the others serve the simulator itself."""
 
 
 def simulation_reference() -> str:
@@ -282,18 +259,18 @@ def simulation_reference() -> str:
         "## `Host`\n",
         "`s.host(name)` returns a host.\n",
         _markdown(inspect.getdoc(sim.Host) or ""),
-        *_members("host", sim.Host, MACHINE),
+        *_members("host", sim.Host, _for_users(sim.Host, "up", "spawn", "start")),
         "## Brokers\n",
         "`s.broker(id)` returns one of these, and `s.brokers` all of them.\n",
         _markdown(inspect.getdoc(BrokerHost) or ""),
-        *_members("broker", BrokerHost, BROKER),
+        *_members("broker", BrokerHost, _for_users(BrokerHost, "up", "running")),
         "## Disks\n",
         "`s.broker(id).disk` has these members.\n",
         _markdown(inspect.getdoc(SimDisk) or ""),
-        *_members("disk", SimDisk, DISK),
+        *_members("disk", SimDisk, _for_users(SimDisk)),
         "## Network\n",
         "`s.network` has these methods. Pass a broker id, the name of a host, or the `Host`.\n",
-        *_members("network", SimNetwork, NETWORK),
+        *_members("network", SimNetwork, _for_users(SimNetwork, "is_cut")),
         "## Faults\n",
         "Pass these to `s.chaos`. `sim.ALL_KINDS` holds all of them.\n",
         _table(kinds),
@@ -306,6 +283,12 @@ def simulation_reference() -> str:
         _table({error.__name__: error for error in errors}),
     ]
     return "\n".join(parts)
+
+
+def _for_users(kind: type, *others: str) -> list[str]:
+    """Return the members that cause a fault, and `others`; the rest serve the simulator itself."""
+    names = {fault.name for fault in FAULTS}.union(others)
+    return [name for name in members(kind) if name in names]
 
 
 def _members(owner: str, kind: type, names: Iterable[str] | None = None) -> Iterator[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka import AsyncCluster, Client, Cluster, sim
+from minikafka import AsyncCluster, Client, Cluster, faults, sim
 from tests.house.markdown import headings
 from tests.house.tree import ROOT
 from tools import reference
@@ -49,3 +49,23 @@ def test_every_public_name_of_the_simulator_is_described() -> None:
     text = (ROOT / "docs" / "reference-simulation.md").read_text("utf-8")
     missing = [name for name in sim.__all__ if f"`{name}`" not in text]
     assert [name for name in missing if f"`sim.{name}`" not in text] == []
+
+
+def test_every_fault_of_the_simulator_has_its_method_described() -> None:
+    """The method is found under the object on which `apply` calls it."""
+    text = (ROOT / "docs" / "reference-simulation.md").read_text("utf-8")
+    described = {title.strip("`") for title in headings(text, 3)}
+    owners = {
+        faults.LinkFault: ["network"],
+        faults.DiskFault: ["disk"],
+        faults.BrokerFault: ["broker", "host"],
+    }
+    missing = [
+        kind.name
+        for kind in reference.FAULTS
+        for base, names in owners.items()
+        if issubclass(kind, base)
+        and not (base is faults.BrokerFault and issubclass(kind, faults.DiskFault))
+        and not any(f"{owner}.{kind.name}" in described for owner in names)
+    ]
+    assert missing == []
