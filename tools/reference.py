@@ -52,7 +52,8 @@ def members(kind: type) -> dict[str, Any]:
         for name, value in vars(base).items():
             if name.startswith("_") or name in found:
                 continue
-            is_renamed = inspect.isfunction(value) and value.__name__ != name
+            function = value.fget if isinstance(value, property) else value
+            is_renamed = inspect.isfunction(function) and function.__name__ != name
             if is_renamed or first_sentence(value).startswith("An alias"):
                 continue  # a released name of another member
             if callable(value) or isinstance(value, property | classmethod):

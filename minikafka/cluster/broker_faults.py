@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Container, Mapping
 
+from minikafka import faults
 from minikafka.cluster.broker_changes import changed_broker
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.forwarding import of_broker
@@ -14,15 +15,7 @@ from minikafka.cluster.links import ClusterNetwork
 from minikafka.cluster.security_plan import SecurityPlan
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.faults import (
-    Crash,
-    CrashMode,
-    FreezeMetadata,
-    Pause,
-    Restart,
-    RotateCertificate,
-    ThawMetadata,
-)
+from minikafka.faults import CrashMode
 
 
 @checks_arguments
@@ -46,7 +39,7 @@ class BrokerFaults:
         Raises:
             RuntimeError: the broker is not running.
         """
-        fault = Crash(broker, mode)
+        fault = faults.Crash(broker, mode)
         self._brokers.running(broker)
         await self._brokers.hosting.crash(broker, fault.mode)
 
@@ -77,7 +70,7 @@ class BrokerFaults:
             ValueError: the port or the version is invalid.
         """
         self._require_down(broker, self._brokers.starts)
-        fault = Restart(broker, port, version, dict(config) if config else None)
+        fault = faults.Restart(broker, port, version, dict(config) if config else None)
         with changed_broker(self._brokers, fault):
             await self._brokers.hosting.restart(broker, fault)
 
@@ -117,7 +110,7 @@ class BrokerFaults:
         Raises:
             RuntimeError: the broker is not running or does not exist.
         """
-        fault = Pause(broker, seconds)
+        fault = faults.Pause(broker, seconds)
         node, hosting = self._brokers.running(broker), self._brokers.hosting
         node.pause()
         hosting.pause(broker, fault.seconds)
@@ -165,7 +158,7 @@ class BrokerFaults:
         """
         view = self._brokers.running(broker).broker.metadata
         view.frozen = view.shown
-        self._brokers.hosting.publish(FreezeMetadata(broker))
+        self._brokers.hosting.publish(faults.FreezeMetadata(broker))
 
     def thaw_metadata(self, broker: int) -> None:
         """Let a broker send current metadata again, after `freeze_metadata`.
@@ -174,7 +167,7 @@ class BrokerFaults:
             RuntimeError: the broker is not running or does not exist.
         """
         self._brokers.running(broker).broker.metadata.frozen = None
-        self._brokers.hosting.publish(ThawMetadata(broker))
+        self._brokers.hosting.publish(faults.ThawMetadata(broker))
 
     def rotate_certificate(
         self, broker: int, *, expired: bool = False, trusted: bool = True
@@ -200,7 +193,7 @@ class BrokerFaults:
         self._brokers.rotated_keys[broker] = keys
         if broker in self._brokers.nodes:
             self._brokers.nodes[broker].use_keys(keys)
-        hosting.publish(RotateCertificate(broker, expired, trusted))
+        hosting.publish(faults.RotateCertificate(broker, expired, trusted))
 
     def _require_down(self, broker: int, known: Container[int]) -> None:
         if broker in self._brokers.nodes:

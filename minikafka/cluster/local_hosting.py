@@ -10,7 +10,6 @@ import uuid
 from collections import ChainMap
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from functools import cached_property
-from itertools import product
 from math import inf
 from typing import TYPE_CHECKING
 
@@ -167,17 +166,9 @@ class LocalHosting:
         match fault:
             case NetworkPartition(a, b, oneway):
                 links.partition(a, b, oneway=oneway)
-            case SetLink(a, b, latency, None, bandwidth, oneway, jitter):
+            case SetLink(loss=None):
                 links.chance = self._chance
-                for one, other in product(a, b):
-                    links.set_link(
-                        one,
-                        other,
-                        latency=latency,
-                        jitter=jitter,
-                        bandwidth=bandwidth,
-                        oneway=oneway,
-                    )
+                links.set_link(fault)
             case Disconnect():
                 self._disconnect(fault)
             case DropIdle(after):

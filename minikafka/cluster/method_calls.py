@@ -17,10 +17,6 @@ class MethodCall(Fault, frozen=True):
 
     path = "/v1/cluster"
 
-    def apply(self, target: Any) -> Any:
-        """Call the method of a cluster."""
-        return getattr(target, self.name)(*structs.astuple(self))
-
 
 class AddBroker(MethodCall, frozen=True):
     """Start one more broker, with the next id.

@@ -319,10 +319,7 @@ class Simulation:
         """Addresses of the brokers, comma separated, for a client's `bootstrap_servers`."""
         return self.cluster.bootstrap_servers
 
-    @property
-    def bootstrap(self) -> str:
-        """An alias of `bootstrap_servers`."""
-        return self.bootstrap_servers
+    bootstrap = bootstrap_servers  # an alias
 
     @property
     def brokers(self) -> list[BrokerHost]:

@@ -14,7 +14,7 @@ from math import inf
 
 from minikafka.broker.net.turns import Turns
 from minikafka.core.base.clock import TimeSource
-from minikafka.faults import CLIENTS, Endpoint
+from minikafka.faults import CLIENTS, Endpoint, SetLink
 
 CLIENTS_MAX = 10_000
 """The number of client ids that a cluster keeps."""
@@ -128,19 +128,11 @@ class LinkTable:
                 if not oneway:
                     self._link(target, source).cut = True
 
-    def set_link(
-        self,
-        a: Endpoint,
-        b: Endpoint,
-        *,
-        latency: float | tuple[float, float] | None = None,
-        jitter: float | None = None,
-        bandwidth: float | None = None,
-        oneway: bool = False,
-    ) -> None:
+    def set_link(self, fault: SetLink) -> None:
         """Slow down data from `a` to `b`, and back unless `oneway`; see `ClusterNetwork.set_link`."""
-        pairs = list(product(self._expanded([a]), self._expanded([b])))
-        for pair in pairs if oneway else (*pairs, *((to, of) for of, to in pairs)):
+        latency, jitter, bandwidth = fault.latency, fault.jitter, fault.bandwidth
+        pairs = list(product(self._expanded(fault.a), self._expanded(fault.b)))
+        for pair in pairs if fault.oneway else (*pairs, *((to, of) for of, to in pairs)):
             link = self._link(*pair)
             if latency is not None:
                 link.latency = latency if isinstance(latency, tuple) else (latency, latency)

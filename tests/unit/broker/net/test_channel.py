@@ -17,6 +17,7 @@ from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.fetch import FetchRequest
 from minikafka.core.wire.versions import ApiKey
+from minikafka.faults import SetLink
 from tests.unit.broker.net.answerers import VERSION, Answerer, ends
 
 pytestmark = pytest.mark.realtime
@@ -184,7 +185,7 @@ async def test_request_given_up_during_a_cut_is_not_sent_by_the_heal(
 async def test_latency_counts_both_ways(transport: Transport) -> None:
     """A round trip takes at least twice the latency of the link."""
     async with ends(transport) as pair:
-        pair.network.links.set_link(1, 2, latency=0.02)
+        pair.network.links.set_link(SetLink((1,), (2,), latency=0.02))
         loop = asyncio.get_running_loop()
         start = loop.time()
         pair.ask(1)

@@ -6,6 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from minikafka.broker.net.links import LinkTable
+from minikafka.faults import SetLink
 from tests.support.manual_loop import ManualLoop
 
 
@@ -82,7 +83,7 @@ def test_oneway_cut_leaves_the_way_back() -> None:
 def test_latency_delays_each_way() -> None:
     """A message arrives after exactly the link's latency, in both directions."""
     wire = Wire()
-    wire.links.set_link(1, 2, latency=0.05)
+    wire.links.set_link(SetLink((1,), (2,), latency=0.05))
     wire.send(1, 2)
     wire.send(2, 1)
     wire.loop.advance(49)
@@ -94,9 +95,9 @@ def test_latency_delays_each_way() -> None:
 def test_shorter_latency_does_not_let_later_ones_overtake() -> None:
     """Messages arrive in the order of sending, even if the latency falls between them."""
     wire = Wire()
-    wire.links.set_link(1, 2, latency=0.1)
+    wire.links.set_link(SetLink((1,), (2,), latency=0.1))
     wire.send(1, 2)
-    wire.links.set_link(1, 2, latency=0)
+    wire.links.set_link(SetLink((1,), (2,), latency=0))
     wire.send(1, 2)
     wire.loop.advance(200)
     assert wire.numbers() == [1, 2]
@@ -105,7 +106,7 @@ def test_shorter_latency_does_not_let_later_ones_overtake() -> None:
 def test_cut_catches_what_is_on_its_way() -> None:
     """A message that is in flight when the link is cut is held like the later ones."""
     wire = Wire()
-    wire.links.set_link(1, 2, latency=0.1)
+    wire.links.set_link(SetLink((1,), (2,), latency=0.1))
     wire.send(1, 2)
     wire.loop.advance(50)
     wire.links.partition([1], [2])
@@ -120,7 +121,7 @@ def test_cut_catches_what_is_on_its_way() -> None:
 def test_heal_ends_latency() -> None:
     """After a heal all links are perfect again."""
     wire = Wire()
-    wire.links.set_link(1, 2, latency=5)
+    wire.links.set_link(SetLink((1,), (2,), latency=5))
     wire.links.heal()
     wire.send(1, 2)
     wire.loop.run()
@@ -130,7 +131,7 @@ def test_heal_ends_latency() -> None:
 def test_bandwidth_sends_one_after_the_other() -> None:
     """The latency comes on top, and the other direction has a bandwidth of its own."""
     wire = Wire()
-    wire.links.set_link(1, 2, latency=0.05, bandwidth=1000)
+    wire.links.set_link(SetLink((1,), (2,), latency=0.05, bandwidth=1000))
     for ends in ((1, 2), (1, 2), (2, 1)):
         wire.send(*ends, size=100)
     wire.loop.advance(149)
@@ -144,13 +145,13 @@ def test_bandwidth_sends_one_after_the_other() -> None:
 def test_heal_sends_what_waits_for_the_bandwidth() -> None:
     """The timers of the slow link then deliver nothing ahead of its time."""
     wire = Wire()
-    wire.links.set_link(1, 2, bandwidth=1)
+    wire.links.set_link(SetLink((1,), (2,), bandwidth=1))
     wire.send(1, 2, size=1)
     wire.send(1, 2, size=1000)
     wire.links.heal()
     wire.loop.run()
     assert wire.numbers() == [1, 2]
-    wire.links.set_link(1, 2, latency=5)
+    wire.links.set_link(SetLink((1,), (2,), latency=5))
     wire.send(1, 2)
     wire.loop.advance(4_000)
     assert wire.numbers() == [1, 2]
@@ -160,7 +161,7 @@ def test_jitter_varies_the_delay_and_keeps_the_order() -> None:
     """The draws 1 and 0 give the longest and the shortest delay."""
     wire = Wire()
     wire.links.chance = iter((1.0, 0.0)).__next__
-    wire.links.set_link(1, 2, latency=0.1, jitter=0.04)
+    wire.links.set_link(SetLink((1,), (2,), latency=0.1, jitter=0.04))
     wire.send(1, 2)
     wire.send(1, 2)
     for ms, arrived in ((59, []), (2, [1]), (78, [1]), (2, [1, 2])):
@@ -185,7 +186,7 @@ def test_order_is_kept_whatever_is_done_to_a_link(steps: list[tuple[object, ...]
         if name == "send":
             wire.send(1, 2)
         elif name == "latency":
-            wire.links.set_link(1, 2, latency=int(str(arguments[0])) / 1000)
+            wire.links.set_link(SetLink((1,), (2,), latency=int(str(arguments[0])) / 1000))
         elif name == "cut":
             wire.links.partition([1], [2], oneway=bool(arguments[0]))
         elif name == "heal":

@@ -11,6 +11,7 @@ from minikafka.broker.net.network import Network
 from minikafka.broker.net.tcp_channel import TcpChannel
 from minikafka.core.wire.fetch import FetchRequest
 from minikafka.core.wire.versions import ApiKey
+from minikafka.faults import SetLink
 from tests.unit.broker.net.answerers import VERSION, ends
 
 
@@ -72,7 +73,7 @@ async def test_latency_delays_both_ways() -> None:
     """A request takes the link twice; healed, it takes no time."""
     async with ends("memory") as pair:
         loop = asyncio.get_running_loop()
-        pair.network.links.set_link(1, 2, latency=0.02)
+        pair.network.links.set_link(SetLink((1,), (2,), latency=0.02))
         started = loop.time()
         pair.ask(1)
         await pair.until(1)

@@ -13,6 +13,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.faults import SetLink
 from tests.support.replica_cell import Cell
 
 BROKERS = (1, 2, 3)
@@ -143,7 +144,7 @@ class Replication(RuleBasedStateMachine):
     @rule(a=broker, b=broker, latency_ms=st.integers(0, 300))
     def delay(self, a: int, b: int, latency_ms: int) -> None:
         """A link becomes slow."""
-        self.cell.links.set_link(a, b, latency=latency_ms / 1000)
+        self.cell.links.set_link(SetLink((a,), (b,), latency=latency_ms / 1000))
 
     @rule()
     def heal(self) -> None:
