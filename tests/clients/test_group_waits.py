@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, contextmanager
 from typing import Any
 
 import pytest
@@ -80,6 +81,8 @@ def test_members_of_a_share_group_are_waited_for(kafka: Cluster) -> None:
             kafka.wait_consumed("billing")
 
 
+# The long session gives the members a long time for their positions.
+@pytest.mark.kafka(config={"broker.session.timeout.ms": 120_000})
 def test_wait_ends_when_the_members_have_their_positions(kafka: Cluster) -> None:
     """The fetches of another group with the same client id do not count."""
     from confluent_kafka import Consumer
@@ -87,12 +90,32 @@ def test_wait_ends_when_the_members_have_their_positions(kafka: Cluster) -> None
     with polling(Consumer(config(kafka, **{"group.id": "audit"}))):
         kafka.wait_for_group("audit", timeout=PATIENCE_S)
         late = Consumer(config(kafka, **{"auto.commit.interval.ms": 50}))
-        with ExitStack() as running:
+        with ExitStack() as running, ThreadPoolExecutor() as pool:
             with kafka.faults.add(FaultRule(api="ListOffsets", error="LEADER_NOT_AVAILABLE")):
                 running.enter_context(polling(late))
+                waiting = pool.submit(kafka.wait_for_group, "billing", timeout=PATIENCE_S)
                 kafka.wait_until(lambda: kafka.group("billing").is_stable, PATIENCE_S)
-                with pytest.raises(TimeoutError, match="not begun to fetch orders-0, orders-1"):
-                    kafka.wait_for_group("billing", timeout=0.6)
-            kafka.wait_for_group("billing", timeout=PATIENCE_S)
+                kafka.wait_for_group("billing", timeout=0.6)  # returns without the positions
+                assert not waiting.done()
+            waiting.result()
             kafka.produce("orders", "input")
             kafka.wait_until(lambda: kafka.group("billing").committed, PATIENCE_S)
+
+
+@pytest.mark.parametrize("timeout", [None, 0, 3_600])
+def test_wait_returns_for_a_paused_consumer(kafka: Cluster, timeout: float | None) -> None:
+    """It never fetches. A short timeout is no error, and a long one is not used up."""
+    from confluent_kafka import Consumer
+
+    def pause(consumer: Any, partitions: Any) -> None:
+        consumer.assign(partitions)
+        consumer.pause(partitions)
+
+    with closing(Consumer(config(kafka))) as consumer:
+        consumer.subscribe(["orders"], on_assign=pause)
+        kafka.wait_until(lambda: consumer.poll(0.05) or consumer.assignment(), PATIENCE_S)
+        kafka.wait_for_group("billing", timeout=timeout)
+        assert kafka.group("billing").is_stable
+        assert "Fetch" not in {each.api for each in kafka.requests}
+        with pytest.raises(TimeoutError, match="expected 2 members"):
+            kafka.wait_for_group("billing", 2, timeout=0)

@@ -59,27 +59,13 @@ def holds(predicate: Callable[[], object]) -> Condition:
     return condition
 
 
-def group_has_members(
-    cluster: ConditionSource,
-    name: str,
-    members: int,
-    unread: Callable[[Group], list[str]] | None = None,
-) -> Condition:
-    """Return a `Condition` for a group with this many members and a stable assignment.
-
-    Args:
-        unread: returns the partitions in which a member has no position yet.
-    """
+def group_has_members(cluster: ConditionSource, name: str, members: int) -> Condition:
+    """Return a `Condition` for a group with this many members and a stable assignment."""
 
     def condition() -> str | None:
         group = cluster.group(name)
         if group.is_stable and len(group.members) == members:
-            if unread is None or not (left := unread(group)):
-                return None
-            return (
-                f"group {name!r} is Stable, but has not begun to fetch {_listed(left)}; if it is "
-                f"paused or does not poll, wait until group({name!r}).is_stable instead"
-            )
+            return None
         if group.state == "Dead":
             return f"there is no group {name!r}"
         wanted = counted(members, "member")

@@ -51,14 +51,14 @@ class ObservedCluster:
         ]
         return sorted(found, key=lambda group: group.name)
 
-    def unread(self, group: Group) -> list[str]:
-        """Return the partitions of a group in which their member has no position yet.
+    def has_positions(self, group: Group) -> bool:
+        """Return True if each member of a group has its position in all of its partitions.
 
         A fetch names no group, only a client id. If connected members of several groups share
         that id, each of them must have fetched the partition on a connection of its own.
         """
         if group.kind == "streams":
-            return []  # a task pauses its partitions while it restores its state
+            return True  # a task pauses its partitions while it restores its state
         nodes, image = self._view.nodes, self._view.image()
         times = defaultdict(list)
         for node in nodes.values():
@@ -74,12 +74,11 @@ class ObservedCluster:
         runner = nodes[group.coordinator].broker.groups.of(group.name)
         changed_ms, committed = runner.changed_ms.get(group.name, -1), group.committed
         own = [(each.client_id, place) for each in group.members for place in each.partitions]
-        return [
-            str(key[1])
+        return all(
+            len(times[key]) >= readers[key] and max(times[key], default=-1) > changed_ms
             for key in own
             if key[1] not in committed
-            and (len(times[key]) < readers[key] or max(times[key], default=-1) <= changed_ms)
-        ]
+        )
 
     def summary(self, state: Overview) -> str:
         """Return the topics and groups as text."""

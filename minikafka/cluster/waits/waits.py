@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -99,13 +100,14 @@ class Waits:
     async def wait_for_group(
         self, name: str, members: int = 1, timeout: float | None = None
     ) -> None:
-        """Wait until a group has this many members, and each of them has its positions.
+        """Wait until a group has this many members and a stable assignment, and is ready to read.
 
-        A record that is written next reaches the group, even with `auto.offset.reset=latest`.
         A member has its position in a partition if it has fetched from it since the last
-        rebalance, or if the group has committed an offset there. The group may be a consumer
-        group of either protocol or a share group. Of a streams group, only a stable assignment
-        is expected.
+        rebalance, or if the group has committed an offset there. A record that is written then
+        reaches it, even with `auto.offset.reset=latest`. A paused consumer never fetches, so a
+        stable group gets at most half of the default timeout for its positions; then the wait
+        returns without them. The group may be a consumer group of either protocol, a share group
+        or a streams group. Of a streams group, only a stable assignment is expected.
 
         Args:
             name: the group id.
@@ -113,10 +115,15 @@ class Waits:
             timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
-            TimeoutError: the message has the group's state.
+            TimeoutError: the group did not become stable with these members.
         """
-        condition = group_has_members(self._observed, name, members, self._observed.unread)
-        await self._wait_for(condition, timeout)
+        now, observed = self._brokers.hosting.time.time, self._observed
+        deadline = now() + self.seconds(timeout)
+        unstable = group_has_members(observed, name, members)
+        await self._wait_for(unstable, timeout)
+        ready = holds(lambda: not unstable() and observed.has_positions(observed.group(name)))
+        with suppress(TimeoutError):
+            await self._wait_for(ready, min(self.seconds(None) / 2, deadline - now()))
 
     async def wait_consumed(self, name: str, timeout: float | None = None) -> None:
         """Wait until a group has committed everything: no record of its topics is left.
