@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
-from typing import Any, NamedTuple, TypeAlias
+from dataclasses import fields, is_dataclass
+from typing import Any, NamedTuple, TypeAlias, cast
 
 import msgspec
 
@@ -53,21 +54,23 @@ def outgoing_records(
     if values is None and key is None:
         raise TypeError(f"{name} must be a value or a list, not None; a tombstone needs key=")
     for_all = Outgoing(_encoded("key", key), None, _encoded_headers(headers))
+    if isinstance(values, tuple) and hasattr(values, "_asdict"):
+        named = values._asdict()
+        return [_outgoing(name, values if [*named] == ["key", "value"] else named, for_all)]
     if not _are_several(values):
         return [_outgoing(name, values, for_all)]
-    assert isinstance(values, Iterable)
-    records = [_outgoing(f"{name}[{at}]", each, for_all) for at, each in enumerate(values)]
+    items = list(cast("Iterable[object]", values))
+    if is_dataclass(values) and items == [getattr(values, f.name) for f in fields(values)]:
+        return [_outgoing(name, values, for_all)]  # it iterates over its own fields
+    records = [_outgoing(f"{name}[{at}]", each, for_all) for at, each in enumerate(items)]
     if not records:
         raise ValueError(f"{name} must hold at least one record")
     return records
 
 
 def _are_several(values: object) -> bool:
-    # Named tuples, models of pydantic and some dataclasses iterate over their fields.
-    has_fields = any(
-        hasattr(values, each) for each in ("_fields", "model_dump", "__dataclass_fields__")
-    )
-    is_one = has_fields or isinstance(values, (*_BYTES, str, Mapping))
+    # A model of pydantic iterates over its fields.
+    is_one = isinstance(values, (*_BYTES, str, Mapping)) or hasattr(values, "model_dump")
     return isinstance(values, Iterable) and not is_one
 
 
@@ -76,12 +79,8 @@ def _outgoing(name: str, given: object, for_all: Outgoing) -> Outgoing:
     if isinstance(given, Record):
         key, value, timestamp_ms = given.key, given.value, given.timestamp_ms
         headers = _encoded_headers(given.headers) + headers
-    elif (
-        isinstance(given, tuple)
-        and hasattr(given, "_fields")
-        and given._fields != ("key", "value")
-    ):
-        value = dict(zip(given._fields, given, strict=True))
+    elif isinstance(given, tuple) and hasattr(given, "_asdict") and len(given) != 2:
+        value = given._asdict()
     elif isinstance(given, tuple):
         if len(given) != 2:
             raise TypeError(

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+from collections import namedtuple
+from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import date
 from types import MappingProxyType
@@ -142,7 +144,7 @@ def test_mistake_is_named(values: Any, key: Any, headers: Any, message: str) -> 
 
 
 def test_named_tuple_is_one_record() -> None:
-    """Alone or in a list; only the fields `key` and `value` make it a pair."""
+    """Alone, only the fields `key` and `value` make it a pair; in a list, any two fields do."""
 
     class Order(NamedTuple):
         id: int
@@ -157,4 +159,31 @@ def test_named_tuple_is_one_record() -> None:
         Pair("c7", "tea"): Outgoing(b"c7", b"tea"),
     }.items():
         assert outgoing_records("values", given, None, None) == [record]
-        assert outgoing_records("values", [given], None, None) == [record]
+    wide = namedtuple("wide", "a b c")(1, 2, 3)
+    assert outgoing_records("values", [Order(1, "tea"), wide], None, None) == [
+        Outgoing(b"1", b"tea"),
+        Outgoing(None, b'{"a":1,"b":2,"c":3}'),
+    ]
+
+
+def test_collection_with_fields_is_several_records() -> None:
+    """An object that can be iterated is one record only if it yields its own fields."""
+
+    @dataclass
+    class Basket:
+        items: list[str]
+
+        def __iter__(self) -> Iterator[object]:
+            return iter(self.items)
+
+    class Unpacked(Basket):
+        def __iter__(self) -> Iterator[object]:
+            yield self.items
+
+    class QuerySet(list[str]):
+        _fields = ("item",)  # as in Django
+
+    for given in (Basket(["a", "b"]), QuerySet("ab")):
+        assert [each.value for each in outgoing_records("v", given, None, None)] == [b"a", b"b"]
+    one = Outgoing(None, b'{"items":["a"]}')
+    assert outgoing_records("values", Unpacked(["a"]), None, None) == [one]
