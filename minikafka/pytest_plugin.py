@@ -374,7 +374,7 @@ def _cleaned(cluster: Any, was_used: Callable[[], object] | None = None) -> Iter
         yield
     finally:
         if was_used and was_used():
-            cluster.restore(snapshot)
+            cluster.restore(snapshot, keep_clients=True)
 
 
 # --- the fixtures --------------------------------------------------------------------------

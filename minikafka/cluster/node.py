@@ -470,21 +470,23 @@ class Node:
         await self.unplug()
         await self.broker.stop(clean=False)
 
-    async def kill_broker(self) -> None:
+    async def kill_broker(self, keep_clients: bool) -> None:
         """End the broker as `kill` does, but keep the listeners for `start_again`.
 
-        The connections of clients stay open and wait for `Server.release`, unless a request
-        cannot be answered any more.
+        Hold `client_servers` first. With `keep_clients`, their connections stay open and wait for
+        `Server.release`, unless a request cannot be answered any more.
         """
-        for server in self.client_servers:
-            server.hold()
+        if not keep_clients:
+            self._note_end("the broker was killed")
         self.broker.purgatory.expire_all(ParkedFetch)
         self._place.network.unregister(self.node_id)
         self.hang_up()
         self._dispatcher = self._gate = None
         for server in self._servers():
             for connection in server.connections:
-                if server is self._broker_server or not connection.is_at_rest:
+                if server is self._broker_server or not (
+                    keep_clients and connection.is_at_rest
+                ):
                     connection.abort("the broker was killed")
         await self.broker.stop(clean=False)
 

@@ -8,8 +8,8 @@ Rules of this file
     acknowledged-stays: A snapshot has every record that was acknowledged before it.
     numbers-rise: After a restore, no leader epoch, broker epoch or producer id repeats or goes
         back; see `restored_metadata`.
-    running-clients-continue: A consumer that is still running keeps its group and its offsets,
-        and a producer keeps its transactional id; see `restored_logs`.
+    running-clients-continue: With `keep_clients`, a running consumer keeps its group and its
+        offsets, and a producer keeps its transactional id; see `restored_logs`.
 """
 
 from __future__ import annotations
@@ -125,17 +125,19 @@ class Snapshots:
             _clients=[node.broker.clients for node in nodes.values()],
         )
 
-    async def restore(self, snapshot: ClusterSnapshot) -> None:
+    async def restore(self, snapshot: ClusterSnapshot, *, keep_clients: bool = False) -> None:
         """Return to the state of a snapshot of this cluster.
 
         Everything that happened since then is undone: records, topics, configs, groups, and
         brokers that were added or stopped. All faults end, `clock.advance` is undone,
-        and `requests` is empty. `bootstrap_servers` stays the same, and the connections of
-        clients stay open. A member of a group that has left since the snapshot does not return.
+        and `requests` and `connections` are empty. `bootstrap_servers` stays the same.
+        Connections of clients are closed, and the clients connect again by themselves. A member
+        of a group that has left since the snapshot does not return.
 
-        Clients that are still running continue without skipping or repeating a record. Their
-        groups and transactional ids keep their state, and the partitions that they read do not
-        use the offsets of undone records again.
+        Args:
+            keep_clients: let running clients continue without skipping or repeating a record.
+                Their connections stay open, their groups and transactional ids keep their state,
+                and the partitions that they read do not use the offsets of undone records again.
 
         Raises:
             ValueError: the snapshot is of another cluster.
@@ -148,25 +150,25 @@ class Snapshots:
         if snapshot._hosting is not hosting:
             raise ValueError("the snapshot is of another cluster: restore it there")
         async with self._restoring:
-            await self._restore(hosting, snapshot)
+            await self._restore(snapshot, keep_clients)
 
-    async def _restore(self, hosting: LocalHosting, snapshot: ClusterSnapshot) -> None:
+    async def _restore(self, snapshot: ClusterSnapshot, keep: bool) -> None:
         from minikafka.cluster.restored_logs import ContinuedLogs
 
-        brokers = self._brokers
+        brokers, hosting = self._brokers, snapshot._hosting
         self._faults.clear()
         await brokers.end_faults()
         hosting.change_links(Heal())
         for _ in range(TURNS):  # the brokers notice which clients have closed their connections
             await pause(hosting.time, 0)
         members = self._running_members(snapshot)
-        groups, problems = self._running_groups(snapshot, members)
-        clients = [
-            *snapshot._clients,
-            *(node.broker.clients for node in brokers.nodes.values()),
-        ]
+        if not keep:
+            members.intersection_update(snapshot._members)
+            self._provisional.clear()
+        groups, problems = self._running_groups(snapshot, members if keep else ())
+        clients = [*snapshot._clients, *(n.broker.clients for n in brokers.nodes.values())]
         down = [hosting.storage(broker) for broker in self._down()]
-        continued = ContinuedLogs(snapshot._image, groups, clients)
+        continued = ContinuedLogs(snapshot._image, groups, clients if keep else ())
         continued.find(brokers.view, down, snapshot._disks, snapshot._registered)
         machines = [node.broker.quorum.machine for node in brokers.nodes.values()]
         machines += [self._stored_machine(hosting, broker) for broker in self._down()]
@@ -181,9 +183,9 @@ class Snapshots:
         try:
             for broker in sorted(brokers.nodes):
                 node = brokers.nodes.pop(broker)
-                await (node.kill_broker() if broker in reused else node.kill())
+                await (node.kill_broker(keep) if broker in reused else node.kill())
             brokers.rotated_keys.clear()
-            self._put_back(hosting, snapshot, machines, continued)
+            self._put_back(snapshot, machines, continued)
             for broker in snapshot._running:
                 await brokers.start_node(broker, reused.pop(broker, None))
             brokers.traffic.journal.clear()
@@ -221,6 +223,8 @@ class Snapshots:
     ) -> tuple[set[str], list[str]]:
         """Return the groups that can continue, and a warning for each one that loses a topic."""
         groups, problems = {name for name, _ in members}, []
+        # Provisional members get no warning: a test may just have left its consumer open.
+        lasting = {name for name, _ in snapshot._members.keys() - self._provisional}
         for name in sorted(groups):
             with suppress(KafkaError):  # its coordinator is down
                 group = self._waits.group(name)
@@ -228,7 +232,7 @@ class Snapshots:
                 lost = sorted(read - snapshot._image.topics.keys())
                 if lost or group.kind == "share":  # the brokers have a share group's positions
                     groups.remove(name)
-                if lost:
+                if lost and name in lasting:
                     problems.append(
                         f"a consumer of the group {name!r} is still running, and the reset deletes "
                         f"its topic {lost[0]!r}, so it may skip records: close it, or create the "
@@ -260,11 +264,7 @@ class Snapshots:
         )
 
     def _put_back(
-        self,
-        hosting: LocalHosting,
-        snapshot: ClusterSnapshot,
-        machines: list[QuorumMachine],
-        continued: ContinuedLogs,
+        self, snapshot: ClusterSnapshot, machines: list[QuorumMachine], continued: ContinuedLogs
     ) -> None:
         """Replace all disks by those of the snapshot, with metadata that continues the log."""
         from minikafka.cluster.restored_metadata import (
@@ -274,6 +274,7 @@ class Snapshots:
             store_metadata,
         )
 
+        hosting = snapshot._hosting
         hosting.put_back(snapshot._disks)
         ends = [machine.log.log_end_offset for machine in machines]
         offset = max(snapshot._image.offset, *ends) + len(snapshot._brokers) + 1

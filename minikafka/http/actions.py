@@ -76,7 +76,7 @@ async def restore_snapshot(call: Call) -> dict[str, Any]:
             raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, message)
         server.snapshots[number] = snapshot
         with refusals(call):
-            await call.cluster.restore(snapshot)
+            await call.cluster.restore(snapshot, keep_clients=call.given["keep_clients"])
     return {}
 
 

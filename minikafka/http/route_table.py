@@ -88,7 +88,8 @@ _CHANGING = (
           seconds=None),
     Route("POST", "/v1/snapshots/{id}/restore", "restore_snapshot",
           "Return the cluster to a saved state, and end all faults.",
-          actions.restore_snapshot, structs.DoneBody, errors=(404, 409, 504), seconds=None),
+          actions.restore_snapshot, structs.DoneBody, query=structs.RestoreQuery,
+          errors=(404, 409, 504), seconds=None),
 )  # fmt: skip
 
 _RECORDS = (

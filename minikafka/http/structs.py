@@ -263,6 +263,12 @@ class AdvanceBody(Fields):
     days: _Time = 0
 
 
+class RestoreQuery(Fields):
+    """Options of a restore."""
+
+    keep_clients: Annotated[bool, about("Let running clients continue.")] = False
+
+
 class SnapshotBody(Fields):
     """A saved state."""
 

@@ -118,7 +118,7 @@ def test_failed_login_of_a_real_client():
 
 
 async def test_only_closed_connections_are_bounded():
-    """An old connection that is open stays, and a restore forgets only the closed ones."""
+    """An old connection that is open stays, and a restore empties the list unless it keeps it."""
     async with AsyncCluster(1) as cluster:
         snapshot, old = await cluster.snapshot(), await connected(cluster, "old")
         for _ in range(connection_log.CLOSED_MAX + 2):
@@ -131,8 +131,12 @@ async def test_only_closed_connections_are_bounded():
             1,
             *range(4, connection_log.CLOSED_MAX + 4),
         ]
-        await cluster.restore(snapshot)
+        await cluster.restore(snapshot, keep_clients=True)
         assert [(each.id, each.state) for each in cluster.connections] == [(1, "open")]
+        await cluster.restore(snapshot)
+        assert cluster.connections == []
+        with pytest.raises(ConnectionResetError):
+            await old[0].read()
         old[1].close()
 
 

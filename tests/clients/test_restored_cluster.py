@@ -178,12 +178,33 @@ def test_client_goes_on_after_a_restore(
         snapshot = kafka.snapshot()
         app.write(UNDONE)
         assert app.read(UNDONE[-1]) == UNDONE
-        kafka.restore(snapshot)
+        kafka.restore(snapshot, keep_clients=True)
         assert "open" in {each.state for each in kafka.connections}
         app.write(LAST)
         assert app.read(LAST[-1]) == LAST
     found = {record.offset: record.value for record in kafka.records("orders")}
     assert found == dict(zip([0, 1, 5, 6], FIRST + LAST, strict=True))
+
+
+@each_app
+def test_plain_restore_undoes_offsets_under_a_running_client(
+    kafka: Cluster, application: Callable[[str], App]
+) -> None:
+    """The log and the committed offsets go back, and the producer connects again."""
+    with closing(application(kafka.bootstrap_servers)) as app:
+        app.write(FIRST)
+        assert app.read(FIRST[-1]) == FIRST
+        snapshot = kafka.snapshot()
+        app.write(UNDONE)
+        assert app.read(UNDONE[-1]) == UNDONE
+        before = {each.id for each in kafka.connections}
+        kafka.restore(snapshot)
+        assert not before & {each.id for each in kafka.connections}
+        assert kafka.group("app").committed == {("orders", 0): len(FIRST)}
+        app.write(LAST)
+        assert app.read(LAST[-1])[-2:] == LAST
+    found = [(record.offset, record.value) for record in kafka.records("orders")]
+    assert found == list(enumerate(FIRST + LAST))
 
 
 @each_app
@@ -208,7 +229,7 @@ def test_consumer_that_a_test_has_left_open_blocks_no_other(kafka: Cluster) -> N
     with closing(Confluent(kafka.bootstrap_servers)) as left:
         left.write(UNDONE)
         assert left.read(UNDONE[-1]) == UNDONE
-        kafka.restore(snapshot)
+        kafka.restore(snapshot, keep_clients=True)
         (guest,) = kafka.group("app").assignment
         with closing(Confluent(kafka.bootstrap_servers)) as app:
             kafka.wait_until(lambda: guest not in kafka.group("app").assignment, PATIENCE_S / 2)
@@ -218,12 +239,25 @@ def test_consumer_that_a_test_has_left_open_blocks_no_other(kafka: Cluster) -> N
 
 def test_running_consumer_that_loses_its_topic_causes_a_warning(kafka: Cluster) -> None:
     """The topic of the next test would begin at offset 0."""
-    kafka.delete_topic("orders")
-    snapshot = kafka.snapshot()
-    kafka.create_topic("orders")
     with closing(Confluent(kafka.bootstrap_servers)) as app:
         app.write(FIRST)
         assert app.read(FIRST[-1]) == FIRST
+        kafka.delete_topic("orders")
+        snapshot = kafka.snapshot()
+        kafka.create_topic("orders")
         with pytest.warns(UserWarning, match="'app' is still running.* topic 'orders'"):
-            kafka.restore(snapshot)
+            kafka.restore(snapshot, keep_clients=True)
         assert "orders" not in kafka.overview().topics
+
+
+@pytest.mark.filterwarnings("error")
+def test_consumer_that_was_left_open_vanishes_with_its_topic(kafka: Cluster) -> None:
+    """A test that forgets to close its consumer causes no warning, and leaves no group."""
+    kafka.delete_topic("orders")
+    snapshot = kafka.snapshot()
+    kafka.create_topic("orders")
+    with closing(Confluent(kafka.bootstrap_servers)) as left:
+        left.write(FIRST)
+        assert left.read(FIRST[-1]) == FIRST
+        kafka.restore(snapshot, keep_clients=True)
+        assert kafka.groups() == []

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
+
 from minikafka.http.actions import SNAPSHOTS_MAX
 from tests.support.http_api import serving
+from tests.support.patience import PATIENCE_S
 
 
 async def test_cluster_returns_to_a_snapshot() -> None:
@@ -16,6 +19,19 @@ async def test_cluster_returns_to_a_snapshot() -> None:
         assert (await api.post("/v1/snapshots/1/restore")).value == {}
         assert (await api.get("/v1/topics")).value == {"topics": []}
         assert (await api.post("/v1/topics", {"name": "orders"})).status == 201
+
+
+async def test_connections_stay_only_with_keep_clients() -> None:
+    """The query has the argument of `restore`."""
+    async with serving() as api:
+        await api.post("/v1/snapshots")
+        host, _, port = api.cluster.bootstrap_servers.rpartition(":")
+        _, writer = await asyncio.open_connection(host, int(port))
+        await api.cluster.wait_until(lambda: api.cluster.connections, PATIENCE_S)
+        for query, count in (("?keep_clients=true", 1), ("", 0)):
+            assert (await api.post(f"/v1/snapshots/1/restore{query}")).status == 200
+            assert len(api.cluster.connections) == count
+        writer.close()
 
 
 async def test_server_keeps_the_snapshots_that_are_used() -> None:
