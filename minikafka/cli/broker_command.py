@@ -267,7 +267,7 @@ def _halt_in_one_line(running: StandaloneBroker) -> None:
 def _ready_lines(running: StandaloneBroker) -> str:
     if not running.node.config.broker_registration_enable:
         return f"controller={running.options.node_id}\n"
-    _, *others = running.addresses.items()
+    _, *others = running.node.addresses.items()
     lines = [f"bootstrap.servers.{name}={address}\n" for name, address in others]
     lines.append(access_lines(COMMAND, running.access))
     return f"bootstrap.servers={running.address}\n{''.join(lines)}"

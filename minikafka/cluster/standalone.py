@@ -203,10 +203,11 @@ class StandaloneBroker:
         self.options = options
         self.failed: asyncio.Future[None] = loop.create_future()
         self.security = StandaloneSecurity(options)
+        self._directory: DataDirectory | None = None
         try:
             self._node = self._make_node(loop)
         except BaseException:
-            self.security.close()
+            self._release()
             raise
 
     def _make_node(self, loop: asyncio.AbstractEventLoop) -> Node:
@@ -216,7 +217,6 @@ class StandaloneBroker:
         config = BrokerConfig.parse(options.node_id, given, options.release)
         # Each start needs a new incarnation id, so the seed cannot be chosen.
         seeds = Seeds(fresh_seed())
-        self._directory: DataDirectory | None = None
         cluster_id = options.cluster_id or cluster_id_of(options.voters)
         storage: Storage = MemoryStorage()
         if options.data is not None:
@@ -254,8 +254,6 @@ class StandaloneBroker:
         except BaseException:
             for name in storage.list(""):
                 storage.delete(name)
-            if self._directory is not None:
-                self._directory.close()
             raise
 
     def _place(self, loop: asyncio.AbstractEventLoop, storage: Storage) -> BrokerLocation:
@@ -279,11 +277,6 @@ class StandaloneBroker:
     def address(self) -> str:
         """`host:port` for clients of the first listener; valid after `start`."""
         return self._node.address
-
-    @property
-    def addresses(self) -> dict[str, str]:
-        """`host:port` for clients, by name of the listener; valid after `start`."""
-        return self._node.addresses
 
     @property
     def access(self) -> ClientAccess:
@@ -324,11 +317,8 @@ class StandaloneBroker:
 
     def _refuse_failed_directory(self) -> None:
         """Raise DataDirectoryRefused if a call of the file system has failed."""
-        error = (
-            self.failed.exception()
-            if self.failed.done() and not self.failed.cancelled()
-            else None
-        )
+        has_failed = self.failed.done() and not self.failed.cancelled()
+        error = self.failed.exception() if has_failed else None
         if isinstance(error, OSError):
             message = f"cannot use {self.options.data}: {error.strerror or error}"
             raise DataDirectoryRefused(message) from error
@@ -386,12 +376,15 @@ class StandaloneBroker:
         try:
             await self._node.stop()
         finally:
-            self.security.close()
-            if self._directory is not None:
-                self._directory.close()
+            self._release()
             if self.failed.done():
                 self.failed.exception()
             self.failed.cancel()
+
+    def _release(self) -> None:
+        self.security.close()
+        if self._directory is not None:
+            self._directory.close()
 
     def _on_failure(self, error: OSError) -> None:
         if not self.failed.done():
