@@ -246,6 +246,10 @@ def _settings(
         has_security=bool(options.security),
         variables=image.config if image else None,
     )
+    if image and not options.in_container:
+        from minikafka.cli.without_docker import on_this_machine
+
+        on_this_machine(config, options, has_client=has_client)
     ignored = [
         name
         for name in _OF_ONE_PROCESS
@@ -254,10 +258,6 @@ def _settings(
     note_without_effect(
         options.command, config, [*ignored, *(image.without_effect if image else ())]
     )
-    if image and not options.in_container:
-        from minikafka.cli.without_docker import on_this_machine
-
-        on_this_machine(config, options, has_client=has_client)
     return image, config
 
 

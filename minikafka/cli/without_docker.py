@@ -17,7 +17,7 @@ from minikafka.cli.failures import CommandFailed
 from minikafka.cli.up_options import UpOptions
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
-from minikafka.core.base.addresses import EVERY_INTERFACE, address_text
+from minikafka.core.base.addresses import EVERY_INTERFACE, LISTENER_CONFIGS, address_text
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_listeners import client_listeners
 
@@ -41,6 +41,13 @@ def on_this_machine(config: dict[str, str], options: UpOptions, *, has_client: b
     Args:
         has_client: a client on this machine needs an address, so one is advertised if none is.
     """
+    is_named = options.host or options.security or config.keys() & LISTENER_CONFIGS
+    if not is_named and options.port is None and config.get("advertised.port", "").isdecimal():
+        # Kafka 2 names a published port this way, and so does the image wurstmeister/kafka.
+        config["listeners"] = f"PLAINTEXT://{_LOOPBACK}:9092"
+        config["advertised.listeners"] = (
+            f"PLAINTEXT://{_LOOPBACK}:{config.pop('advertised.port')}"
+        )
     if "listeners" not in config or any("listeners=" in each for each in options.config):
         return
     try:

@@ -1,0 +1,40 @@
+"""The listeners that the variables of a compose file get outside of a container."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from minikafka.cli.up_options import UpOptions
+from minikafka.cli.without_docker import on_this_machine
+from minikafka.core.base.config_listeners import client_listeners
+
+
+def test_advertised_port_is_a_published_port() -> None:
+    """The image wurstmeister/kafka listens on port 9092, whatever it advertises."""
+    config = {"advertised.port": "29092"}
+    on_this_machine(config, UpOptions(), has_client=False)
+    (listener,) = client_listeners(config)
+    assert (listener.host, listener.port) == ("127.0.0.1", 9092)
+    assert (listener.advertised.host, listener.advertised.port) == ("127.0.0.1", 29092)
+    assert "advertised.port" not in config
+
+
+@pytest.mark.parametrize(
+    ("more", "options"),
+    [
+        ({"listeners": "PLAINTEXT://127.0.0.1:9094"}, {}),
+        ({"advertised.port": "${PORT}"}, {}),
+        ({}, {"port": 0}),
+        ({}, {"security": "ssl"}),
+    ],
+)
+def test_other_listeners_override_the_advertised_port(
+    more: dict[str, str], options: dict[str, Any]
+) -> None:
+    """It stays in the config, so it is listed as a setting without effect."""
+    given = {"advertised.port": "29092", **more}
+    config = dict(given)
+    on_this_machine(config, UpOptions(**options), has_client=False)
+    assert config == given
