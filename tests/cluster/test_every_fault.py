@@ -1,6 +1,7 @@
 """Each fault and wait has its effect: as a method, over HTTP, and as a command.
 
-The routes and the commands act on a real `minikafka up`. All three are observed from outside.
+All three act on a process of `minikafka up`, and are observed from outside. The methods are called
+inside that process, on the cluster that the command has built.
 """
 
 from __future__ import annotations
@@ -18,23 +19,28 @@ from urllib.parse import urlencode
 import pytest
 from confluent_kafka import Consumer
 
-from minikafka import Cluster
 from minikafka.cli import main
-from minikafka.cluster.method_calls import CLUSTER_CALLS, WAIT_CALLS, verb_of
+from minikafka.cluster.method_calls import WAIT_CALLS, verb_of
 from minikafka.core.wire.versions import ApiKey
-from minikafka.faults import BrokerFault, cluster_faults
-from minikafka.http.server import HttpServer
+from minikafka.faults import BrokerFault
 from tests.conformance.raw_client import ConnectionClosedError, NoAnswerError, RawClient
 from tests.support.patience import PATIENCE_S, until
 from tests.support.running_up import Up, running
+from tests.support.up_with_methods import KINDS
 
-KINDS = {kind.name: kind for kind in (*cluster_faults(), *CLUSTER_CALLS, *WAIT_CALLS)}
 LISTENERS = "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0"
 BRIEF_S = 0.1
 
 
 class Refused(Exception):
-    """A route or a command has reported a failure."""
+    """A method, a route or a command has reported a failure."""
+
+
+def as_method(up: Up, name: str, arguments: dict[str, Any]) -> None:
+    """Let the process call the method of its cluster."""
+    print(json.dumps([name, arguments]), file=up.process.stdin, flush=True)
+    if failure := json.loads(up.process.stdout.readline()):
+        raise Refused(failure)
 
 
 def over_http(up: Up, name: str, arguments: dict[str, Any]) -> None:
@@ -103,7 +109,7 @@ class Target:
 
     def waits_for(self, cause: Callable[[], object], name: str, **arguments: Any) -> None:
         """Check that a wait fails before its cause, and succeeds after it."""
-        with pytest.raises((Refused, TimeoutError)):
+        with pytest.raises(Refused):
             self.do(name, **arguments, timeout=BRIEF_S)
         cause()
         self.do(name, **arguments, timeout=PATIENCE_S)
@@ -113,21 +119,12 @@ class Target:
 @contextmanager
 def target_of(way: str) -> Iterator[Target]:
     """Start a cluster with a registry, and a second listener with TLS."""
-    if way == "method":
-        with (
-            Cluster(config={"listeners": LISTENERS}, schema_registry=True) as cluster,
-            HttpServer(cluster) as server,
-        ):
-            yield Target(
-                Up(cluster.bootstrap_servers, server.url),
-                cluster.schema_registry_url,
-                cluster.addresses("SSL"),
-                lambda _, name, arguments: KINDS[name](**arguments).apply(cluster),
-            )
-    else:
-        with running("--schema-registry-port", "0", config=(f"listeners={LISTENERS}",)) as up:
-            call = over_http if way == "route" else as_command
-            yield Target(up, up.next_value(), up.next_value(), call)
+    call = {"method": as_method, "route": over_http, "command": as_command}[way]
+    module = "tests.support.up_with_methods" if way == "method" else "minikafka"
+    config = (f"listeners={LISTENERS}",)
+    with running("--schema-registry-port", "0", config=config, module=module) as up:
+        registry, tls = up.next_value(), up.next_value()
+        yield Target(up, registry, tls, call)
 
 
 def break_brokers(target: Target) -> None:

@@ -47,14 +47,18 @@ class Up:
 
 @contextmanager
 def running(
-    *arguments: str, token: str | None = None, config: tuple[str, ...] = SOON
+    *arguments: str,
+    token: str | None = None,
+    config: tuple[str, ...] = SOON,
+    module: str = "minikafka",
 ) -> Iterator[Up]:
     """Run a cluster of three on free ports."""
     configs = [part for each in config for part in ("--config", each)]
-    command = [sys.executable, "-m", "minikafka", "up", "--port", "0", "--http-port", "0"]
+    command = [sys.executable, "-m", module, "up", "--port", "0", "--http-port", "0"]
     more = {} if token is None else {"MINIKAFKA_HTTP_TOKEN": token}
     process = subprocess.Popen(
         [*command, *configs, *arguments],
+        stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
         env={**os.environ, **more},
