@@ -101,16 +101,14 @@ class ObservedCluster:
     def partition_states(self, topic: str | None) -> Iterator[PartitionState]:
         """Yield the partitions of a topic, or of all topics."""
         names = sorted(self._view.image().topics) if topic is None else [topic]
+        # The controller removes a crashed broker from the ISR later.
+        present = {
+            n for n, node in self._view.nodes.items() if node.broker.lifecycle.is_unfenced
+        }
         for name in names:
             for number in self._view.partitions(name):
                 state = self._view.describe(name, number)
-                # The controller removes a crashed broker from the ISR later.
-                present = frozenset(each for each in state.isr if self._takes_part(each))
-                yield dataclasses.replace(state, isr=present)
-
-    def _takes_part(self, broker: int) -> bool:
-        node = self._view.nodes.get(broker)
-        return node is not None and node.broker.lifecycle.is_unfenced
+                yield dataclasses.replace(state, isr=state.isr & present)
 
 
 class LocalGroups:
