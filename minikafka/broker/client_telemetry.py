@@ -14,7 +14,6 @@ from collections.abc import Mapping
 from msgspec import Struct
 from msgspec.structs import replace
 
-from minikafka.broker.context import RequestContext
 from minikafka.broker.requests.client_metric import PushedMetrics
 from minikafka.core.base.config_client_metrics import match_patterns, resolve_client_metrics
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -46,20 +45,6 @@ class ClientIdentity(Struct, frozen=True):
     software_version: str | None = None
     address: str | None = None
     port: int = 0
-
-
-def identity(context: RequestContext) -> ClientIdentity:
-    """Return the client of a request, with the name and version from its ApiVersions request."""
-    software = context.broker.clients.software.get(context.connection_id)
-    name, version = software or (None, None)
-    return ClientIdentity(
-        context.connection_id,
-        context.client_id,
-        name,
-        version,
-        context.client_host,
-        context.client_port,
-    )
 
 
 class ClientSubscription(Struct):

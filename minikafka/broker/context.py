@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
+from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.core.base.principal import ANONYMOUS, Principal
 from minikafka.core.security.session import OPEN_SESSION, Session
 
@@ -14,15 +15,6 @@ if TYPE_CHECKING:
     from minikafka.core.quotas.quota_manager import QuotaManager
     from minikafka.core.security.authorization import Operation, ResourceType
     from minikafka.core.security.standard_authorizer import StandardAuthorizer
-
-
-class ForwardedClient(Struct, frozen=True):
-    """The client for which a broker sends a request to the controller."""
-
-    client_id: str | None
-    principal: Principal
-    host: str
-    token_authenticated: bool = False
 
 
 class RequestContext(Struct):

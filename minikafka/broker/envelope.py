@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from msgspec import msgpack
 
-from minikafka.broker.context import ForwardedClient
+from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
 from minikafka.core.wire.codec import (

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.broker.context import ForwardedClient
+from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.broker.net.channel import Channel, ChannelClosed
 from minikafka.broker.purgatory import settled
 from minikafka.broker.services import BrokerServices

@@ -16,7 +16,7 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.broker.apis.registry import api, error_only
-from minikafka.broker.client_telemetry import identity
+from minikafka.broker.apis.telemetry_clients import identity
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.records.compressors import Codec

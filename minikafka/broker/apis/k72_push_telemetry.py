@@ -14,7 +14,7 @@ import uuid
 from typing import Any
 
 from minikafka.broker.apis.registry import api, error_only
-from minikafka.broker.client_telemetry import identity
+from minikafka.broker.apis.telemetry_clients import identity
 from minikafka.broker.context import RequestContext
 from minikafka.broker.requests.client_metric import PushedMetrics
 from minikafka.core.base.errors import ErrorCode

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.context import ForwardedClient
 from minikafka.broker.envelope import (
     enclosed_response,
     opened_response,
     unwrap_request,
     wrap_request,
 )
+from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
 from minikafka.core.wire.shapes import build_request, build_response

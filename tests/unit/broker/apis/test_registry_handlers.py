@@ -10,8 +10,8 @@ import pytest
 
 from minikafka.broker.apis import registry
 from minikafka.broker.apis.registry import REGISTERED
-from minikafka.broker.context import ForwardedClient
 from minikafka.broker.envelope import wrap_request
+from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import ANONYMOUS
 from minikafka.core.wire.codec import encode_response

@@ -1,0 +1,20 @@
+"""Identifies the client that sent a telemetry request."""
+
+from __future__ import annotations
+
+from minikafka.broker.client_telemetry import ClientIdentity
+from minikafka.broker.context import RequestContext
+
+
+def identity(context: RequestContext) -> ClientIdentity:
+    """Return the client of a request, with the name and version from its ApiVersions request."""
+    software = context.broker.clients.software.get(context.connection_id)
+    name, version = software or (None, None)
+    return ClientIdentity(
+        context.connection_id,
+        context.client_id,
+        name,
+        version,
+        context.client_host,
+        context.client_port,
+    )
