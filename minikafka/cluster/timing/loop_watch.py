@@ -99,7 +99,8 @@ class LoopWatch:
 def _caller(frame: FrameType | None) -> str | None:
     """Return the innermost line of the application, or None if the application does not block."""
     while frame is not None:
-        module, code = str(frame.f_globals.get("__name__")), frame.f_code
+        # A frame of another thread may have ended, and Python 3.11 then shows no globals.
+        module, code = str((frame.f_globals or {}).get("__name__")), frame.f_code
         if module in _LOOP_MODULES:
             return None
         package = module.partition(".")[0]
