@@ -9,7 +9,7 @@ from typing import Any, Protocol
 
 import pytest
 
-from minikafka import Cluster
+from minikafka import Cluster, FaultRule
 from tests.support.aiokafka_stop import stop_consumer
 from tests.support.external import BOOTSTRAP_VARIABLE, external_bootstrap
 from tests.support.patience import PATIENCE_S
@@ -233,6 +233,21 @@ def test_consumer_that_a_test_has_left_open_blocks_no_other(kafka: Cluster) -> N
         (guest,) = kafka.group("app").assignment
         with closing(Confluent(kafka.bootstrap_servers)) as app:
             kafka.wait_until(lambda: guest not in kafka.group("app").assignment, PATIENCE_S / 2)
+            app.write(LAST)
+            assert app.read(LAST[-1]) == LAST
+
+
+def test_newcomer_keeps_its_member_id_while_an_abandoned_consumer_gives_way(
+    kafka: Cluster,
+) -> None:
+    """Only the abandoned member is removed, however long the newcomer takes to join."""
+    snapshot = kafka.snapshot()
+    with closing(Confluent(kafka.bootstrap_servers)) as left:
+        left.write(UNDONE)
+        assert left.read(UNDONE[-1]) == UNDONE
+        kafka.restore(snapshot, keep_clients=True)
+        kafka.faults.add(FaultRule("JoinGroup", delay=0.5))
+        with closing(Confluent(kafka.bootstrap_servers)) as app:
             app.write(LAST)
             assert app.read(LAST[-1]) == LAST
 

@@ -98,7 +98,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
             KafkaError: COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR.
         """
         self._check_active()
-        self.coordinator.end_sessions(present, self._now())
+        self.coordinator.end_sessions(lambda member: member not in present, self._now())
         self.tick()
         return self.read_stable(lambda coordinator: None)
 
@@ -109,9 +109,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         def check(command: MemberCommand, now: Moment) -> None:
             group = command.group_id
             if (group, getattr(command, "member_id", "")) not in leaving:
-                members = coordinator.members()
-                staying = {each for each in members if each[0] != group or each not in leaving}
-                coordinator.end_sessions(staying, now)
+                coordinator.end_sessions(lambda old: old[0] == group and old in leaving, now)
 
         coordinator.on_command = check
 

@@ -254,14 +254,14 @@ class GroupCoordinator:
             for group_id, group in groups.items():
                 yield from ((group_id, member_id) for member_id in group.members)
 
-    def end_sessions(self, present: Container[tuple[str, ...]], now: Moment) -> None:
-        """Expire the sessions of all members that are not in `present`; `tick` removes them.
+    def end_sessions(self, is_gone: Callable[[tuple[str, ...]], bool], now: Moment) -> None:
+        """Expire the sessions of some members; `tick` removes them.
 
         Args:
-            present: group ids and member ids, as from `members`.
+            is_gone: gets the group id and member id of each member, and of each pending one.
         """
         self._table.timers.bring_forward(
-            lambda key: key[0] in _SESSIONS and key[1:] not in present, now.ms
+            lambda key: key[0] in _SESSIONS and is_gone(key[1:]), now.ms
         )
 
     def check_now(self, now: Moment) -> None:
