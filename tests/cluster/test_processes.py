@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import signal
 import subprocess
@@ -33,6 +34,11 @@ CONFIG = {
     "controller.quorum.fetch.timeout.ms": 3_000,
     "controller.quorum.election.timeout.ms": 1_500,
 }
+UNCOMMITTED_END = re.compile(
+    r"removed the offsets \d+ to \d+ of orders-\d, to follow the log of another replica\. .*\n"
+)
+"""What a leader prints if it was killed between an append and its replication. The line about
+committed records has other words, and does not match."""
 
 
 @pytest.fixture
@@ -173,8 +179,12 @@ def test_killed_controller_loses_nothing_and_comes_back(
     load.end()
     assert load.failed == []
     assert set(load.acknowledged) - read_all(bootstrap) == set()
-    for broker in brokers.values():
-        assert broker.end(signal.SIGTERM) == (0, "")
+    for node, broker in brokers.items():
+        code, complaints = broker.end(signal.SIGTERM)
+        assert (
+            code,
+            UNCOMMITTED_END.sub("", complaints) if node == victim else complaints,
+        ) == (0, "")
 
 
 def halting_line(broker: BrokerProcess) -> str:
