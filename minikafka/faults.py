@@ -456,7 +456,8 @@ class SetLink(_Between, frozen=True):
             changes.append(f"a loss of {self.loss * 100:g} %")
         if self.bandwidth is not None:
             changes.append(f"{self.bandwidth:.0f} bytes a second")
-        return f"the link {self._ends(oneway=self.oneway)} got {listed(changes)}"
+        change = f"got {listed(changes)}" if changes else "was changed"
+        return f"the link {self._ends(oneway=self.oneway)} {change}"
 
 
 class Disconnect(LinkFault, frozen=True):

@@ -8,9 +8,9 @@ from typing import Any, NamedTuple, get_type_hints
 
 from msgspec import defstruct, structs
 
-from minikafka.bench.experiment import FaultStep
+from minikafka.bench.experiment import ClusterPlan, FaultStep
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.faults import Fault, Reassign, cluster_faults
+from minikafka.faults import Fault, Reassign, SetLink, cluster_faults
 
 _CALLS = {
     "fail_next": "the brokers were set to refuse requests",
@@ -35,6 +35,13 @@ class ClusterCall(Fault, frozen=True):
     def __str__(self) -> str:
         given = (f"{name}={v}" for name, v in structs.asdict(self).items() if v is not None)
         return f"{_CALLS[self.name]} ({', '.join(given)})".removesuffix(" ()")
+
+
+class _LinkByCommand(SetLink, frozen=True):
+    """A change of a link by a user's command, which may have its own delay and its own units."""
+
+    def __post_init__(self) -> None:
+        pass
 
 
 def _call_kind(name: str) -> type[Fault]:
@@ -87,6 +94,12 @@ def broker_role(text: str) -> BrokerRole | None:
     """
     found = _ROLE.fullmatch(" ".join(text.split()))
     return None if found is None else BrokerRole(found[1].lower(), found[2] or "")
+
+
+def kind_on(cluster: ClusterPlan, do: str) -> type[Fault]:
+    """Return the class of a fault on this cluster."""
+    is_by_command = cluster.bootstrap_servers is not None
+    return _LinkByCommand if is_by_command and do == "set_link" else FAULT_KINDS[do]
 
 
 def is_of_client(step: FaultStep) -> bool:

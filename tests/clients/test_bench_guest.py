@@ -36,6 +36,17 @@ faults = [
 bootstrap_servers = "{servers}"
 commands = {{ crash = "{crash}", restart = "{restart}" }}
 """
+LINK_FILE = """
+topics.trial = {{}}
+producers = [{{ topic = "trial", rate = 5 }}]
+faults = [
+    {{ do = "set_link", a = 1, b = 2, seconds = 0.1 }},
+    {{ do = "set_link", a = 1, b = 2, seconds = 0.1, loss = 10 }},
+]
+[cluster]
+bootstrap_servers = "{}"
+commands = {{ set_link = "echo {{a}} {{b}} > ends; echo {{loss}} >> ran", heal = "echo healed >> ran" }}
+"""
 PHASES = ("start", "topic", "moved", "crashing", "down", "repairing", "leaving")
 
 
@@ -181,6 +192,15 @@ def test_failed_repair_is_named_with_its_command_and_without_passwords(host):
     assert "The replicas of __consumer_offsets-0 were" in output
     assert PASSWORD not in output
     assert ("trial", 0) not in host.layout()
+
+
+def test_command_of_a_link_has_its_own_delay_and_units(host):
+    """The limits of minikafka's own links do not apply to a user's command."""
+    (host.folder / "a.toml").write_text(LINK_FILE.format(host.cluster.bootstrap_servers))
+    command = [sys.executable, "-m", "minikafka", "bench", "run", "a.toml"]
+    done = subprocess.run(command, cwd=host.folder, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert (host.folder / "ran").read_text().split() == ["None", "healed", "10.0", "healed"]
 
 
 def test_group_with_members_is_refused(host):

@@ -18,6 +18,7 @@ from minikafka.bench.fault_kinds import (
     ClusterCall,
     broker_role,
     is_of_client,
+    kind_on,
     repair_of,
 )
 from minikafka.bench.file.tables import BadValue, KeyPath, mistakes_at, nearest, plain, value_of
@@ -59,10 +60,11 @@ def check_faults(
         if name not in FAULT_KINDS:
             message = f"there is no fault {name!r}{nearest(name, FAULT_KINDS)}"
             raise BadValue(("cluster", "commands", name), message)
+    can_lose = is_virtual or experiment.cluster.bootstrap_servers is not None
     for index, step in enumerate(experiment.faults):
         if step.repeat != 0:
             checks.step(step, ("faults", index))
-            if "loss" in step.arguments and not is_virtual:
+            if "loss" in step.arguments and not can_lose:
                 message = "links on sockets lose no packets: run with --virtual"
                 raise BadValue(("faults", index, "loss"), message)
     experiment.faults = [step for step in experiment.faults if step.repeat != 0]
@@ -93,7 +95,9 @@ class _Checks:
         self._times(step, path)
         if step.do in FAULT_KINDS and not is_of_client(step):
             with mistakes_at((*path, "do")):
-                FAULT_KINDS[step.do](**step.arguments)  # the value checks its numbers
+                kind_on(self._experiment.cluster, step.do)(
+                    **step.arguments
+                )  # checks its numbers
         if not is_of_client(step) and step.do not in _BY_PROTOCOL:
             self._on_this_cluster(step, path)
 

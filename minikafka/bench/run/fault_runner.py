@@ -19,6 +19,7 @@ from minikafka.bench.fault_kinds import (
     SIDES,
     UNDO,
     is_of_client,
+    kind_on,
     repair_of,
 )
 from minikafka.bench.results import FaultSpan
@@ -256,7 +257,7 @@ class FaultRunner:
             found[name] = chosen[0] if name == "to" else tuple(chosen)
             taken += chosen
         brokers = [{"broker": broker} for broker in found.get("broker", ())] or [{}]
-        return [FAULT_KINDS[do](**found | broker) for broker in brokers]
+        return [kind_on(self._experiment.cluster, do)(**found | broker) for broker in brokers]
 
     def _show(self, strike: _Strike, text: str) -> None:
         strike.span.text, strike.span.at_s = text, round(self._watch.now_s(), 3)
