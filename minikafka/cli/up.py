@@ -249,7 +249,8 @@ def _settings(
     if image and not options.in_container:
         from minikafka.cli.without_docker import on_this_machine
 
-        on_this_machine(config, options, has_client=has_client)
+        brokers = options.brokers or _broker_count(options, image)
+        on_this_machine(config, options, has_client=has_client, brokers=brokers)
     ignored = [
         name
         for name in _OF_ONE_PROCESS

@@ -35,7 +35,9 @@ def is_this_machine(host: str) -> bool:
     return True
 
 
-def on_this_machine(config: dict[str, str], options: UpOptions, *, has_client: bool) -> None:
+def on_this_machine(
+    config: dict[str, str], options: UpOptions, *, has_client: bool, brokers: int = 1
+) -> None:
     """Change the listeners in a cluster's config to those that can be bound here.
 
     Args:
@@ -44,10 +46,11 @@ def on_this_machine(config: dict[str, str], options: UpOptions, *, has_client: b
     is_named = options.host or options.security or config.keys() & LISTENER_CONFIGS
     if not is_named and options.port is None and config.get("advertised.port", "").isdecimal():
         # Kafka 2 names a published port this way, and so does the image wurstmeister/kafka.
-        config["listeners"] = f"PLAINTEXT://{_LOOPBACK}:9092"
-        config["advertised.listeners"] = (
-            f"PLAINTEXT://{_LOOPBACK}:{config.pop('advertised.port')}"
-        )
+        bound, published = 9092, int(config.pop("advertised.port"))
+        if abs(published - bound) < brokers:  # the brokers' consecutive ports include both
+            bound = published = min(bound, published)
+        config["listeners"] = f"PLAINTEXT://{_LOOPBACK}:{bound}"
+        config["advertised.listeners"] = f"PLAINTEXT://{_LOOPBACK}:{published}"
     if "listeners" not in config or any("listeners=" in each for each in options.config):
         return
     try:

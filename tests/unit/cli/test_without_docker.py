@@ -21,6 +21,17 @@ def test_advertised_port_is_a_published_port() -> None:
     assert "advertised.port" not in config
 
 
+@pytest.mark.parametrize("port", range(9088, 9097))
+def test_no_broker_advertises_the_port_of_another(port: int) -> None:
+    """Three brokers use consecutive ports, and serve both the advertised port and 9092."""
+    config = {"advertised.port": str(port)}
+    on_this_machine(config, UpOptions(), has_client=False, brokers=3)
+    (listener,) = client_listeners(config)
+    bound, advertised = ({*range(n, n + 3)} for n in (listener.port, listener.advertised.port))
+    assert bound == advertised or not bound & advertised
+    assert {port, 9092} <= bound | advertised
+
+
 @pytest.mark.parametrize(
     ("more", "options"),
     [
