@@ -103,8 +103,10 @@ def test_wait_ends_when_the_members_have_their_positions(kafka: Cluster) -> None
 
 
 @pytest.mark.parametrize("timeout", [None, 0, 3_600])
-def test_wait_returns_for_a_paused_consumer(kafka: Cluster, timeout: float | None) -> None:
-    """It never fetches. A short timeout is no error, and a long one is not used up."""
+def test_wait_returns_for_a_paused_consumer(
+    kafka: Cluster, timeout: float | None, caplog: pytest.LogCaptureFixture
+) -> None:
+    """It never fetches. A short timeout is no error, a long one is not used up, and both warn."""
     from confluent_kafka import Consumer
 
     def pause(consumer: Any, partitions: Any) -> None:
@@ -116,6 +118,7 @@ def test_wait_returns_for_a_paused_consumer(kafka: Cluster, timeout: float | Non
         kafka.wait_until(lambda: consumer.poll(0.05) or consumer.assignment(), PATIENCE_S)
         kafka.wait_for_group("billing", timeout=timeout)
         assert kafka.group("billing").is_stable
+        assert "not all members of the group 'billing' have fetched" in caplog.text
         assert "Fetch" not in {each.api for each in kafka.requests}
         with pytest.raises(TimeoutError, match="expected 2 members"):
             kafka.wait_for_group("billing", 2, timeout=0)

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Callable
-from contextlib import suppress
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -23,6 +23,8 @@ if TYPE_CHECKING:
     from minikafka.cluster.partition_state import Record
     from minikafka.cluster.waits.group_view import Group
     from minikafka.cluster.waits.observed_cluster import ObservedCluster
+
+logger = logging.getLogger(__name__)
 
 
 @checks_arguments
@@ -106,8 +108,8 @@ class Waits:
         rebalance, or if the group has committed an offset there. A record that is written then
         reaches it, even with `auto.offset.reset=latest`. A paused consumer never fetches, so a
         stable group gets at most half of the default timeout for its positions; then the wait
-        returns without them. The group may be a consumer group of either protocol, a share group
-        or a streams group. Of a streams group, only a stable assignment is expected.
+        logs a warning and returns. The group may be a consumer group of either protocol, a share
+        group or a streams group. Of a streams group, only a stable assignment is expected.
 
         Args:
             name: the group id.
@@ -122,8 +124,14 @@ class Waits:
         unstable = group_has_members(observed, name, members)
         await self._wait_for(unstable, timeout)
         ready = holds(lambda: not unstable() and observed.has_positions(observed.group(name)))
-        with suppress(TimeoutError):
+        try:
             await self._wait_for(ready, min(self.seconds(None) / 2, deadline - now()))
+        except TimeoutError:
+            logger.warning(
+                "not all members of the group %r have fetched yet, so one with "
+                "auto.offset.reset=latest can miss the next record. Let each member poll.",
+                name,
+            )
 
     async def wait_consumed(self, name: str, timeout: float | None = None) -> None:
         """Wait until a group has committed everything: no record of its topics is left.
