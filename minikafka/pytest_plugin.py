@@ -8,6 +8,7 @@ have: no `StashKey`, and no hook with `wrapper=True`.
 from __future__ import annotations
 
 import inspect
+import os
 import re
 import sys
 from argparse import ArgumentTypeError
@@ -364,9 +365,9 @@ def _is_existing(cluster: object) -> bool:
 
 @contextmanager
 def _cleaned(cluster: Any, was_used: Callable[[], object] | None = None) -> Iterator[None]:
-    """Undo the changes of a test: on an existing cluster always, otherwise if `was_used()`."""
+    """Undo the changes of a test if `was_used()`; without it, only on an existing cluster."""
     if _is_existing(cluster):
-        with cluster.cleaned():
+        with cluster.cleaned(was_used):
             yield
         return
     snapshot = cluster.snapshot() if was_used else None
@@ -534,6 +535,7 @@ def _session_cluster(config: pytest.Config, given: Mapping[str, Any]) -> Iterato
     with made as cluster, _cleaned(cluster), pytest.MonkeyPatch.context() as patch:
         _create_topics(cluster, topics)
         patch.setattr(config, "_minikafka_cluster", cluster, raising=False)
+        patch.setattr(config, "_minikafka_pid", os.getpid(), raising=False)
         yield cluster
 
 
@@ -547,6 +549,8 @@ def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
     cluster = getattr(config, "_minikafka_cluster", None)
     if "kafka_session" in names and not _is_exporting(config):
         cluster = request.getfixturevalue("kafka_session")
+    elif getattr(config, "_minikafka_pid", None) not in (None, os.getpid()):
+        cluster = None  # a forked test cannot call the cluster, and has not asked for it
     with ExitStack() as stack:
 
         def isolate(cluster: Cluster) -> None:

@@ -46,7 +46,7 @@ import pytest
 def test_own_topic(kafka, worker_id, turn):
     assert (worker_id, len(kafka.produce("orders", "tea") + kafka.records("orders"))) == ("master", 2)
 
-OPTIONS = [{"version": "3.9"}, {"security": "ssl"}, {"defaults": "kafka"}, {"topics": ["before"]}]
+OPTIONS = [{"version": "3.9"}, {"security": "ssl"}, {"defaults": "Kafka"}, {"topics": ["before"]}]
 
 @pytest.mark.parametrize("n", [pytest.param(0, marks=pytest.mark.kafka(**each)) for each in OPTIONS])
 def test_unmet(kafka, n):
@@ -67,6 +67,60 @@ def test_workers_and_markers_that_the_cluster_cannot_serve(pytester: pytest.Pyte
     result.stdout.fnmatch_lines(["--kafka-bootstrap: the tests run in one process*"])
 
 
+UNRELATED = """
+import builtins
+
+def test_with_the_fixture(kafka_session): ...
+
+def test_without_it():
+    builtins.cluster_of_the_outer_test.create_topic("other")
+
+def test_last(): ...
+"""
+
+
+def test_no_cleanup_follows_a_test_without_the_fixture(
+    pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A topic of another program fails no such test. The session's end has the warning."""
+    pytester.makepyfile(UNRELATED)
+    with Cluster(brokers=1) as cluster:
+        monkeypatch.setattr("builtins.cluster_of_the_outer_test", cluster, raising=False)
+        result = pytester.runpytest_inprocess(
+            *OPTIONS, "-Werror:new topics", f"--kafka-bootstrap={cluster.bootstrap_servers}"
+        )
+    result.assert_outcomes(passed=3, errors=1)
+    result.stdout.fnmatch_lines(["*at teardown of test_last*", "*are not deleted: other;*"])
+
+
+FORKED = """
+import os
+
+import pytest
+from _pytest.runner import runtestprotocol
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_protocol(item, nextitem):
+    if item.name == "test_forked":
+        if not (child := os.fork()):
+            reports = runtestprotocol(item, log=False, nextitem=nextitem)
+            os._exit(any(report.failed for report in reports))
+        print("the forked test ended with", os.waitpid(child, 0)[1])
+        return True
+"""
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no fork")
+def test_forked_test_without_the_fixture_passes(pytester: pytest.Pytester) -> None:
+    """The cluster of the session stays in the parent, as it does with pytest-forked."""
+    pytester.makeconftest(FORKED)
+    pytester.makepyfile(
+        "def test_first(kafka_session): ...\ndef test_forked(): ...\ndef test_last(): ..."
+    )
+    result = pytester.runpytest_subprocess(*OPTIONS, "-s")
+    result.stdout.fnmatch_lines(["*the forked test ended with 0"])
+
+
 SECURED = """
 import aiokafka
 import pytest
@@ -80,7 +134,7 @@ async def test_with_a_password(async_kafka):
     assert len(await async_kafka.wait_for_records("orders", 1)) == 1
 
 
-@pytest.mark.kafka(security="sasl_ssl")
+@pytest.mark.kafka(security="SASL_SSL")
 def test_named_user(kafka):
     assert kafka.client_settings("java", user="app")
 """

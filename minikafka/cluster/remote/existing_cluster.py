@@ -16,6 +16,7 @@ from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
 from minikafka.cluster.fetched_records import Isolation
+from minikafka.cluster.listeners.cluster_listeners import security_protocol
 from minikafka.cluster.loop_thread import LoopThread
 from minikafka.cluster.partition_state import MaybeNone, PartitionState, Record
 from minikafka.cluster.remote.remote_reader import RemoteReader
@@ -304,10 +305,13 @@ class ExistingCluster:
         """Return the first of some options of `Cluster` that this cluster does not fulfil."""
         if (options.get("brokers") or 1) > len(self.brokers):
             return f"{options['brokers']} brokers, and the cluster has {len(self.brokers)}"
-        if (options.get("security") or self._protocol) != self._protocol:
+        if (
+            security_protocol(options.get("security") or self._protocol).lower()
+            != self._protocol
+        ):
             return f"security={options['security']}, and the cluster has {self._protocol}"
         config = options.get("config") or {}
-        if options.get("defaults") == "kafka":
+        if str(options.get("defaults")).strip().lower() == "kafka":
             config = {"broker.session.timeout.ms": KAFKA_SESSION_MS, **config}
         broker = self.brokers[0]
         resource: Shape = {
@@ -323,8 +327,8 @@ class ExistingCluster:
         return None
 
     @contextmanager
-    def cleaned(self) -> Iterator[None]:
-        """Delete the topics and groups of a test at its end.
+    def cleaned(self, was_used: Callable[[], object] | None = None) -> Iterator[None]:
+        """Delete the topics and groups of a test at its end, unless `was_used()` is false.
 
         A topic belongs to the test if `create_topic` made it, or if it is new and the test named
         it. A group belongs to the test if it is new, and the test named it or it reads no topics
@@ -337,7 +341,7 @@ class ExistingCluster:
         try:
             yield
         finally:
-            left = self._clean()
+            left = self._clean() if was_used is None or was_used() else []
             self._topics_before, self._groups_before, self._created, self._named = outer
             if left:
                 warnings.warn(
