@@ -33,6 +33,8 @@ AT_ONCE = {
 KAFKAS = {
     "group.consumer.min.heartbeat.interval.ms": 5_000,
     "group.consumer.heartbeat.interval.ms": 5_000,
+    "group.share.min.heartbeat.interval.ms": 5_000,
+    "group.share.heartbeat.interval.ms": 5_000,
     "group.streams.min.heartbeat.interval.ms": 5_000,
     "group.streams.heartbeat.interval.ms": 5_000,
     # The first assignment of a group would depend on the time.
