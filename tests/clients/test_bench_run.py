@@ -118,6 +118,16 @@ how = "reset"
     assert (safe["duplicated"], safe["stored"]) == (0, 80)
 
 
+def test_lag_includes_records_whose_acknowledgement_is_late(run):
+    """A batch of 20 is in the log for 0.3 s before it is processed, and acknowledged after 1 s."""
+    faults = "".join(
+        f'[[faults]]\nat = 5\nseconds = 4\ndo = "set_link"\noneway = true\na = "all"\n{rest}\n'
+        for rest in ('b = "billing-1"\nlatency = 0.3', 'b = "producer-1"\nlatency = 1')
+    )
+    (row,) = run(f"seconds = 8.5\n{LOAD}{GROUP}{faults}", "--virtual")
+    assert 19 <= row["groups"]["billing"]["lag_max"] <= 21
+
+
 @pytest.mark.long
 def test_records_are_counted_before_retention_deletes_them(run):
     """The run reads behind the writes."""

@@ -289,6 +289,7 @@ class Ledger:
 
     Attributes:
         ends: the offset behind the last record of each partition that is known to be committed.
+        stable_ends: the last stable offsets of partitions whose acknowledgements may be delayed.
         sent: of each producer: the places in its schedule of the records that it sent.
         latencies: of writes, by their producer and the phase that `phase_of` returns for their
             planned time.
@@ -311,6 +312,7 @@ class Ledger:
             for name, topic in experiment.topics.items()
             for number in range(topic.partitions)
         }
+        self.stable_ends: dict[TopicPartition, int] = {}
         self.stored = {place: StoredRecords() for place in self.ends}
         self.on_acked: list[Callable[[TopicPartition, float, float], None]] = []
         self.streams: dict[StreamKey, RecordStream] = {}
@@ -397,7 +399,7 @@ class Ledger:
         topics = [each.topic for each in self._experiment.consumers if each.group == group]
         positions = self.groups[group].positions
         return sum(
-            max(0, end - positions.get(place, 0))
+            max(0, max(end, self.stable_ends.get(place, 0)) - positions.get(place, 0))
             for place, end in self.ends.items()
             if place.topic in topics
         )

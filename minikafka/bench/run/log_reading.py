@@ -11,6 +11,7 @@ from typing import cast
 from minikafka.bench.clients.client_configs import starts_at_end
 from minikafka.bench.clients.events import record_id
 from minikafka.bench.experiment import Experiment, ExperimentFailed
+from minikafka.bench.fault_kinds import SIDES
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
 from minikafka.bench.run.ledger import Ledger, StoredRecords
 from minikafka.cluster.client.errors import check
@@ -28,7 +29,7 @@ _SETTLED_S = 0.3
 """The time for which the ends of all logs must stand still. A request may still be on its way."""
 _UNSETTLED_S = 5.0
 """The time limit of each read from a cluster that has not settled."""
-_COMMANDS_S = 0.1
+_POLL_S = 0.1
 _FETCH_BYTES = 128 << 10
 """Small, because the brokers of this process wait while the records are counted."""
 _EARLIEST, _LATEST = -2, -1
@@ -67,7 +68,31 @@ class LogReader:
                         commits = await self._commits(group, client, sound)
                         for place, offset in commits.items():
                             ledger.committed(group, place, offset, watch.now_s())
-                await asyncio.sleep(_COMMANDS_S)
+                await asyncio.sleep(_POLL_S)
+
+    async def follow_stable_ends(self) -> None:
+        """Poll the ends of consumed topics whose producer has a bad link, without end.
+
+        The ledger learns of other records from their acknowledgements. If those are late, the
+        lag of a group would leave out records that it could already read.
+        """
+        experiment, watch = self._experiment, self._watch
+        sides = [step.arguments.get(side, ()) for step in experiment.faults for side in SIDES]
+        topics = {
+            p.topic for p in experiment.producers if any(p.name in ends for ends in sides)
+        }
+        topics &= {plan.topic for plan in experiment.consumers}
+        async with watch.client() as client:
+            while topics:
+                await asyncio.sleep(_POLL_S)
+                for place in self._ledger.ends:
+                    if (
+                        place.topic in topics
+                        and watch.partitions[place].leader not in watch.struck
+                    ):
+                        with suppress(KafkaError, OSError):
+                            end = await self._offset(client, place, _LATEST, _LAST_STABLE)
+                            self._ledger.stable_ends[place] = end
 
     async def trail(self, topics: Collection[str]) -> None:
         """Read the records of some topics before retention deletes them, without end."""

@@ -248,6 +248,7 @@ class _Run:
             expiring = [name for name in experiment.topics if self._expires(name)]
             readers = (
                 self._reader.follow_commands(),
+                self._reader.follow_stable_ends(),
                 self._reader.trail(expiring),
                 self._tick(),
             )
