@@ -400,7 +400,7 @@ class Observations:
             f.text for f in lasting if f.lasts and not f.is_outage and f.client in clients
         ]
         these = "this fault" if len(others) == 1 else "these faults"
-        return f"{these} lasted: {'; '.join(others)}" if others else None
+        return f"the pause overlapped with {these}: {'; '.join(others)}" if others else None
 
 
 def _only_cause(
