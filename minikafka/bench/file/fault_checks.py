@@ -25,6 +25,7 @@ from minikafka.bench.file.tables import BadValue, KeyPath, mistakes_at, nearest,
 from minikafka.cluster.cluster_config import first_id
 from minikafka.core.base.placeholders import check_placeholders
 from minikafka.core.wire.versions import ApiKey
+from minikafka.faults import CLIENTS
 
 _OWN_KEYS = [name for name in FaultStep.__struct_fields__ if name != "arguments"]
 _BY_PROTOCOL = ("wait", "join", "move_leader", "move_coordinator", "reassign")
@@ -161,6 +162,8 @@ class _Checks:
     def brokers(self, value: Any, path: KeyPath) -> list[int | str]:
         """Return the ids, roles and clients that a value names."""
         items = value if isinstance(value, list) else [value]
+        if path[-1] in SIDES and CLIENTS in items and CLIENTS not in self._clients:
+            items = [item for item in items if item != CLIENTS] + [*self._clients]
         if not items or (path[-1] == "to" and len(items) > 1):
             raise BadValue(path, f"{path[-1]} must name one broker")
         may_be_each = path[-1] in ("broker", "to") and len(items) == 1
@@ -197,8 +200,11 @@ class _Checks:
         subjects["rack"] = [found.of] if found and is_unseen else cluster.racks or []
         if found is None or found.of not in subjects[found.role]:
             words = [f"{role} {of}".strip() for role in ROLES for of in subjects[role][:20]]
-            hint = nearest(text, [*words, *self._aliases])
-            raise BadValue(path, f"{text!r} names no broker{hint}")
+            clients = [CLIENTS, *self._clients] if path[-1] in SIDES else []
+            hint = nearest(text, [*words, *self._aliases, *clients])
+            raise BadValue(
+                path, f"{text!r} names no broker{' or client' * bool(clients)}{hint}"
+            )
         if (is_one and found.role in _SEVERAL) or (found.role == "each" and not may_be_each):
             fix = "name one broker" if is_one else "it works only alone, as broker or to"
             raise BadValue(path, f"{path[-1]} cannot be {text!r}: {fix}")

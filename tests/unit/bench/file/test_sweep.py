@@ -157,6 +157,16 @@ def test_running_cluster_needs_a_command_for_each_fault_and_its_repair():
     assert "mode has no effect" in refusal(changes=changes | {"faults.mode": "power"})
 
 
+def test_clients_stands_for_all_clients_of_the_file():
+    """The word is that of `network.set_link`."""
+    text = FILE.replace('"isolate"\nbroker', '"partition"\nb = ["clients", 3]\na')
+    assert rows(text)[0].experiment.faults[0].arguments["b"] == [
+        3,
+        "producer-1",
+        "billing-1",
+    ]
+
+
 def test_words_may_differ_in_case_spaces_and_quotes():
     """Dotted keys need no quotes."""
     typed = FILE.replace("seconds = 5", 'Seconds = "5"').replace('"isolate"', '" Isolate"')
