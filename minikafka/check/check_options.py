@@ -66,7 +66,7 @@ _Seconds = Annotated[float, Meta(gt=0, le=86_400)]
 _RECEIVER = re.compile(r"http(?::(\d{1,5}))?", re.IGNORECASE)
 _VIA = re.compile(r"via(?:_port)?:(?:([\w.-]+|\[[\da-fA-F:]+\]):)?([0-9]{1,5})")
 _REQUEST = re.compile(r"\s*([A-Za-z]+)\s+(https?://\S+)\s*")
-_PAIRS = ("env", "header", "config")
+PAIR_OPTIONS = ("env", "header", "config")
 _AS_PROGRAM = "run the application as a program, for example minikafka check -- python app.py"
 _COMMANDS = ("before", "after", "results", "feed", "request")
 _LOWER = ("fault", "skip_fault", "compare", "engine")
@@ -343,7 +343,7 @@ def _plain(option: str, value: Any, where: str) -> Any:
             return split_command(value)
         except ValueError as error:
             raise CheckImpossible(f"program of {where} is no command line: {error}") from error
-    if isinstance(value, Mapping) and option in (*_PAIRS, "topic"):
+    if isinstance(value, Mapping) and option in (*PAIR_OPTIONS, "topic"):
         between = ":" if option == "topic" else "="
         return [f"{name}{between}{config_text(each)}" for name, each in value.items()]
     if getattr(CheckOptions(), option) != ():

@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any
 
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.check_options import read_options
+from minikafka.check.check_options import PAIR_OPTIONS, PROJECT_FILE, CheckOptions, read_options
 from minikafka.check.checking import CheckInterrupted, verdict_for
 from minikafka.check.verdict import Progress, Verdict
 from minikafka.cli.engines import scheduler_of
@@ -43,6 +43,7 @@ def check_command(
     signals: list[int] = []
     try:
         options = read_options(name, given)
+        _note_dropped_pairs(options)
         scheduler_of(COMMAND, options.engine, options.scheduler)
         with interrupts() as signals, _progress(len(options.seeds)) as progress:
             verdict = verdict_for(options, progress, partial(_drive, signals))
@@ -58,6 +59,21 @@ def check_command(
         return 128 + next(iter(signals), signal.SIGINT)
     _show(verdict, as_json=as_json)
     return 1 if verdict.findings else 0
+
+
+def _note_dropped_pairs(options: CheckOptions) -> None:
+    """Name the variables, headers and configs of a named check that an option has replaced."""
+    stored = read_options(options.name, {}, whole=False)
+    for option in PAIR_OPTIONS:
+        before, after = (
+            {pair.partition("=")[0] for pair in getattr(source, option)}
+            for source in (stored, options)
+        )
+        if dropped := sorted(before - after):
+            show_note(
+                f"{COMMAND}: --{option} replaces all of {option} in {PROJECT_FILE}, so "
+                f"{', '.join(dropped)} will not be set; repeat --{option} for each that you need"
+            )
 
 
 def _show(verdict: Verdict, *, as_json: bool) -> None:

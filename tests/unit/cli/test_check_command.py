@@ -46,6 +46,22 @@ def test_finding_is_told_with_how_to_have_it_again(capsys: pytest.CaptureFixture
     ]
 
 
+@pytest.mark.parametrize(("given", "dropped"), [("A=3", ["B"]), ("C=3", ["A, B"]), ("", [])])
+def test_replaced_variables_of_the_project_are_named(
+    given: str,
+    dropped: list[str],
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    """An option replaces the whole table, and the program would fail without a visible cause."""
+    table = 'application = "shop:main"\ntopic = "orders"\nenv = { A = 1, B = 2 }'
+    (tmp_path / "pyproject.toml").write_text(f"[tool.minikafka.check.shop]\n{table}", "utf-8")
+    monkeypatch.chdir(tmp_path)
+    main(["check", "shop", "--runs", "1", *["--env", given] * bool(given)])
+    assert re.findall(r"so (.+) will not be set", capsys.readouterr().err) == dropped
+
+
 def test_json_is_one_object(capsys: pytest.CaptureFixture[str]) -> None:
     """`--seed` runs one seed only."""
     assert main(["check", "shop:main", "--seed", "3", "--json"]) == 1
