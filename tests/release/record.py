@@ -27,6 +27,7 @@ RECORDERS = {
     "surface.txt": "surface",
     "data.tar.xz": "stored_data",
     "security.tar.xz": "stored_security",
+    "cluster.tar.xz": "stored_cluster",
 }
 """The module in tests/release that writes each file."""
 

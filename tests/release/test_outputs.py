@@ -10,7 +10,7 @@ import pytest
 
 from tests.house.tree import ROOT
 from tests.release.contradictions import CONTRADICTIONS, Contradiction, unexplained
-from tests.release.releases import recordings
+from tests.release.releases import recordings, version_key
 from tests.release.running import GROUPS, run_probes
 from tests.release.surface import read_surface
 
@@ -54,6 +54,9 @@ def test_each_release_of_the_changelog_is_recorded() -> None:
     versions = re.findall(r"^## (\d\S*)$", changelog, re.MULTILINE)[::-1]
     for name in ("surface.txt", "data.tar.xz", "outputs.json", "examples.txt"):
         assert list(recordings(name)) == versions, name
+    for name, first in {"security.tar.xz": "0.2.0", "cluster.tar.xz": "0.4.0"}.items():
+        later = [each for each in versions if version_key(each) >= version_key(first)]
+        assert list(recordings(name)) == later, name
 
 
 @pytest.mark.parametrize("entry", CONTRADICTIONS, ids=lambda entry: entry.changelog)
