@@ -41,7 +41,7 @@ def test_each_route_and_command_has_a_probe(version: str) -> None:
     probes = [name for group in OUTPUTS[version].values() for name in group]
     missing = []
     for key, items in surface.items():
-        if found := re.fullmatch(r"([A-Z]+ /\S*|minikafka [a-z -]+) takes", key):
+        if found := re.fullmatch(r"([A-Z]+ /\S*|minikafka [a-z_ -]+) takes", key):
             own = [name for name in probes if re.match(rf"{re.escape(found[1])}($|[ ?])", name)]
             wanted = ["", *(each for each in PARSED_OPTIONS if f"{each}=" in items)]
             missing += [f"{found[1]} {w}" for w in wanted if not any(w in name for name in own)]

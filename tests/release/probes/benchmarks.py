@@ -46,6 +46,33 @@ lost = 0
 """
 """It loses records, so its results have a story and an unmet expectation."""
 
+PIPELINE = """
+seconds = 8
+[topics.orders]
+[topics.invoices]
+[[producers]]
+topic = "orders"
+rate = 2
+[[consumers]]
+topic = "orders"
+group = "billing"
+writes_to = "invoices"
+[[faults]]
+at = 1
+do = "crash"
+client = "billing-1"
+seconds = 1
+[[faults]]
+at = 1
+do = "fail_next"
+api = "DeleteRecords"
+error = "REQUEST_TIMED_OUT"
+"""
+"""It fills the figures of results and of a client's fault, and its last fault is not covered."""
+
+MAPS = ("$.rows[].causes[].settings", "$.rows[].not_covered")
+"""Their keys depend on what happened in the run."""
+
 
 def probe(prober: Prober) -> None:
     """Run each benchmark once."""
@@ -62,6 +89,9 @@ def probe(prober: Prober) -> None:
             prober.command("bench show failover")
             prober.command("bench show nothing")
             prober.command("bench run missing.toml")
+        if prober.since("0.4.0"):
+            Path("pipeline.toml").write_text(PIPELINE, "utf-8")
+            _benchmark(prober, "run pipeline.toml --virtual", "pipeline.json")
     prober.command("bench failover --acks 2")
     if prober.since("0.2.0"):
         prober.command("bench failover --json missing/results.json")
@@ -69,10 +99,10 @@ def probe(prober: Prober) -> None:
         prober.command("bench coordinator --commit sometimes")
 
 
-def _benchmark(prober: Prober, line: str) -> None:
-    file = Path(f"{line.partition(' ')[0]}.json")
+def _benchmark(prober: Prober, line: str, name: str = "") -> None:
+    file = Path(name or f"{line.partition(' ')[0]}.json")
     prober.command(f"bench {line} --json {file}", table_shape)
-    shape = json_shape(json.loads(file.read_text("utf-8")))
+    shape = json_shape(json.loads(file.read_text("utf-8")), MAPS)
     # A phase of the latencies is missing if no write happens to fall into it, and each phase has
     # the same fields.
     phases = re.compile(r"(?<=_ms\.)(before|during|after)\b")

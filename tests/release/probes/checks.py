@@ -24,6 +24,22 @@ async def main(bootstrap):
 """
 """It commits too early, so it loses records."""
 
+UNSAFE = """
+from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
+
+async def main(bootstrap):
+    orders = AIOKafkaConsumer(
+        "orders", bootstrap_servers=bootstrap, group_id="billing", auto_offset_reset="earliest",
+        enable_auto_commit=False,
+    )
+    invoices = AIOKafkaProducer(bootstrap_servers=bootstrap, acks=1)
+    async with orders, invoices:
+        async for order in orders:
+            await invoices.send_and_wait("invoices", order.value)
+            await orders.commit()
+"""
+"""Its producer repeats a result whose response was lost, which idempotence would prevent."""
+
 PROGRAM = """
 import json, os, sys
 from confluent_kafka import Consumer
@@ -59,6 +75,11 @@ def probe(prober: Prober) -> None:
     braces = "" if prober.version == "0.3.0" else "{value}"
     _check(prober, "pass", f"{options} -- PYTHON worker.py {{port}} {braces}")
     _probe_input(prober)
+    if prober.since("0.4.0"):
+        Path("unsafe.py").write_text(UNSAFE, "utf-8")
+        repeats = "unsafe:main --topic orders:1 --records 10 --fault lose-response --runs 1"
+        _check(prober, "tried setting", repeats)
+        _check(prober, "accepted", f"{repeats} --at-least-once")
     prober.command("check missing:main --topic orders")
     prober.command("check --topic orders:0 -- PYTHON worker.py")
 

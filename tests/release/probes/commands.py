@@ -3,12 +3,22 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 from tests.release.probes.prober import Prober, as_json, as_text
 from tests.release.shapes import lines_shape
+from tests.release.stored_cluster import cluster_in, set_records_aside
 from tests.support.patience import PATIENCE_S
 
-__all__ = ["PATIENT", "probe_ends", "probe_faults", "probe_mistakes", "probe_state"]
+__all__ = [
+    "PATIENT",
+    "probe_ends",
+    "probe_faults",
+    "probe_mistakes",
+    "probe_recover",
+    "probe_state",
+    "probe_waits",
+]
 
 PATIENT = f"--timeout {PATIENCE_S:.0f}"
 
@@ -39,6 +49,19 @@ def probe_state(prober: Prober) -> None:
         prober.command(f"faults clear {PATIENT}")
 
 
+def probe_waits(prober: Prober) -> None:
+    """Wait for states that the cluster has while a group has a member, and for one in vain."""
+    for verb, method, arguments in (
+        ("for-group", "wait_for_group", "billing --members 1"),
+        ("consumed", "wait_consumed", "billing"),
+        ("for-records", "wait_for_records", "orders 1"),
+        ("in-sync", "wait_in_sync", "--topic orders"),
+    ):
+        for word in (verb, method):
+            prober.command(f"wait {word} {arguments} {PATIENT}")
+    prober.command("wait for-records orders 9 --timeout 0.01")
+
+
 def probe_faults(prober: Prober) -> None:
     """Cause the faults after which all brokers still run."""
     lines = ["pause 3", "resume 3", "pause 9", "isolate 3"]
@@ -55,6 +78,14 @@ def probe_faults(prober: Prober) -> None:
             "partition 2 3",
             *lines,
         ]
+    if prober.since("0.4.0"):
+        lines = [
+            "add-broker --rack east",
+            "retire-broker 5",  # the probes of the routes have added and retired broker 4
+            "stop-schema-registry",
+            "start-schema-registry",
+            *lines,
+        ]
     for line in (*lines, "heal"):
         prober.command(f"{line} {PATIENT}", lines_shape)
 
@@ -66,6 +97,15 @@ def probe_ends(prober: Prober) -> None:
     prober.command(f"crash 3 --power {PATIENT}", name="crash (down)")
     if prober.since("0.3.0"):
         prober.command(f"replace-disk 3 {PATIENT}", lines_shape)
+
+
+def probe_recover(prober: Prober) -> None:
+    """Print records that a broker has set aside, and name a folder that has no data."""
+    with cluster_in(Path("data"), schema_registry=False) as cluster:
+        set_records_aside(cluster)
+    prober.command("recover data", as_json())
+    prober.command("recover data --list", lambda text: {"lines": len(text.splitlines())})
+    prober.command("recover missing")
 
 
 def probe_mistakes(prober: Prober) -> None:

@@ -11,9 +11,16 @@ from confluent_kafka import admin
 from tests.release.probes.http_client import HttpClient
 from tests.release.probes.prober import Prober
 from tests.release.shapes import json_shape
-from tests.support.patience import until
+from tests.support.patience import PATIENCE_S, until
 
-__all__ = ["probe_changes", "probe_ends", "probe_faults", "probe_state", "probe_writes"]
+__all__ = [
+    "probe_changes",
+    "probe_ends",
+    "probe_faults",
+    "probe_state",
+    "probe_waits",
+    "probe_writes",
+]
 
 RECORDS = "/v1/topics/{topic}/partitions/{partition}/records"
 
@@ -64,6 +71,20 @@ def probe_state(prober: Prober, api: HttpClient, bootstrap: str) -> None:
     api.probe("POST /v1/topics/{topic}/search", {"text": "tea"})
 
 
+def probe_waits(api: HttpClient) -> None:
+    """Wait for states that the cluster has while a group has a member, and for one in vain."""
+    for route, body in {
+        "for-group": {"group": "billing", "members": 1},
+        "consumed": {"group": "billing"},
+        "for-records": {"topic": "orders", "count": 1},
+        "in-sync": {"topic": "orders"},
+        "wait_for_group": {"group": "billing"},
+    }.items():
+        api.probe(f"POST /v1/waits/{route}", {**body, "timeout": PATIENCE_S})
+    unmet = {"topic": "orders", "count": 9, "timeout": 0.01}
+    api.probe("POST /v1/waits/for-records", unmet, case="timeout")
+
+
 def _add_acl(bootstrap: str) -> None:
     client = admin.AdminClient({"bootstrap.servers": bootstrap})
     resource = admin.ResourceType.TOPIC, "orders", admin.ResourcePatternType.LITERAL
@@ -92,6 +113,12 @@ def probe_changes(prober: Prober, api: HttpClient) -> None:
         api.probe("POST /v1/clock/advance", {"seconds": 1})
         snapshot = api.probe("POST /v1/snapshots")["id"]
         api.probe("POST /v1/snapshots/{id}/restore", id=snapshot)
+    if prober.since("0.4.0"):
+        api.probe("POST /v1/snapshots/{id}/restore?keep_clients=true", id=snapshot)
+        added = api.probe("POST /v1/cluster/add-broker", {"rack": "east"})["id"]
+        api.probe("POST /v1/cluster/retire-broker", {"broker": added})
+        api.probe("POST /v1/cluster/stop-schema-registry")
+        api.probe("POST /v1/cluster/start-schema-registry")
 
 
 def probe_faults(prober: Prober, api: HttpClient) -> None:

@@ -51,6 +51,9 @@ def probe(prober: Prober) -> None:
         with _clients(bootstrap):
             routes.probe_state(prober, api, bootstrap)
             commands.probe_state(prober)
+            if prober.since("0.4.0"):
+                routes.probe_waits(api)
+                commands.probe_waits(prober)
         routes.probe_changes(prober, api)
         commands.probe_faults(prober)
         routes.probe_faults(prober, api)
@@ -65,6 +68,8 @@ def probe(prober: Prober) -> None:
         commands.probe_mistakes(prober)
     if prober.since("0.3.0"):
         _probe_tls_and_registry_faults(prober)
+    if prober.since("0.4.0"):
+        commands.probe_recover(prober)
 
 
 def _probe_tls_and_registry_faults(prober: Prober) -> None:
