@@ -91,20 +91,24 @@ class BrokerLifecycle:
         DIVERGENCE(unregistered-brokers): a broker registers again also after UnregisterBroker.
         """
         config, metadata = self._services.config, self._services.metadata
+        is_registered = False
         while not self._leaving:
             await metadata.wait_for_controller(self._deadline(config.request_timeout_ms))
             asked = metadata.controller_id
             try:
-                self.broker_epoch = await self._register()
-                self._on_registered()
+                if not is_registered:
+                    self.broker_epoch = await self._register()
+                    is_registered = True
+                    self._on_registered()
                 await self._beat()
             except (ChannelClosed, KafkaError) as error:
                 logger.debug("broker %d: %s", self._services.node_id, error)
                 self.refusal = str(error)
-                self.is_duplicate = (
-                    isinstance(error, KafkaError)
-                    and error.code == ErrorCode.DUPLICATE_BROKER_REGISTRATION
-                )
+                code = error.code if isinstance(error, KafkaError) else None
+                self.is_duplicate = code == ErrorCode.DUPLICATE_BROKER_REGISTRATION
+                # Any other failure is followed by a heartbeat, as in Kafka. A registration would
+                # wait for a commit, which may always take too long on a slow link.
+                is_registered &= code != ErrorCode.STALE_BROKER_EPOCH
                 deadline_ms = self._deadline(config.broker_heartbeat_interval_ms // 4)
                 await metadata.wait_for_controller(deadline_ms, other_than=asked)
 

@@ -206,6 +206,20 @@ async def test_unreachable_controller_is_asked_until_it_answers() -> None:
     assert host.count(ApiKey.BROKER_REGISTRATION) == 4
 
 
+async def test_lost_heartbeat_is_followed_by_a_heartbeat() -> None:
+    """A registration waits for a commit, and would not extend the session meanwhile."""
+    host = Host()
+
+    def lose_three() -> bool:
+        host.refused = 3
+        return True
+
+    await running(
+        host, lambda: host.lifecycle.is_unfenced, lose_three, lambda: not host.refused
+    )
+    assert host.count(ApiKey.BROKER_REGISTRATION) == 1
+
+
 async def test_leaving_asks_for_a_controlled_shutdown() -> None:
     """In the present registration; the controller fences a broker that leads nothing at once."""
     host = Host()
