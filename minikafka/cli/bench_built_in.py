@@ -237,7 +237,7 @@ def _conditions(
     """Return the keys beside `rows` that programs read from the JSON of `bench failover`."""
     first, *others = (each.experiment for each in read_sweep(results.source, file, changes))
     client, has_processes = first.producers[0].config, first.cluster.processes
-    has_lag = not has_processes and any(_fault(row) != "alone" for row in results.rows)
+    has_lag = any(each.do == "set_link" for row in results.rows for each in row.faults)
     lag_ms = round(changes.get("faults.lag.latency", 0) * 1000) if has_lag else 0
     return {
         "benchmark": "failover",

@@ -26,7 +26,7 @@ Lag = Annotated[
         min=0,
         max=900,
         help="Latency of the leader's links before a fault, in ms each way. There is none "
-        "with --processes, or if the leader is alone.",
+        "with --processes or --target controller, or if the leader is alone.",
     ),
 ]
 Acks = Annotated[

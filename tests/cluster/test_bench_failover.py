@@ -91,6 +91,16 @@ def test_killed_and_stopped_processes_lose_nothing(failover, fault, target, clie
     check(failover, fault, target, client, "--processes")
 
 
+@pytest.mark.parametrize("fault", ["kill", "cut-in"])
+def test_failed_controller_does_not_cost_the_leader_its_isr(failover, fault):
+    """With slow links between the other two voters, their own heartbeats would time out."""
+    (row,) = failover(
+        "aiokafka", "--acks=all", "--target=controller", f"--fault={fault}", virtual=True
+    )
+    assert min(len(role["isr"]) for role in row["roles"] if role["of"] == "orders-0") >= 2
+    assert "set_link" not in [span["do"] for span in row["faults"]]
+
+
 def test_json_reports_no_lag_that_the_run_did_not_have(failover, tmp_path):
     """The followers of a leader that is alone are cut off, not delayed."""
     failover("aiokafka", "--fault=alone", "--acks=1", "--lag=150", virtual=True)
