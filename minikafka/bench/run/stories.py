@@ -400,7 +400,7 @@ def overload_of(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str
         late_s: the time during the load in which the run was stalled, or waited for a processor.
         cpu_s: the processor time of the brokers of this process during the load.
     """
-    fix = "Its times are too long; lower the load, free a core, or use --virtual."
+    fix = "Its times are too long; lower the load, free a core, or use `bench run --virtual`."
     if cpu_s > CPU_PART_MAX * row.seconds:
         yield f"The brokers were the limit of this run: they used {cpu_s / row.seconds:.0%} of a core. {fix}"
     elif late_s > STALLED_PART_MAX * row.seconds:
