@@ -70,6 +70,15 @@ faults = [
     { at = 0.5, do = "fail_next", api = "Produce", error = "NOT_ENOUGH_REPLICAS" },
     { at = 3, do = "crash", client = "producer-1", seconds = 0.5 },
 ]"""
+DELETED_MARKER = """seconds = 16
+cluster.config = { "log.retention.check.interval.ms" = 1000, "log.initial.task.delay.ms" = 0 }
+producers = [{ topic = "orders", rate = 3, transaction_records = 4 }]
+faults = [{ at = 2.2, do = "stop", broker = 2, seconds = 10 }]
+[topics.orders]
+partitions = 2
+replication_factor = 1
+brokers = [2, 3]
+config = { "retention.ms" = 1000, "segment.ms" = 300 }"""
 
 
 @pytest.mark.parametrize(
@@ -86,6 +95,9 @@ faults = [
         pytest.param(SKIPS, ["auto-commit"], id="a kill after an automatic commit"),
         pytest.param(REPEATS, ["crash"], id="a kill before the commit"),
         pytest.param(TRANSACTIONS, [], id="refused and aborted transactions"),
+        pytest.param(
+            DELETED_MARKER, [], id="retention deletes a marker before another is written"
+        ),
     ],
 )
 def test_known_outcome_has_its_cause_and_a_cure_that_works(text, kinds):

@@ -212,10 +212,14 @@ def _transactions_end_everywhere(step: TransactionEvent) -> str | None:
     before, after, model = step.before, step.after, step.model
     if before is None or after is None or before.state not in PREPARED:
         return None
+    decided = model.transactions.decided.get((before.producer_id, before.producer_epoch))
     for place in before.topic_partitions:
         log = _true_log(model, place)
-        wrong = None if log is None else _lacks_marker(log, before)
-        if wrong is not None:
+        marked = None if decided is None else decided.marked.get(place)
+        # Retention may delete a marker while the marker of another partition is still missing.
+        if log is None or (marked is not None and marked[0] < log.log_start_offset):
+            continue
+        if (wrong := _lacks_marker(log, before)) is not None:
             return f"{step.transactional_id} is complete as {after}, but in {place} {wrong}"
     return None
 
