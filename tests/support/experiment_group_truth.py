@@ -48,6 +48,7 @@ class GroupTruth:
         self.revoked = []  # time and partition
         self.resets = defaultdict(list)  # of each partition: strategy, position and log start
         self.commits = defaultdict(list)  # of each partition: time and offset
+        self.forgotten = defaultdict(list)  # when the coordinator returned an earlier commit
 
     @property
     def now(self):
@@ -113,6 +114,12 @@ class GroupTruth:
                     if not code["error_code"]:
                         commit = (self.now, partition.committed_offset)
                         self.commits[topic.name, partition.partition_index].append(commit)
+        elif answer.api_key == ApiKey.OFFSET_FETCH:
+            for topic in answer.response.get("topics", ()):
+                for result in topic["partitions"]:
+                    commits = self.commits[place := (topic["name"], result["partition_index"])]
+                    if commits and result["committed_offset"] < commits[-1][1]:
+                        self.forgotten[place].append(self.now)
 
     def on_processed(self, member, records):
         consumer = member._reader._consumer
@@ -166,10 +173,19 @@ class GroupTruth:
                 # A member that has left its group can poll once more before it joins again.
                 if [k for at_s, k in events if at_s <= first.polled_s][-1:] == ["overdue"]:
                     kinds.add("overdue")
+                # A member that was paused works off what it had fetched before it lost the partition.
+                if [k for at_s, k in self.events[second.consumer] if at_s <= second.polled_s][
+                    -1:
+                ] == ["pause"]:
+                    kinds.add("pause")
+                # A commit that arrives just after the next owner has fetched the offset is not lost.
+                is_forgotten = any(
+                    first.at_s <= at_s <= second.polled_s for at_s in self.forgotten[place]
+                )
                 commits = [at for at_s, at in self.commits[place] if at_s < second.polled_s]
                 if first.offset != second.offset:
                     kinds = {"copy"} if self.truth.stored[record] > 1 else set()
-                elif commits and commits[-1] > first.offset:
+                elif is_forgotten and commits and commits[-1] > first.offset:
                     kinds = {"lost-commit"}
                 if self._is_truncated(place, 0):
                     kinds.add("truncation")
