@@ -18,7 +18,12 @@ await Promise.all([consumer.connect(), producer.connect()]);
 await consumer.subscribe({ topic: "orders", fromBeginning: true });
 // After an error that it does not retry, kafkajs ends the consumer and not the program.
 consumer.on(consumer.events.CRASH, () => process.exit(1));
+// kafkajs ignores commits once it disconnects, so the current record is finished first.
+let isStopping = false;
+let finishing = Promise.resolve();
 process.on("SIGTERM", async () => {
+  isStopping = true;
+  await finishing.catch(() => {});
   await consumer.disconnect();
   process.exit(0);
 });
@@ -39,9 +44,9 @@ await consumer.run({
       work().then(send).catch(() => process.exit(1));
     } else if (mistake === "no-flush") {
       send().catch(() => process.exit(1));
-    } else {
-      await send();
-      await commit();
+    } else if (!isStopping) {
+      finishing = send().then(commit);
+      await finishing;
     }
   },
 });
