@@ -10,11 +10,8 @@ from tests.conformance.kafka import missing_tools
 from tests.conformance.oracle import Oracle, Subject
 from tests.conformance.tally import Tally
 
-__all__ = ["DRAWN"]
-
 _TALLY = pytest.StashKey[Tally]()
-DRAWN = pytest.StashKey[list[str]]()
-"""What the drawn sequences have shown, a table for each cluster."""
+_DRAWN = pytest.StashKey[list[str]]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -28,7 +25,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     """Give the session its tally."""
     config.stash[_TALLY] = Tally()
-    config.stash[DRAWN] = []
+    config.stash[_DRAWN] = []
 
 
 @pytest.hookimpl(trylast=True)
@@ -41,6 +38,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def tally(pytestconfig: pytest.Config) -> Tally:
     """What the comparison has found so far."""
     return pytestconfig.stash[_TALLY]
+
+
+@pytest.fixture(scope="session")
+def drawn_tables(pytestconfig: pytest.Config) -> list[str]:
+    """What the drawn sequences have shown, a table for each cluster."""
+    return pytestconfig.stash[_DRAWN]
 
 
 @pytest.fixture(scope="session")
@@ -65,7 +68,7 @@ def pytest_terminal_summary(
     terminalreporter: pytest.TerminalReporter, config: pytest.Config
 ) -> None:
     """Say how many cases were equal, explained, different and skipped."""
-    for table in config.stash[DRAWN]:
+    for table in config.stash[_DRAWN]:
         terminalreporter.write_line(table)
     line = config.stash[_TALLY].line()
     if line:
