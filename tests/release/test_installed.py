@@ -144,7 +144,9 @@ def test_make_sets_up_a_clone(repository: Path, tmp_path: Path) -> None:
             assert matches(shown, "".join(islice(process.stdout, 2)).rstrip("\n"))
         finally:
             process.terminate()
-    assert " passed" in run(test, tmp_path, environment(T="tests/release/test_surface.py"))
+    assert " passed" in run(
+        test, tmp_path, environment(T="tests/release/test_surface.py", ARGS="")
+    )
 
 
 def test_sdist_has_the_examples(repository: Path, dist: Path) -> None:
