@@ -34,6 +34,9 @@ _TEXTS = {
     "lists three brokers": "lists the brokers",
     "reads back exactly what it produced": "writes and reads records with every compression",
     "old record formats survive": "uses the record formats of old releases (message sets)",
+    "connects": "connects with TLS and SASL",
+    "gives up": "reports a wrong certificate or password",
+    "reads on after a crash": "continues to read after a crash of the leader",
     # producers
     "client retries or raises an injected error": "retries after errors that pass, and reports the others",
     "idempotent producer is read back exactly": "writes with idempotence",
@@ -89,6 +92,15 @@ _TEXTS = {
     "correct program on node loses nothing": (
         "`minikafka check` finds no loss in a correct program"
     ),
+    "three tests": "keeps working in an application that outlives the fixtures' resets",
+    "twenty tests": "keeps working in an application that outlives the fixtures' resets",
+    "late start and crashes": "keeps working in an application that outlives the fixtures' resets",
+    "other clients write and read through a crash": "runs in an experiment with a broker's crash",
+    "transactions and keys work with each library": "runs in an experiment with transactions",
+    "keys go where the partitioner of the library puts them": (
+        "chooses the partitions of keys in an experiment"
+    ),
+    "wrong options are named": "`minikafka bench` lists it among the valid clients",
     "mistake on node is named": "`minikafka check` names the mistake in a wrong program",
     "two members share a partition and say what becomes of records": (
         "members of a share group accept, release and reject records"
@@ -114,7 +126,14 @@ _TEXTS = {
     "the tool for streams groups prints the same": (
         "`kafka-streams-groups.sh` prints the same as on Apache Kafka"
     ),
+    "each answer is that of kafkas authorizer": "each decision about ACLs equals that of Kafka's authorizer",
+    "java logs in with a delegation token": "logs in with a delegation token",
+    "producers over slow links neither stall nor lose": (
+        "producers on slow links neither stall nor lose records"
+    ),
     "levels change with the tool": "features",
+    "tool creates lists and removes acls": "ACLs",
+    "unusual requests get the same": "ACLs",
 }
 """What tests show, by the words of their names; without the name of the client."""
 
