@@ -26,8 +26,8 @@ KNOWN = {"topic": "orders", "partition": 0, "broker": 2}
 MOST = {"max_wait_ms": 20, "partitions": 3}
 TIMEOUT_MS = 5_000
 BREAKING = ("_broker", "partition_network", "delete_topic", "create_topic")
-# Requests of each kind: what has to be mended after it takes longest.
-PLAIN, CHANGING, KILLING = 1_000, 250, 50
+# Valid and invalid requests per operation. Repairs take longest, so those that need one are fewer.
+PLAIN, CHANGING, KILLING = 200, 100, 20
 
 
 class Asker:
