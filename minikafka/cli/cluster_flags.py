@@ -172,7 +172,9 @@ def _options(kind: type[S], helps: Mapping[str, _Help]) -> Callable[..., S]:
 
     fields, parameters = {field.name: field for field in structs.fields(kind)}, []
     for name, (text, metavar, least, most) in helps.items():
-        option = typer.Option(*spellings(name), metavar=metavar, help=text, min=least, max=most)
+        # `broker` had only `--set` at first, so its help keeps that spelling in front.
+        flags = spellings(name)[::-1] if kind is BrokerArguments else spellings(name)
+        option = typer.Option(*flags, metavar=metavar, help=text, min=least, max=most)
         field = fields[name]
         shown, default = (
             (list[str] | None, None) if field.default == () else (field.type, field.default)
