@@ -33,8 +33,22 @@ const kafka = new Kafka({
   requestTimeout: 3_000,
   retry: { initialRetryTime: 100, maxRetryTime: 1_000, retries: 40 },
 });
-const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
-await producer.connect();
+
+// If ApiVersions times out, as it may on a busy machine, kafkajs keeps the connection and fails
+// each later request without sending it. Only a new producer asks for the versions again.
+async function workingProducer() {
+  for (;;) {
+    const candidate = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+    await candidate.connect();
+    try {
+      await candidate.send({ topic: TOPIC, acks: -1, messages: [{ value: "first" }] });
+      return candidate;
+    } catch {
+      await candidate.disconnect();
+    }
+  }
+}
+const producer = await workingProducer();
 
 const acknowledged = [];
 let number = 0;
