@@ -102,7 +102,8 @@ def answer(
         with urllib.request.urlopen(request) as response:
             return response.status, json.load(response)
     except urllib.error.HTTPError as error:
-        return error.code, json.load(error)
+        with error:
+            return error.code, json.load(error)
 
 
 def test_unusual_requests_get_an_error_with_a_code(cluster):

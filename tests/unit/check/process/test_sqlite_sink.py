@@ -46,7 +46,9 @@ def test_waiting_write_passes_and_the_lock_returns(journal: str, tmp_path: Path)
     """Only a stored transaction counts as passed, and the next writer must wait again."""
     path = tmp_path / "state"
     sink = SqliteSink(str(tmp_path))
-    connection = sqlite3.connect(path, 300, isolation_level=None, check_same_thread=False)
+    connection = sqlite3.connect(
+        path, timeout=300, isolation_level=None, check_same_thread=False
+    )
     with closing(connection) as database, ThreadPoolExecutor() as pool:
         database.execute(f"PRAGMA journal_mode={journal}")
         database.execute("CREATE TABLE jobs (id)")
