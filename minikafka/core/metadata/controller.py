@@ -81,6 +81,8 @@ if TYPE_CHECKING:
     from minikafka.core.metadata.reassignment import AlterReassignments, MovedPartition
 
 PRODUCER_ID_BLOCK_COUNT = 1000
+CHECKS_PER_SESSION = 8
+"""How often the controller looks for expired sessions within one session timeout."""
 
 
 def is_clean_shutdown(former: BrokerImage | None, previous_broker_epoch: int) -> bool:
@@ -144,11 +146,12 @@ class Liveness:
         return [broker_id for _, broker_id in sorted(late)]
 
     def next_deadline_ms(self) -> int | None:
-        """Return when the next session expires, or None without sessions."""
+        """Return the first periodic check that can find an expired session; None without any."""
         if not self._sessions:
             return None
         oldest = min(session.last_contact_ms for session in self._sessions.values())
-        return oldest + self._timeout_ms + 1
+        period_ms = max(1, self._timeout_ms // CHECKS_PER_SESSION)
+        return ((oldest + self._timeout_ms) // period_ms + 1) * period_ms
 
     def begin_shutdown(self, broker_id: BrokerId, offset: int) -> None:
         """Store the metadata offset (inclusive) of the broker's last leadership change."""

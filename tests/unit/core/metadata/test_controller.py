@@ -118,7 +118,7 @@ def test_silent_broker_is_fenced_when_its_session_ends() -> None:
     cluster.create_assigned("t", (1, 2, 3), (2, 3, 1))
     for broker_id in (2, 3):
         cluster.heartbeat(broker_id, 5_000)
-    assert cluster.controller.next_deadline_ms() == _SESSION_MS + 1
+    assert cluster.controller.next_deadline_ms() == _SESSION_MS + _SESSION_MS // 8
     assert _tick(cluster, _SESSION_MS) is None
     assert _tick(cluster, _SESSION_MS + 1) == 1
     assert (cluster.partition("t").leader, cluster.partition("t").isr) == (2, (2, 3))
@@ -205,7 +205,7 @@ def test_next_controller_gives_every_broker_a_fresh_session() -> None:
     controller = Controller(BrokerConfig.parse(1), Seeds(1))
     controller.replay(old.records, len(old.records))
     controller.activate(50_000)
-    assert controller.next_deadline_ms() == 50_000 + _SESSION_MS + 1
+    assert controller.next_deadline_ms() == 59_625  # the first check after 59,000
     assert controller.tick(50_000 + _SESSION_MS).result is None
 
 

@@ -18,16 +18,16 @@ def test_session_lasts_up_to_and_including_its_timeout() -> None:
     assert (liveness.is_valid(1, 9_101), liveness.expired(9_101)) == (False, [1])
 
 
-def test_deadline_is_the_first_moment_at_which_someone_is_late() -> None:
-    """Ticking at the deadline finds the broker that was silent longest."""
+def test_deadline_is_the_first_periodic_check_after_a_session_expires() -> None:
+    """As in Kafka, the checks are an eighth of the session timeout apart."""
     liveness = Liveness(_TIMEOUT_MS)
     assert liveness.next_deadline_ms() is None
     liveness.heartbeat(1, 0)
     liveness.heartbeat(2, 50)
-    liveness.heartbeat(1, 100)
+    liveness.heartbeat(1, 2_000)
     deadline_ms = liveness.next_deadline_ms()
-    assert deadline_ms == 9_051
-    assert (liveness.expired(deadline_ms - 1), liveness.expired(deadline_ms)) == ([], [2])
+    assert deadline_ms == 10_125
+    assert (liveness.expired(deadline_ms - 1_125), liveness.expired(deadline_ms)) == ([], [2])
 
 
 def test_longest_silent_broker_comes_first() -> None:
