@@ -10,13 +10,13 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from minikafka.broker.net.channel import ChannelClosed
-from minikafka.broker.purgatory import settled
+from minikafka.broker.net.channel import Channel, ChannelClosed
+from minikafka.broker.purgatory import Condition, settled
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
-from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
 logger = logging.getLogger(__name__)
@@ -34,6 +34,12 @@ elected first; no config of Kafka says how long an operator will wait.
 
 FIRST_PAUSE_MS = 50
 """Pause before the second request for a shutdown; later ones wait a heartbeat interval."""
+
+TIMEOUT_MS_MIN = 2_000
+"""The shortest timeout of a registration or heartbeat: Kafka's default heartbeat interval."""
+
+RETRY_MS = 100
+"""Pause before a request is sent again to the same controller, within its timeout."""
 
 # Another registration has replaced this one, or the controller's disk has failed.
 _NO_USE = (ErrorCode.STALE_BROKER_EPOCH, ErrorCode.KAFKA_STORAGE_ERROR)
@@ -79,6 +85,10 @@ class BrokerLifecycle:
         self._on_registered = on_registered
         self._leaving = False
         self._heard_ms = 0
+        self._interval_ms = services.config.broker_heartbeat_interval_ms
+        # DIVERGENCE(short-heartbeats): in Kafka, the timeout is the interval, however short.
+        self._timeout_ms = max(self._interval_ms, TIMEOUT_MS_MIN)
+        self._disconnected: Channel | None = None
         self.broker_epoch = -1
         self.refusal = ""
         self.is_duplicate = False
@@ -90,11 +100,8 @@ class BrokerLifecycle:
 
         DIVERGENCE(unregistered-brokers): a broker registers again also after UnregisterBroker.
         """
-        config, metadata = self._services.config, self._services.metadata
         is_registered = False
         while not self._leaving:
-            await metadata.wait_for_controller(self._deadline(config.request_timeout_ms))
-            asked = metadata.controller_id
             try:
                 if not is_registered:
                     self.broker_epoch = await self._register()
@@ -109,15 +116,16 @@ class BrokerLifecycle:
                 # Any other failure is followed by a heartbeat, as in Kafka. A registration would
                 # wait for a commit, which may always take too long on a slow link.
                 is_registered &= code != ErrorCode.STALE_BROKER_EPOCH
-                deadline_ms = self._deadline(config.broker_heartbeat_interval_ms // 4)
-                await metadata.wait_for_controller(deadline_ms, other_than=asked)
+                await self._services.purgatory.pause(self._interval_ms)
 
     async def leave(self) -> None:
         """Repeat the request for a controlled shutdown until the controller grants it.
 
         The controller grants it when other brokers lead the partitions. This method returns
-        after `CONTROLLED_SHUTDOWN_MS_MAX` at the latest. It also returns if no controller has
-        responded for a session, since the next controller then fences this broker.
+        after `CONTROLLED_SHUTDOWN_MS_MAX` at the latest.
+
+        DIVERGENCE(shutdown-without-controller): it also returns if no controller has responded
+        for a session, since the next controller then fences this broker.
         """
         self._leaving = True
         config, clock = self._services.config, self._services.clock
@@ -130,12 +138,14 @@ class BrokerLifecycle:
             if granted or silent or clock.monotonic_ms() >= deadline_ms:
                 return
             await self._services.purgatory.pause(pause_ms)
-            pause_ms = config.broker_heartbeat_interval_ms
+            pause_ms = self._interval_ms
 
     async def _ask_to_go(self) -> bool:
         """Ask once; return True if the broker may stop, or if another request is useless."""
         try:
-            response = await self._heartbeat(want_shut_down=True)
+            response = await self._ask(
+                ApiKey.BROKER_HEARTBEAT, HEARTBEAT_VERSION, self._heartbeat
+            )
         except (ChannelClosed, KafkaError) as error:
             logger.debug("broker %d leaves unheard: %s", self._services.node_id, error)
             return isinstance(error, KafkaError) and error.code in _NO_USE
@@ -160,7 +170,7 @@ class BrokerLifecycle:
         response = await self._ask(
             ApiKey.BROKER_REGISTRATION,
             REGISTRATION_VERSION,
-            {
+            lambda: {
                 "broker_id": services.node_id,
                 "cluster_id": services.cluster_id,
                 "incarnation_id": self.incarnation_id,
@@ -181,39 +191,91 @@ class BrokerLifecycle:
             if not self.is_unfenced:
                 await services.metadata.wait(
                     lambda image: image.offset > self.broker_epoch,
-                    self._deadline(services.config.broker_heartbeat_interval_ms),
+                    self._deadline(self._interval_ms),
                 )
-            response = await self._heartbeat(want_shut_down=False)
+            response = await self._ask(
+                ApiKey.BROKER_HEARTBEAT, HEARTBEAT_VERSION, self._heartbeat
+            )
             if response.is_caught_up and not response.is_fenced:
-                await self._services.purgatory.pause(
-                    services.config.broker_heartbeat_interval_ms
-                )
+                await services.purgatory.pause(self._interval_ms)
 
-    async def _heartbeat(self, *, want_shut_down: bool) -> Any:
+    def _heartbeat(self) -> Shape:
         services = self._services
-        return await self._ask(
-            ApiKey.BROKER_HEARTBEAT,
-            HEARTBEAT_VERSION,
-            {
-                "broker_id": services.node_id,
-                "broker_epoch": self.broker_epoch,
-                "current_metadata_offset": services.metadata.image.offset - 1,
-                "want_fence": False,
-                "want_shut_down": want_shut_down,
-                "offline_log_dirs": [],
-            },
-        )
+        return {
+            "broker_id": services.node_id,
+            "broker_epoch": self.broker_epoch,
+            "current_metadata_offset": services.metadata.image.offset - 1,
+            "want_fence": False,
+            "want_shut_down": self._leaving and services.config.controlled_shutdown_enable,
+            "offline_log_dirs": [],
+        }
 
-    async def _ask(self, key: ApiKey, version: int, shape: dict[str, object]) -> Any:
-        request = build_request(key, version, shape)
-        # An unanswered heartbeat must be repeated before the session ends (KAFKA-14392).
-        timeout_ms = self._services.config.broker_session_timeout_ms // 2
-        channel = self._services.channels.to_controller("lifecycle", timeout_ms)
-        response = await settled(channel.request(key, version, request))
+    async def _ask(self, key: ApiKey, version: int, shape: Callable[[], Shape]) -> Any:
+        """Send a request to the active controller, and return the response.
+
+        Until its timeout, the request is repeated if it does not reach that controller.
+
+        Args:
+            shape: returns the fields of the request, which can change between two attempts.
+        """
+        metadata = self._services.metadata
+        # A broker that shuts down must not outwait a short session.
+        deadline_ms = self._deadline(self._interval_ms if self._leaving else self._timeout_ms)
+        while True:
+            await metadata.wait_for_controller(deadline_ms)
+            controller_id = metadata.controller_id
+            try:
+                return await self._exchange(key, version, shape)
+            except (ChannelClosed, KafkaError) as error:
+                self.refusal = str(error)
+                if isinstance(error, KafkaError) and error.code != ErrorCode.NOT_CONTROLLER:
+                    raise
+                retry_ms = min(deadline_ms, self._deadline(min(RETRY_MS, self._interval_ms)))
+                await metadata.wait_for_controller(retry_ms, other_than=controller_id)
+                if self._services.clock.monotonic_ms() >= deadline_ms:
+                    raise
+
+    async def _exchange(self, key: ApiKey, version: int, shape: Callable[[], Shape]) -> Any:
+        """Send a request once; raise the error of the response, if it has one."""
+        channel = self._services.channels.to_controller("lifecycle", self._timeout_ms)
+        try:
+            if channel is self._disconnected:
+                # Kafka begins a connection with ApiVersions. So if the round trip exceeds the
+                # timeout, no further heartbeat reaches the controller.
+                await self._response(channel, ApiKey.API_VERSIONS, 0, dict)
+                self._disconnected = None
+            response = await self._response(channel, key, version, shape)
+        except ChannelClosed:
+            self._disconnected = channel
+            raise
         code = ErrorCode(int(response.error_code.value))
         if code != ErrorCode.NONE:
             raise KafkaError(code)
         return response
+
+    async def _response(
+        self, channel: Channel, key: ApiKey, version: int, shape: Callable[[], Shape]
+    ) -> Any:
+        """Send a request, and wait for its response or for the timeout of the channel."""
+        services = self._services
+        pending = channel.request(key, version, build_request(key, version, shape()))
+        if self._interval_ms == self._timeout_ms:
+            return await settled(pending)
+        # The session may be shorter than the timeout, so heartbeats must continue meanwhile.
+        controller_id = services.metadata.controller_id
+        responded = Condition(self)
+        pending.on_done(lambda _: responded.wake())
+        while True:
+            deadline_ms = self._deadline(self._interval_ms)
+            await settled(
+                services.purgatory.wait(lambda: pending.done, [responded], deadline_ms)
+            )
+            if pending.done:
+                return pending.result()
+            if services.metadata.controller_id not in (controller_id, None):
+                raise KafkaError(ErrorCode.NOT_CONTROLLER)
+            if key == ApiKey.BROKER_HEARTBEAT:
+                channel.request(key, version, build_request(key, version, shape()))
 
     def _deadline(self, ms: int) -> int:
         return self._services.clock.monotonic_ms() + ms

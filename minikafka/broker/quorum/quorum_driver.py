@@ -435,9 +435,12 @@ def _log_config(config: BrokerConfig) -> LogConfig:
 
 
 def _timing(config: BrokerConfig) -> Timing:
+    # Voters in one process would time out at the same instant and split the vote every other
+    # time. Separate machines are a few milliseconds apart by themselves.
+    stagger_ms = config.node_id % 5 * 10
     return Timing(
         config.controller_quorum_election_timeout_ms,
-        config.controller_quorum_fetch_timeout_ms,
+        config.controller_quorum_fetch_timeout_ms + stagger_ms,
         config.controller_quorum_election_backoff_max_ms,
         config.controller_quorum_retry_backoff_ms,
     )

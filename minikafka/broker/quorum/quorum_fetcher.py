@@ -69,7 +69,7 @@ class QuorumFetcher:
             or config.controller_quorum_fetch_snapshot_max_bytes
         )
         self._wait_ms = min(
-            FETCH_WAIT_MAX_MS, services.config.controller_quorum_fetch_timeout_ms // 2
+            FETCH_WAIT_MAX_MS, services.config.controller_quorum_fetch_timeout_ms // 3
         )
         # Counts changes of the target: a response to an earlier target is ignored (R17).
         self._number = 0

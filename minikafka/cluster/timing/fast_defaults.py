@@ -37,13 +37,14 @@ _GROUPS_SOONER: Mapping[str, ConfigInput] = MappingProxyType(
 )
 
 # DIVERGENCE(failover-sooner): Kafka's values are 9 s and 2 s; 1 s, 1 s, 2 s and 2 s.
+# The quorum's timeouts leave room for a round trip over a link with a latency of 200 ms.
 _FAILOVER_SOONER: tuple[Mapping[str, ConfigInput], ...] = (
     {"broker.session.timeout.ms": 600, "broker.heartbeat.interval.ms": 200},
     {
-        "controller.quorum.election.timeout.ms": 200,
+        "controller.quorum.election.timeout.ms": 450,
         "controller.quorum.election.backoff.max.ms": 100,
-        "controller.quorum.fetch.timeout.ms": 500,
-        "controller.quorum.request.timeout.ms": 400,
+        "controller.quorum.fetch.timeout.ms": 750,
+        "controller.quorum.request.timeout.ms": 750,
     },
 )
 """Groups of related configs. If the user sets one, the others keep Kafka's defaults."""

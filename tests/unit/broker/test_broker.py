@@ -60,14 +60,6 @@ def renamed(value: str) -> Callable[[Any, int], Decision[str]]:
     return lambda controller, now_ms: Decision((record,), value)
 
 
-async def test_lost_heartbeat_is_repeated_within_the_session() -> None:
-    """Its channel gives up at half the session, or a broker that lives would be fenced."""
-    async with AsyncCluster(brokers=2, config=SHORT) as cluster:
-        follower = broker(cluster, 2)
-        assert follower.services.channels.to_controller("lifecycle")._timeout == 0.150
-        assert follower.services.channels.to_controller("isr")._timeout == 0.200
-
-
 # --- metadata ---
 
 

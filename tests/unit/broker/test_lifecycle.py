@@ -203,7 +203,8 @@ async def test_unreachable_controller_is_asked_until_it_answers() -> None:
     host = Host()
     host.refused = 3
     await running(host, lambda: host.lifecycle.is_unfenced)
-    assert host.count(ApiKey.BROKER_REGISTRATION) == 4
+    assert host.count(ApiKey.BROKER_REGISTRATION) == 2
+    assert host.count(ApiKey.API_VERSIONS) == 3
 
 
 async def test_lost_heartbeat_is_followed_by_a_heartbeat() -> None:

@@ -11,5 +11,5 @@ def test_given_config_ends_the_defaults_that_it_must_fit() -> None:
     kept = fast_defaults({"broker.heartbeat.interval.ms": 5_000})
     assert "broker.session.timeout.ms" not in kept
     assert "broker.heartbeat.interval.ms" not in kept
-    assert kept["controller.quorum.fetch.timeout.ms"] == 500
+    assert kept["controller.quorum.fetch.timeout.ms"] == 750
     assert kept["group.initial.rebalance.delay.ms"] == 120

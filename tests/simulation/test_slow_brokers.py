@@ -1,0 +1,39 @@
+"""What a slow or cut link between brokers does to their sessions and to the ISR."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.sim.scenario import run
+from minikafka.sim.simulation import Simulation
+
+
+@pytest.mark.parametrize("interval_ms", [100, 2_000])
+@pytest.mark.parametrize(("latency", "fenced"), [(0.2, False), (1.2, True)])
+def test_broker_is_fenced_only_if_a_round_trip_exceeds_two_seconds(
+    interval_ms: int, latency: float, fenced: bool
+) -> None:
+    """A short session gives the same outcome as Kafka's default, also after a restart."""
+
+    async def states(sim: Simulation) -> set[bool]:
+        await sim.sleep(15)
+        seen = set()
+        for _ in range(50):
+            await sim.sleep(0.2)
+            seen.add(sim.cluster._nodes[1].broker.image.brokers[2].fenced)
+        return seen
+
+    async def scenario(sim: Simulation) -> None:
+        sim.cluster.network.set_link(1, 2, latency=latency)
+        assert await states(sim) == {fenced}
+        await sim.cluster.crash(2)
+        await sim.cluster.restart(2)
+        assert await states(sim) == {fenced}
+        sim.cluster.network.heal()
+
+    config = {
+        "broker.heartbeat.interval.ms": interval_ms,
+        "broker.session.timeout.ms": interval_ms * 9 // 2,
+    }
+    result = run(scenario, seed=1, config=config, voters=1, keep_trace=False)
+    assert result.error is None, result.text()
