@@ -468,6 +468,9 @@ class Broker:
         interval_ms = config.get_int("log.flush.scheduler.interval.ms")
         interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
         self.work.every("flush", interval_ms, self._flush_due, delay_ms)
+        interval_ms = config.get_int("replica.high.watermark.checkpoint.interval.ms")
+        interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
+        self.work.every("high watermarks", interval_ms, self.replicas.store_watermarks)
         interval_ms = config.producer_id_expiration_check_interval_ms
         self.work.every("producer expiry", interval_ms, self.cleaner.expire_producers)
         if config.text("delegation.token.secret.key") is not None:

@@ -40,6 +40,7 @@ from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.partition_log import LogObserver, PartitionLog
 from minikafka.core.log.storage import Storage
 from minikafka.core.log.stored_logs import StoredLogs
+from minikafka.core.log.stored_watermarks import StoredWatermark, write_watermarks
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import (
     BROKER_RESOURCE,
@@ -132,6 +133,7 @@ class ReplicaManager:
     ) -> None:
         self._log_memory = log_memory
         self._stored_logs = stored_logs
+        self._watermarks = {} if stored_logs is None else stored_logs.watermarks
         self._on_led = on_led
         self._on_produced = on_produced
         self._log_observer = log_observer
@@ -300,6 +302,21 @@ class ReplicaManager:
         for partition in tuple(self._partitions.values()):
             partition.log.flush()
             partition.log.save_point()
+
+    def store_watermarks(self) -> None:
+        """Store the high watermarks of all logs, unless none has changed."""
+        if self._image is None:
+            return  # the logs are not open yet
+        watermarks = {
+            log.name: StoredWatermark(
+                log.topic_id, log.high_watermark, log.epochs.epoch_of(log.high_watermark - 1)
+            )
+            for log in (partition.log for partition in self)
+            if log.high_watermark > log.log_start_offset
+        }
+        if watermarks != self._watermarks:
+            write_watermarks(self._storage, watermarks)
+            self._watermarks = watermarks
 
     def on_copied(self, partition: Partition) -> None:
         """Continue the work that has waited for a copy of damaged records."""

@@ -24,7 +24,6 @@ _PARTS: Mapping[str, str] = MappingProxyType(
             log.flush.start.offset.checkpoint.interval.ms
             log.index.size.max.bytes log.preallocate
             log.roll.jitter.* log.segment.delete.delay.ms
-            replica.high.watermark.checkpoint.interval.ms
             """,
         "threads, queues and buffers": """
             background.threads controller.quorum.append.linger.ms

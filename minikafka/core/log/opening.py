@@ -1,7 +1,7 @@
 """The state of a log, loaded from its files.
 
-After a clean shutdown the records below the high watermark still count as committed. Otherwise
-only compacted records count, until the leader sends its high watermark. Counterpart: LogLoader.
+The records below the stored high watermark still count as committed, and so do compacted records.
+A broker stores its high watermarks periodically, and at a clean shutdown. Counterpart: LogLoader.
 """
 
 from __future__ import annotations
@@ -68,6 +68,8 @@ def open_log(storage: Storage, name: str, segments: Segments) -> OpenedLog | Off
     segments.allow_gaps(min(segments.gaps_below, end), epochs)
     # Compacted records were committed, so they are readable at once.
     watermark = max(start, segments.gaps_below, min(segments.committed_below, end))
+    if segments.stored_watermark is not None:
+        watermark = max(watermark, segments.stored_watermark.within(epochs, end))
     producers.transactions.on_log_start(start)
     producers.transactions.on_high_watermark(watermark)
     return OpenedLog(start, end, watermark, epochs, producers)

@@ -30,6 +30,7 @@ from minikafka.core.records.batch import Batch
 
 if TYPE_CHECKING:
     from minikafka.core.log.recovery_point import RecoveryPoint
+    from minikafka.core.log.stored_watermarks import StoredWatermark
 
 _NEVER = 2**63
 
@@ -46,6 +47,7 @@ class Segments:
         gaps_below: compaction may have left gaps below this offset.
         stored_epochs: the epochs that started below it when it was stored.
         committed_below: the high watermark at the last clean shutdown, or 0.
+        stored_watermark: the last one that the running broker stored, or None.
         holes: the offsets whose records a disk has damaged.
         lost: the parts of the files that do not belong to the log, as recovery found them.
         point: the state up to the offset from which a start has read the files; None if it has
@@ -64,6 +66,7 @@ class Segments:
         "lost",
         "point",
         "stored_epochs",
+        "stored_watermark",
     )
 
     # Invariant: _base_offsets are those of items; active is the last of items.
@@ -73,6 +76,7 @@ class Segments:
         self._storage = storage
         self._log_name = log_name
         self.committed_below: Offset = 0
+        self.stored_watermark: StoredWatermark | None = None
         self.gaps_below, self.stored_epochs = read_compacted(storage, log_name)
         self.point: RecoveryPoint | None = None
         self.holes = read_holes(storage, log_name)

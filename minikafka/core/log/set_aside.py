@@ -3,7 +3,7 @@
 A record is destroyed only if it lies below the log start offset, if compaction has replaced it, or
 if a user deletes its topic or moves its replica. Every other removal goes through this module, which
 moves the batches to `set-aside/<topic>-<partition>/`. It also keeps the batches above the high
-watermark: a follower's high watermark lags behind, and after a crash a replica does not know it.
+watermark: a follower's high watermark lags behind, and after a crash it is some seconds old.
 A broker without files keeps nothing, because `minikafka recover` could not read it.
 
 DIVERGENCE(set-aside): Kafka deletes the records that it truncates.

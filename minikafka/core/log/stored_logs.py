@@ -38,6 +38,7 @@ from minikafka.core.log.recovery import read_log_start
 from minikafka.core.log.saved_log import SavedStorage
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
+from minikafka.core.log.stored_watermarks import read_watermarks
 
 logger = logging.getLogger(__name__)
 
@@ -55,6 +56,7 @@ class StoredLogs:
         previous_broker_epoch: the broker epoch of the last shutdown; -1 if it was unclean, or if
             a log may have lost offsets since then.
         unopened: the logs that are as that shutdown has left them, until `take`.
+        watermarks: the high watermarks that the last process stored while it ran.
 
     Raises:
         DamagedFile: the broker must not start.
@@ -67,6 +69,7 @@ class StoredLogs:
         self._segments: dict[str, Segments] = {}
         self._topic_ids: dict[str, TopicId | None] = {}
         self.unopened: dict[str, LogExtent] = {}
+        self.watermarks = read_watermarks(storage)
         shutdown = read_clean_shutdown(storage)
         known: Mapping[str, LogExtent] = {} if shutdown is None else shutdown.logs
         names = set(log_names(storage))
@@ -121,6 +124,9 @@ class StoredLogs:
         """Return the segments of a log once; None if it was not on the disk or of another topic."""
         found = self._segments.pop(name, None)
         self.unopened.pop(name, None)
+        watermark = self.watermarks.get(name)
+        if found is not None and watermark is not None and watermark.topic_id == topic_id:
+            found.stored_watermark = watermark
         return found if is_same_topic(self._topic_ids.get(name), topic_id) else None
 
     def contradicts(self, segments: Segments | None) -> bool:
