@@ -139,12 +139,12 @@ class Dispatcher:
         slot: Slot,
         client_frame: memoryview | None,
     ) -> None:
-        """Respond when the value is set; until then a client's next request may have to wait."""
-        mutes = (
-            client_frame is not None
-            and not result.done
-            and self._acts_later(header.api_key, request)
-        )
+        """Respond when the value is set.
+
+        As in Kafka, the client's next request on this connection waits until then. Brokers limit
+        their own requests in flight.
+        """
+        mutes = client_frame is not None and not result.done
         if mutes:
             connection.mute()
 
@@ -154,16 +154,6 @@ class Dispatcher:
                 connection.unmute()
 
         result.on_done(finish)
-
-    def _acts_later(self, key: int, request: Any) -> bool:
-        """Return True if the next request of the connection could overtake this one.
-
-        DIVERGENCE(requests-overlap): other waiting requests do not hold back the next one.
-        """
-        if key == ApiKey.PRODUCE:
-            name = request.transactional_id
-            return name is not None and self._broker.verifier.is_under_way(name)
-        return key != ApiKey.FETCH
 
     def _pass_link(
         self,

@@ -124,13 +124,14 @@ class FaultInjector:
         """Run a request with its faults; the value is a response object, or None without one."""
         injection, connection = faulty.injection, faulty.connection
         waits = any(fault.rule.delay or fault.rule.hold for fault in injection.faults)
-        mutes = connection is not None and (waits or injection.dropped or injection.throttle_s)
-        if connection is not None and mutes:
+        if connection is not None:
             connection.mute()
         answer = (
             self._broker.work.spawn(self._slowly(faulty)) if waits else self._effect(faulty)
         )
-        return self._unmuting(answer, faulty) if mutes and not injection.dropped else answer
+        if connection is None or injection.dropped:
+            return answer
+        return self._unmuting(answer, faulty)
 
     def _unmuting(self, answer: Deferred[Any], faulty: FaultyRequest) -> Deferred[Any]:
         """Return the same value; the connection continues after the response, or later."""

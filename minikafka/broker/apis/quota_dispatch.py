@@ -97,8 +97,6 @@ class _LimitedSlot(Slot):
 class QuotaDispatcher(Dispatcher):
     """Dispatches the requests of clients, and measures them against the broker's quotas.
 
-    As in Kafka, a client with a quota has one request at a time on each connection.
-
     Args:
         time_s: returns seconds on the clock that measures the work of the broker.
     """

@@ -144,15 +144,6 @@ class Pair:
             or len(flight) == IN_FLIGHT_MAX
         ):
             return False
-        # The next request can overtake a Produce that waits for replicas, and a Fetch that waits
-        # for records, see `requests-overlap`.
-        if any(each.api == "fetch" and each.fields["max_wait"] for each in flight):
-            return False
-        if step.api != "produce" and any(
-            each.api == "produce" and (self.brokers > 1 or each.fields.get("transactional_id"))
-            for each in flight
-        ):
-            return False
         kept = [
             name for each in flight for name in each.keep if "." in name and " " not in name
         ]
