@@ -3,7 +3,8 @@
 Behaviour
     The active controller handles the request; other brokers forward it. For each partition it
     starts a reassignment or, if `replicas` is null, cancels one. The response means that the
-    reassignment has started; it ends when all target replicas are in the ISR.
+    reassignment has started; it ends when the added replicas are in the ISR, or all target
+    replicas if it lowers the replication factor.
     A timeout of 0 or less is REQUEST_TIMED_OUT.
 
 Versions

@@ -5,7 +5,8 @@ and `removing` list the replicas that are added and removed, in ascending order.
 PartitionReassignmentReplicas, PartitionReassignmentRevert; KIP-455.
 
 Rules of this file
-    reassignment-ends-in-isr: A reassignment ends when all target replicas are in the ISR.
+    reassignment-ends-in-isr: A reassignment ends when the added replicas are in the ISR, or all
+        target replicas if it lowers the replication factor.
 """
 
 from __future__ import annotations
@@ -61,9 +62,10 @@ def settled(
 ) -> tuple[PartitionImage, tuple[BrokerId, ...]]:
     """Return `partition` with its next replicas, and the ISR that belongs to them.
 
-    Every partition change calls this, so that the record that adds the last target replica to
-    the ISR also ends the reassignment. Until all target replicas are in sync, the old replicas
-    stay, even if they are not alive (KAFKA-15665).
+    Every partition change calls this, so that the record that adds the last awaited replica to
+    the ISR also ends the reassignment. Until then, the old replicas stay, even if they are not
+    alive. If fewer replicas are added than removed, all targets are awaited, because the ISR
+    would otherwise shrink (KAFKA-15665).
 
     Args:
         partition: its current state; only the replicas differ in the result.
@@ -74,7 +76,8 @@ def settled(
     if wanted.in_progress:
         targets = tuple(each for each in wanted.replicas if each not in wanted.removing)
         left = tuple(each for each in isr if each not in wanted.removing)
-        if targets and left and all(each in left for each in targets):
+        awaited = targets if len(wanted.adding) < len(wanted.removing) else wanted.adding
+        if targets and left and all(replica in left for replica in awaited):
             wanted, isr = Assignment(targets), left
     target = replace(
         partition, replicas=wanted.replicas, adding=wanted.adding, removing=wanted.removing

@@ -147,7 +147,7 @@ def change_partition(
 ) -> PartitionChanged | None:
     """Return the record that sets this ISR, with the ELR and leader that follow from it.
 
-    If all target replicas of a reassignment are in the ISR, the record also ends it, and the
+    If the awaited replicas of a reassignment are in the ISR, the record also ends it, and the
     ISR loses the removed replicas.
 
     Without ELR, the last replica stays in the ISR although it is down, and only it can lead again.

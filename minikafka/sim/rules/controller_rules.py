@@ -252,8 +252,8 @@ def _note_joined(recorded: Recorded) -> None:
 
 
 @check("C9", "recorded")
-def _reassignment_ends_when_all_targets_are_in_sync(recorded: Recorded) -> str | None:
-    """A reassignment ends when all targets are in the ISR and it is large enough (KIP-455)."""
+def _reassignment_ends_when_awaited_replicas_are_in_sync(recorded: Recorded) -> str | None:
+    """A reassignment ends with the added replicas in the ISR, or all if fewer remain (KIP-455)."""
     change = recorded.change()
     if change is None:
         return None
@@ -265,10 +265,9 @@ def _reassignment_ends_when_all_targets_are_in_sync(recorded: Recorded) -> str |
         return None
     if old.adding and sorted(before) == sorted(target):
         return None  # the change cancels a reassignment back to the original replicas
-    topic = name.rpartition("-")[0]
-    enough = min(recorded.after.topic_config(topic).min_insync_replicas, len(target))
-    missing = [replica for replica in target if replica not in new.isr]
-    if missing or len(new.isr) < enough:
+    awaited = target if len(target) < len(before) else old.adding
+    missing = [replica for replica in awaited if replica not in new.isr]
+    if missing:
         return (
             f"{name}: the reassignment to {target} ended although {missing} are not in the "
             f"ISR {new.isr}"

@@ -113,7 +113,8 @@ def _partition(
     if state.leader not in well:
         return "L3", where
     targets = [broker for broker in state.replicas if broker not in state.removing]
-    if (state.adding or state.removing) and all(broker in well for broker in targets):
+    awaited = targets if len(state.adding) < len(state.removing) else state.adding
+    if (state.adding or state.removing) and all(broker in well for broker in awaited):
         return "L8", f"{where}, adding {state.adding}, removing {state.removing}"
     wanted = [broker for broker in state.replicas if broker in well]
     if sorted(wanted) != sorted(broker for broker in state.isr if broker in well):

@@ -43,14 +43,16 @@ def _lacks(expected: PartitionModel | None, broker: BrokerId) -> bool:
 
 @check("C9", "applied")
 def _moves_end_complete(applied: ApplyEvent) -> str | None:
-    """A reassignment ends when all targets are in sync and one has every committed record."""
+    """A reassignment ends with the awaited replicas in sync, and keeps every committed record."""
     for name, old, new, expected in _steps(applied):
         gone = [each for each in old.replicas if each not in new.replicas]
         rest = tuple(each for each in old.replicas if each not in old.adding)
         if not gone or new.replicas == rest:
             continue  # no replica is removed, or the reassignment is cancelled
         targets = [each for each in new.replicas if each not in new.adding]
-        if not all(each in new.isr for each in targets):
+        is_smaller = len(targets) < len(rest)
+        awaited = [replica for replica in targets if is_smaller or replica not in rest]
+        if not all(replica in new.isr for replica in awaited):
             return (
                 f"{name}: the replicas {gone} are removed, with replicas {new.replicas} and ISR "
                 f"{new.isr} left"

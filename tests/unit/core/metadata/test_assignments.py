@@ -59,19 +59,30 @@ def test_repeated_move_is_the_same_one() -> None:
         ((1, 2, 3), False),
         ((1, 2, 3, 4), True),
         ((1, 2, 4), True),
-        ((1, 4), False),  # a target that was there before has to be in sync, too
+        ((1, 4), True),
         ((3,), False),
         ((), False),
     ],
 )
-def test_move_ends_when_every_target_is_in_sync(isr: tuple[int, ...], ends: bool) -> None:
-    """A move waits for all targets, because only old replicas may be complete (KAFKA-15665)."""
+def test_move_ends_when_the_added_replica_is_in_sync(isr: tuple[int, ...], ends: bool) -> None:
+    """A replica that the move does not change can be out of sync."""
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
     target, left = settled(moving, None, isr)
     if ends:
-        assert (Assignment.of(target), left) == (Assignment((1, 2, 4)), (1, 2, 4))
+        assert Assignment.of(target) == Assignment((1, 2, 4))
+        assert set(left) == set(isr) - {3}
     else:
         assert (target, left) == (moving, isr)
+
+
+@pytest.mark.parametrize(("isr", "ends"), [((1, 2, 3, 4), True), ((2, 3, 4), False)])
+def test_move_to_fewer_replicas_waits_for_every_target(
+    isr: tuple[int, ...], ends: bool
+) -> None:
+    """Otherwise it would trade two in-sync replicas for one (KAFKA-15665)."""
+    moving = _partition((1, 4, 2, 3), (2, 3), adding=(4,), removing=(2, 3))
+    target, _ = settled(moving, None, isr)
+    assert Assignment.of(target).in_progress is not ends
 
 
 def test_partition_at_rest_is_settled() -> None:
