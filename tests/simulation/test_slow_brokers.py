@@ -37,3 +37,28 @@ def test_broker_is_fenced_only_if_a_round_trip_exceeds_two_seconds(
     }
     result = run(scenario, seed=1, config=config, voters=1, keep_trace=False)
     assert result.error is None, result.text()
+
+
+@pytest.mark.parametrize("cut_s", [0, 4, 16])
+def test_lag_on_a_quiet_partition_counts_from_the_last_fetch(cut_s: int) -> None:
+    """The follower leaves the ISR at the first check that is a lag time after the cut."""
+
+    async def scenario(sim: Simulation) -> float:
+        cluster = sim.cluster
+        await cluster.create_topic("orders")
+        await cluster.move_leader("orders", 0, 2)
+        await cluster.client().produce("orders", 0, [b"first"])
+        await sim.sleep(30)
+        cluster.network.partition(2, 3)
+        await sim.sleep(cut_s)
+        assert cluster.isr("orders", 0) == {1, 2, 3}
+        started = sim.now
+        await cluster.client().produce("orders", 0, [b"second"], timeout_ms=30_000)
+        cluster.network.heal()
+        return sim.now - started
+
+    config = {"replica.lag.time.max.ms": 10_000}
+    result = run(scenario, seed=1, config=config, voters=1, keep_trace=False)
+    assert result.error is None, result.text()
+    lag_left_s = max(0, 10 - cut_s)
+    assert lag_left_s - 0.6 <= result.value <= lag_left_s + 5.1

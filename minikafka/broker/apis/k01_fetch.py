@@ -115,12 +115,7 @@ def _fetch(
     if not READ_UNCOMMITTED <= request.isolation_level <= READ_COMMITTED:
         raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
     if request.replica_id >= 0:
-        if session is None or session.replica_epoch == request.replica_epoch:
-            _note_progress(request, context, asked)
-        else:
-            # The follower has registered again, so its progress is new for all partitions.
-            session.replica_epoch = request.replica_epoch
-            _note_progress(request, context, session.targets)
+        _note_progress(request, context, asked, session)
     elif context.connection_id:
         places = asked if session is None else session.targets
         broker.clients.note_fetch(context.connection_id, context.client_id, places)
@@ -245,12 +240,21 @@ def _refuse_unreadable(
 
 
 def _note_progress(
-    request: FetchRequest, context: RequestContext, asked: dict[TargetKey, FetchTarget]
+    request: FetchRequest,
+    context: RequestContext,
+    asked: dict[TargetKey, FetchTarget],
+    session: FetchSession | None,
 ) -> None:
     """Report the follower's progress to the leaders; wake waiting requests after all are updated."""
     replicas = context.broker.replicas
     # Equal to `steady_ms` at the arrival of the request, without reading the clock again.
     now_ms = context.received_ms - replicas.clock.lead_ms
+    if session is not None:
+        session.activity.fetched_ms = now_ms
+        if session.replica_epoch != request.replica_epoch:
+            # The follower has registered again, so its progress is new for all partitions.
+            session.replica_epoch = request.replica_epoch
+            asked = session.targets
     moved: list[Partition] = []
     for target in asked.values():
         target.replica_id = request.replica_id

@@ -16,6 +16,7 @@ from minikafka.broker.purgatory import Condition, Delayed, Watcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
+from minikafka.core.replication.isr import SessionActivity
 from minikafka.core.wire.fetch import FetchPartition, next_epoch
 
 if TYPE_CHECKING:
@@ -45,6 +46,7 @@ class FetchSession(Watcher):
         parked: the request that waits now, if there is one.
         replica_epoch: the broker epoch that the follower's last request named (KIP-903).
         used_ms: monotonic time of the last request, for eviction.
+        activity: steady time of a follower's last request, from which its lag counts.
     """
 
     __slots__ = (
@@ -53,6 +55,7 @@ class FetchSession(Watcher):
         "_schedule",
         "_scheduled",
         "_unresolved",
+        "activity",
         "dirty",
         "epoch",
         "from_replica",
@@ -85,6 +88,7 @@ class FetchSession(Watcher):
         self.parked: ParkedFetch | None = None
         self.replica_epoch = -1
         self.used_ms = 0
+        self.activity = SessionActivity()
         self._replicas = replicas
         self._schedule = schedule
         self._scheduled = False
@@ -114,6 +118,7 @@ class FetchSession(Watcher):
         target = self.targets.get(key)
         if target is None:
             target = self.targets[key] = FetchTarget(topic, topic_id, asked)
+            target.activity = self.activity
             self._watch(key, target)
         else:
             target.update(asked)
@@ -197,6 +202,8 @@ class FetchSession(Watcher):
         self._replicas.roles_changed.watchers[self] = None
 
     def _leave(self, partition: Partition) -> None:
+        if self.from_replica and partition.leader is not None:
+            partition.leader.on_session_left(self.activity)
         self._keys.pop(partition, None)
         partition.log_end_moved.watchers.pop(self, None)
         partition.high_watermark_moved.watchers.pop(self, None)

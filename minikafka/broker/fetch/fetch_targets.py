@@ -27,6 +27,7 @@ from minikafka.core.base.ids import Offset, ProducerId, TopicId
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.log.partition_log import PartitionLog, Slice
 from minikafka.core.replication.follower import COPY_EPOCH, END_EPOCH
+from minikafka.core.replication.isr import SessionActivity
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse
 
@@ -48,9 +49,11 @@ class FetchTarget:
         rack: the rack of a consumer that the leader may redirect to a closer replica; else
             None.
         noted_by: the leadership that has recorded the follower's offset, or None.
+        activity: of the fetch session that keeps this target; None without a session.
     """
 
     __slots__ = (
+        "activity",
         "any_replica",
         "cached_high_watermark",
         "cached_log_start_offset",
@@ -86,6 +89,7 @@ class FetchTarget:
         self.any_replica = False
         self.rack: str | None = None
         self.refused = False
+        self.activity: SessionActivity | None = None
         self.update(asked)
 
     @property
@@ -201,6 +205,8 @@ def note_follower(
         known, end = log.epochs.end_offset_for(epoch, log.log_end_offset)
         if known != epoch or end < offset:
             return False
+    if leader is not None and target.replica_id in leader.progress:
+        leader.progress[target.replica_id].session = target.activity
     return replicas.on_follower_fetch(
         partition,
         target.replica_id,

@@ -25,6 +25,7 @@ from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.records.batch import Batch
 from minikafka.core.replication.isr import (
     FollowerProgress,
+    SessionActivity,
     effective_min_isr,
     is_caught_up,
     may_join,
@@ -140,6 +141,8 @@ class PartitionLeader:
                 f"The size of the current ISR {len(self.isr)} is insufficient to satisfy the "
                 f"min.isr requirement of {self.min_isr} for partition {self.log.partition}",
             )
+        for progress in self.progress.values():
+            progress.count_session_fetches(self.log.log_end_offset)
         return self.log.append_as_leader(
             batch, self.leader_epoch, now_timestamp_ms=now_timestamp_ms, origin=origin
         )
@@ -174,6 +177,13 @@ class PartitionLeader:
             fetch_offset, log_start_offset, self.log.log_end_offset, broker_epoch, now_ms
         )
         return moved and self.maybe_advance_high_watermark(now_ms)
+
+    def on_session_left(self, session: SessionActivity) -> None:
+        """Stop counting the requests of a fetch session as fetches of this partition."""
+        for progress in self.progress.values():
+            if progress.session is session:
+                progress.count_session_fetches(self.log.log_end_offset)
+                progress.session = None
 
     def maybe_advance_high_watermark(self, now_ms: int) -> bool:
         """Advance the high watermark as far as all awaited replicas allow; return True if so.
@@ -238,9 +248,6 @@ class PartitionLeader:
         for replica, progress in self.progress.items():
             if replica in self.isr:
                 keep = self._is_caught_up(progress, now_ms)
-                if progress.log_end_offset >= self.log.log_end_offset:
-                    # Nothing to replicate: the lag starts with the next record.
-                    progress.last_caught_up_ms = now_ms
             else:
                 keep = (
                     (progress.has_fetched or self._is_caught_up(progress, now_ms))
