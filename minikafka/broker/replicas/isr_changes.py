@@ -1,4 +1,4 @@
-"""Requests ISR changes from the controller, one request for each partition at a time.
+"""Requests ISR changes from the controller, in batches, with one request in flight.
 
 The ISR changes only when the controller's record arrives through the metadata log (KIP-497).
 Counterparts: kafka.server.AlterPartitionManager, kafka.cluster.Partition.
@@ -15,22 +15,25 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable
-from typing import Any, TypeAlias
+from itertools import islice
+from typing import Any, NamedTuple, TypeAlias
 
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
 from minikafka.core.base.clock import Clock, Timer
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.ids import TopicId
 from minikafka.core.replication.leader import IsrRequest, PartitionLeader
-from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.shapes import Shape, build_request, by_topic
 from minikafka.core.wire.versions import ApiKey
 
 Considered: TypeAlias = Callable[[Partition, PartitionLeader, IsrRequest | None, int], None]
 logger = logging.getLogger(__name__)
 VERSION = 3
 RETRY_MS = 50
+PARTITIONS_MAX = 500
+"""The most partitions in one request, so that the controller's other work waits only briefly."""
 
 _NOT_GRANTED = frozenset({ErrorCode.OPERATION_NOT_ATTEMPTED, ErrorCode.INELIGIBLE_REPLICA})
 """The controller has the same state of the partition as the leader, and refused the change."""
@@ -46,6 +49,28 @@ _AWAIT_RECORD = frozenset(
     }
 )
 """The controller has newer metadata than this broker; its record will follow."""
+
+
+class _Change(NamedTuple):
+    """The ISR that the leader of one partition has requested."""
+
+    partition: Partition
+    leader: PartitionLeader
+    request: IsrRequest
+
+    @property
+    def key(self) -> tuple[TopicId, int]:
+        """Identifies the partition in a response."""
+        return self.partition.topic_id, self.partition.topic_partition.partition
+
+    @property
+    def is_pending(self) -> bool:
+        """True if no metadata record has answered the request yet."""
+        return (
+            self.partition.leader is self.leader
+            and self.leader.pending_isr is not None
+            and self.leader.partition_epoch == self.request.partition_epoch
+        )
 
 
 class IsrChanges:
@@ -75,15 +100,16 @@ class IsrChanges:
         self._broker_epoch = broker_epoch
         self._call_later = call_later
         self._on_considered = on_considered
-        self._retries: dict[TopicPartition, Timer] = {}
+        self._unsent: dict[Partition, _Change] = {}
+        self._is_in_flight = False
+        self._retry: Timer | None = None
         self._closed = False
 
     def close(self) -> None:
         """Stop sending requests."""
         self._closed = True
-        for retry in self._retries.values():
-            retry.cancel()
-        self._retries.clear()
+        if self._retry is not None:
+            self._retry.cancel()
 
     def consider(self, partition: Partition) -> None:
         """Request another ISR, if the leader needs one."""
@@ -96,101 +122,92 @@ class IsrChanges:
             self._on_considered(partition, leader, change, now_ms)
         if change is None:
             return
-        try:
-            self._ask(partition, leader, change)
-        except KafkaError as error:
-            # The request was not sent. The next fetch or check tries again.
-            logger.debug("%s: an ISR is not asked for: %s", leader.log.partition, error)
-            return
         leader.pending_isr = change.isr
+        self._unsent[partition] = _Change(partition, leader, change)
+        self._send_next()
 
-    def _ask(self, partition: Partition, leader: PartitionLeader, change: IsrRequest) -> None:
-        request = self._request(partition, change)
-        answer = self._send(ApiKey.ALTER_PARTITION, VERSION, request)
-        answer.on_done(lambda done: self._answered(partition, leader, change, done))
+    def _send_next(self) -> None:
+        """Send the oldest unsent changes, unless a response or a retry is awaited."""
+        if self._is_in_flight or self._retry is not None or self._closed:
+            return
+        batch: list[_Change] = []
+        while self._unsent and not batch:
+            oldest = list(islice(self._unsent, PARTITIONS_MAX))
+            batch = [change for change in map(self._unsent.pop, oldest) if change.is_pending]
+        if not batch:
+            return
+        self._is_in_flight = True
+        try:
+            response = self._send(ApiKey.ALTER_PARTITION, VERSION, self._request(batch))
+        except KafkaError as error:
+            response = Deferred()
+            response.fail(error)
+        response.on_done(lambda done: self._on_response(batch, done))
 
-    def _request(self, partition: Partition, change: IsrRequest) -> object:
-        members = [
-            {
-                "broker_id": broker_id,
-                "broker_epoch": self._broker_epoch() if broker_id == self._node_id else epoch,
-            }
-            for broker_id, epoch in zip(change.isr, change.broker_epochs, strict=True)
-        ]
-        asked = {
-            "partition_index": partition.topic_partition.partition,
-            "leader_epoch": change.leader_epoch,
-            "new_isr_with_epochs": members,
-            "leader_recovery_state": 0,
-            "partition_epoch": change.partition_epoch,
-        }
+    def _request(self, batch: list[_Change]) -> object:
+        partitions = ((change.partition.topic_id, self._shape(change)) for change in batch)
         return build_request(
             ApiKey.ALTER_PARTITION,
             VERSION,
             {
                 "broker_id": self._node_id,
                 "broker_epoch": self._broker_epoch(),
-                "topics": [{"topic_id": partition.topic_id, "partitions": [asked]}],
+                "topics": by_topic(partitions, "topic_id"),
             },
         )
 
-    def _answered(
-        self,
-        partition: Partition,
-        leader: PartitionLeader,
-        change: IsrRequest,
-        done: Deferred[Any],
-    ) -> None:
-        """Drop the request, wait for its record, or send it again."""
-        code = _code(done)
-        if code in _AWAIT_RECORD or not _is_pending(partition, leader, change):
-            return
-        logger.debug("%s: no other ISR yet: %s", leader.log.partition, code.name)
+    def _shape(self, change: _Change) -> Shape:
+        request = change.request
+        members = [
+            {
+                "broker_id": broker_id,
+                "broker_epoch": self._broker_epoch() if broker_id == self._node_id else epoch,
+            }
+            for broker_id, epoch in zip(request.isr, request.broker_epochs, strict=True)
+        ]
+        return {
+            "partition_index": change.partition.topic_partition.partition,
+            "leader_epoch": request.leader_epoch,
+            "new_isr_with_epochs": members,
+            "leader_recovery_state": 0,
+            "partition_epoch": request.partition_epoch,
+        }
+
+    def _on_response(self, batch: list[_Change], done: Deferred[Any]) -> None:
+        self._is_in_flight = False
+        for change, code in zip(batch, _error_codes(batch, done), strict=True):
+            if code not in _AWAIT_RECORD and change.is_pending:
+                self._on_failure(change, code)
+        self._send_next()
+
+    def _on_failure(self, change: _Change, code: ErrorCode) -> None:
+        """Drop a change that was refused; send any other again after a pause."""
+        logger.debug("%s: the ISR change failed: %s", change.leader.log.partition, code.name)
         if code in _NOT_GRANTED:
-            leader.pending_isr = None
-        else:
-            self._ask_later(partition, leader, change)
-
-    def _ask_later(
-        self, partition: Partition, leader: PartitionLeader, change: IsrRequest
-    ) -> None:
-        if self._closed:
+            change.leader.pending_isr = None
             return
-        name = partition.topic_partition
-        old = self._retries.pop(name, None)
-        if old is not None:
-            old.cancel()
+        self._unsent[change.partition] = change
+        if self._retry is None and not self._closed:
+            self._retry = self._call_later(RETRY_MS / 1000, self._after_pause)
 
-        def again() -> None:
-            self._retries.pop(name, None)
-            if _is_pending(partition, leader, change):
-                try:
-                    self._ask(partition, leader, change)
-                except KafkaError:
-                    self._ask_later(partition, leader, change)
-
-        self._retries[name] = self._call_later(RETRY_MS / 1000, again)
+    def _after_pause(self) -> None:
+        self._retry = None
+        self._send_next()
 
 
-def _is_pending(partition: Partition, leader: PartitionLeader, change: IsrRequest) -> bool:
-    """Return True if no record has answered the request yet."""
-    return (
-        partition.leader is leader
-        and leader.pending_isr is not None
-        and leader.partition_epoch == change.partition_epoch
-    )
-
-
-def _code(done: Deferred[Any]) -> ErrorCode:
-    """Return the error code of the only partition in the response."""
+def _error_codes(batch: list[_Change], done: Deferred[Any]) -> list[ErrorCode]:
+    """Return the error code of each change in a request."""
     try:
         response = done.result()
     except ChannelClosed:
-        return ErrorCode.NETWORK_EXCEPTION
+        return [ErrorCode.NETWORK_EXCEPTION] * len(batch)
     except KafkaError as error:
-        return error.code
-    code = ErrorCode(int(response.error_code.value))
-    for topic in response.topics:
-        for result in topic.partitions:
-            code = ErrorCode(int(result.error_code.value)) if result.error_code else code
-    return code
+        return [error.code] * len(batch)
+    codes = {
+        (topic.topic_id, result.partition_index): ErrorCode(int(result.error_code.value))
+        for topic in response.topics
+        for result in topic.partitions
+    }
+    # A change that the response omits is sent again.
+    default = ErrorCode(int(response.error_code.value) or ErrorCode.UNKNOWN_SERVER_ERROR)
+    return [codes.get(change.key, default) for change in batch]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from typing import Any
 
 from minikafka.broker.apis import k00_produce, k02_list_offsets
@@ -85,13 +84,9 @@ def _goes_on_leading(real: Any, self: Any, partition: Any, state: Any) -> None:
         real(self, partition, state)
 
 
-@replacing(IsrChanges, "_answered")
-def _forgets_to_ask_again(
-    self: Any, partition: Any, leader: Any, change: Any, done: Any
-) -> None:
-    """Leave the ISR change in flight, regardless of the controller's response."""
-    with suppress(Exception):
-        done.result()
+@replacing(IsrChanges, "_on_failure")
+def _forgets_to_ask_again(self: Any, change: Any, code: Any) -> None:
+    """Leave the ISR change pending, regardless of the controller's response."""
 
 
 @replacing(leader, "is_caught_up")

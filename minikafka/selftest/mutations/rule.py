@@ -90,14 +90,9 @@ def _ends_every_epoch_at_the_log_end(
     return known, (log_end_offset if known >= 0 else end)
 
 
-@replacing(isr_changes.IsrChanges, "_answered")
-def _gives_a_wish_up_unanswered(
-    self: Any, partition: Any, leader: Any, change: Any, done: Any
-) -> None:
-    if isr_changes._is_pending(partition, leader, change):
-        code = isr_changes._code(done)
-        if code not in isr_changes._AWAIT_RECORD:
-            leader.pending_isr = None
+@replacing(isr_changes.IsrChanges, "_on_failure")
+def _gives_a_wish_up_unanswered(self: Any, change: Any, code: Any) -> None:
+    change.leader.pending_isr = None
 
 
 @wrapping(machine, "may_grant")

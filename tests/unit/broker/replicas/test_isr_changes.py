@@ -9,8 +9,10 @@ import pytest
 from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.net.network import Transport
+from minikafka.broker.replicas import isr_changes
 from minikafka.broker.replicas.isr_changes import IsrChanges
 from minikafka.core.base.deferred import Deferred
+from minikafka.core.metadata import alter_partition
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.versions import ApiKey
 from tests.support.replica_cell import BROKER_EPOCH, Cell, topic_id
@@ -269,17 +271,38 @@ def test_closed_it_asks_for_nothing_more() -> None:
     assert len(controller.asked) == 1
 
 
-def test_wish_without_a_controller_is_given_up() -> None:
-    """Nothing is pending that was never sent, and nobody who considers it fails."""
+def test_change_without_a_controller_is_sent_when_there_is_one() -> None:
+    """It needs no further fetch, which would not name a quiet partition."""
     controller = Controller()
     controller.reachable = False
     controller.changes.consider(controller.partition)
-    leader = controller.partition.leader
-    assert leader is not None
-    assert leader.pending_isr is None
+    controller.cell.loop.advance(1_000)
     controller.reachable = True
-    controller.changes.consider(controller.partition)
+    controller.cell.loop.advance(50)
     assert len(controller.asked) == 1
+
+
+@pytest.mark.realtime
+async def test_returning_broker_rejoins_many_isrs_with_few_requests(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Each leader sends its first change at once, and the others in bounded batches."""
+    sizes: list[int] = []
+    decide = alter_partition.alter_partition
+
+    def counting(image: Any, command: Any) -> Any:
+        sizes.append(len(command.changes))
+        return decide(image, command)
+
+    monkeypatch.setattr(alter_partition, "alter_partition", counting)
+    monkeypatch.setattr(isr_changes, "PARTITIONS_MAX", 40)
+    async with AsyncCluster() as cluster:
+        await cluster.create_topic("orders", partitions=200)
+        await cluster.stop(2)
+        await cluster.restart(2)
+        await cluster.wait_in_sync("orders")
+    assert (sum(sizes), max(sizes)) == (200, 40)
+    assert len(sizes) <= 12
 
 
 def test_unregistered_broker_wishes_nothing() -> None:
