@@ -260,8 +260,9 @@ class PartitionLeader:
                 )
             if keep:
                 epochs[replica] = progress.broker_epoch
-        isr = tuple(replica for replica in self.replicas if replica in epochs)
-        if sorted(isr) == sorted(self.isr):
+        # Kafka's leader sends a hash set, in which small broker ids are in ascending order.
+        isr = tuple(sorted(epochs))
+        if list(isr) == sorted(self.isr):
             return None
         return IsrRequest(
             isr=isr,
