@@ -15,6 +15,9 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.message_fields import has_error
 from minikafka.core.wire.versions import ApiKey
 
+RETRY_TIMEOUT_MS = 60_000
+"""How long a request is repeated; a constant in Kafka (BrokerServer), too."""
+
 
 async def forward(
     services: BrokerServices,
@@ -32,13 +35,12 @@ async def forward(
         client: the client that has sent the request; None if the controller needs no user.
 
     Raises:
-        KafkaError: NOT_CONTROLLER if there is no active controller until request.timeout.ms;
-            REQUEST_TIMED_OUT if no response came. The controller may have carried the request
-            out.
+        KafkaError: REQUEST_TIMED_OUT if no active controller responds within `RETRY_TIMEOUT_MS`.
+            A controller may have carried the request out.
     """
     clock, config = services.clock, services.config
-    deadline_ms = clock.monotonic_ms() + config.request_timeout_ms
-    problem = KafkaError(ErrorCode.NOT_CONTROLLER)
+    deadline_ms = clock.monotonic_ms() + RETRY_TIMEOUT_MS
+    problem = KafkaError(ErrorCode.REQUEST_TIMED_OUT)
     while await services.metadata.wait_for_controller(deadline_ms):
         try:
             channel = services.channels.to_controller("forward")
@@ -51,7 +53,6 @@ async def forward(
         else:
             if not has_error(response, ErrorCode.NOT_CONTROLLER):
                 return response
-            problem = KafkaError(ErrorCode.NOT_CONTROLLER)
         pause_ms = config.controller_quorum_retry_backoff_ms
         if clock.monotonic_ms() + pause_ms >= deadline_ms:
             break
