@@ -173,6 +173,13 @@ async def test_leader_that_is_fenced_is_replaced_and_follows_when_it_is_back() -
 # --- asking the controller ---
 
 
+@pytest.fixture
+def short_forwarding(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Give up on a forwarded request after half a second instead of a minute."""
+    monkeypatch.setattr("minikafka.broker.forwarding.RETRY_TIMEOUT_MS", 500)
+
+
+@pytest.mark.usefixtures("short_forwarding")
 @both
 async def test_request_to_a_cut_off_controller_times_out(transport: Transport) -> None:
     """REQUEST_TIMED_OUT: it may have been carried out."""
@@ -207,6 +214,7 @@ async def test_producer_ids_asked_for_together_come_from_one_block() -> None:
         assert broker(cluster, 1).image.next_producer_id == before + 1_000
 
 
+@pytest.mark.usefixtures("short_forwarding")
 async def test_everybody_who_waits_for_a_block_hears_that_it_failed() -> None:
     """All waiters fail with the block request, and the next caller requests a block again."""
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:

@@ -109,7 +109,7 @@ def test_watermark_that_the_fetch_itself_has_moved_is_told(
     So it is for a fetch that came before the broker knew that it leads, and waited.
     """
 
-    def unnoted(request: Any, context: Any, asked: dict[Any, Any]) -> None:
+    def unnoted(request: Any, context: Any, asked: dict[Any, Any], session: Any) -> None:
         for target in asked.values():
             target.replica_id = request.replica_id
 

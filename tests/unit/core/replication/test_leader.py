@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.replication.isr import SessionActivity
 from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 from tests.support.builders import NOW_TIMESTAMP_MS, append, batch_of, open_log
 
@@ -366,12 +367,21 @@ def test_isr_without_the_leader_breaks_an_invariant() -> None:
         leader.check_invariants()
 
 
-def test_lag_of_an_idle_follower_begins_with_the_next_record() -> None:
-    """Its fetch waits for records and says nothing: a check just after one must not drop it."""
+@pytest.mark.parametrize("leaves", [False, True])
+def test_lag_of_an_idle_follower_counts_from_the_last_request_of_its_session(
+    leaves: bool,
+) -> None:
+    """Neither a check nor a session that has dropped the partition renews that time."""
     leader = leader_of()
+    session = SessionActivity()
     for follower in (2, 3):
         fetched(leader, follower, 0)
-    assert leader.isr_change(LAG_MS * 10) is None
+        leader.progress[follower].session = session
+    session.fetched_ms = LAG_MS * 10
+    if leaves:
+        leader.on_session_left(session)
+        session.fetched_ms = LAG_MS * 11
+    assert leader.isr_change(LAG_MS * 11) is None
     write(leader, 1)
     assert leader.isr_change(LAG_MS * 11) is None
     wish = leader.isr_change(LAG_MS * 11 + 1)
