@@ -35,3 +35,26 @@ def test_old_record_formats_survive(
     consumer.close()
     assert values == [b"%d" % each for each in range(5)]
     assert [each.value for each in kafka.records("orders")] == values
+
+
+@pytest.mark.parametrize(("release", "value_version"), [("3.9", 3), ("4.0", 3), ("4.1", 4)])
+def test_commit_is_stored_in_the_format_of_the_release(
+    release: str, value_version: int
+) -> None:
+    """Lag monitors decode these records. A restarted coordinator reads them, too."""
+    with Cluster(1, version=release) as cluster:
+        cluster.create_topic("orders")
+        settings = {"bootstrap_servers": cluster.bootstrap_servers, "group_id": "billing"}
+        partition = client.TopicPartition("orders", 0)
+        consumer = client.KafkaConsumer(**settings)
+        consumer.commit({partition: client.OffsetAndMetadata(7, "note", -1)})
+        consumer.close()
+        (record,) = cluster.records("__consumer_offsets")
+        assert record.value is not None
+        assert int.from_bytes(record.value[:2]) == value_version
+
+        cluster.stop(1)
+        cluster.restart(1)
+        consumer = client.KafkaConsumer(**settings)
+        assert consumer.committed(partition, metadata=True)[:2] == (7, "note")
+        consumer.close()

@@ -185,6 +185,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
             coordinator,
             self._replicas,
             commit_timeout_ms=services.config.offsets_commit_timeout_ms,
+            release=services.config.release,
             observer=self._observer,
         )
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, RecordFormat
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
+from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.groups.group_coordinator import GroupCoordinator
@@ -29,8 +30,6 @@ from minikafka.core.records.transaction_markers import decode_marker
 
 if TYPE_CHECKING:
     from minikafka.core.groups.streams.streams_commands import MemberCommand
-
-_CODEC = RecordFormat(encode_record, decode_record)
 
 
 class GroupObserver(Protocol):
@@ -63,6 +62,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
     """Runs the groups of one partition; see `CoordinatorRunner`.
 
     Args:
+        release: the release of Kafka whose record format is written.
         observer: follows the work, for checks.
 
     Attributes:
@@ -78,14 +78,16 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         replicas: ReplicaManager,
         *,
         commit_timeout_ms: int,
+        release: str = NEWEST_RELEASE,
         observer: GroupObserver | None = None,
     ) -> None:
         self._observer = observer
         self.changed_ms: dict[str, int] = {}
         if observer is not None:
             coordinator.on_command = partial(observer.commanded, self)
+        codec = RecordFormat(partial(encode_record, release=release), decode_record)
         super().__init__(
-            partition, coordinator, _CODEC, replicas, commit_timeout_ms=commit_timeout_ms
+            partition, coordinator, codec, replicas, commit_timeout_ms=commit_timeout_ms
         )
 
     def end_sessions(self, present: Container[tuple[str, ...]]) -> Deferred[None]:

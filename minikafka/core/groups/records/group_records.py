@@ -15,6 +15,7 @@ from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
 
+from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import (
     NO_LEADER_EPOCH,
@@ -49,6 +50,9 @@ from minikafka.core.wire.record_reader import INT64, RecordReader
 _OLD_OFFSET_KEY, _OFFSET_KEY, _GROUP_KEY = 0, 1, 2
 # Only version 1 has the retention that OffsetCommit 2 to 4 can set.
 _OFFSET_VALUE, _OFFSET_VALUE_EXPIRING = 4, 1
+_OFFSET_VALUE_LEGACY = 3
+_TOPIC_ID_RELEASE = "4.1"
+"""The first release of Kafka that stores offsets in version 4, with the topic id."""
 _TOPIC_ID_TAG = uvarint(1) + uvarint(0) + uvarint(16)
 _GROUP_VALUE = 3
 _FORMATS = (*CONSUMER_FORMATS, *SHARE_FORMATS, *STREAMS_FORMATS)
@@ -136,8 +140,10 @@ GroupRecord: TypeAlias = (
 )
 
 
-def encode_record(record: GroupRecord) -> tuple[bytes, bytes | None]:
-    """Return the key and the value of `record`."""
+def encode_record(
+    record: GroupRecord, release: str = NEWEST_RELEASE
+) -> tuple[bytes, bytes | None]:
+    """Return the key and the value of `record`, as this release of Kafka stores offsets."""
     if isinstance(record, TransactionEnded):
         raise BrokerBug("the partition leader writes transaction markers, not the coordinator")
     if isinstance(record, PendingOffset):
@@ -153,7 +159,7 @@ def encode_record(record: GroupRecord) -> tuple[bytes, bytes | None]:
         + legacy_string(record.topic)
         + INT32.pack(record.partition)
     )
-    return key, None if record.value is None else _offset_value(record.value)
+    return key, None if record.value is None else _offset_value(record.value, release)
 
 
 def decode_record(key: bytes | None, value: bytes | None) -> GroupRecord | None:
@@ -185,7 +191,7 @@ def _decode(key: bytes, value: bytes | None) -> GroupRecord | None:
     return _FORMAT_BY_KIND[kind].decode(reader, value) if kind in _FORMAT_BY_KIND else None
 
 
-def _offset_value(value: CommittedOffset) -> bytes:
+def _offset_value(value: CommittedOffset, release: str) -> bytes:
     if value.expire_timestamp_ms != NO_TIMESTAMP:
         parts = (
             INT16.pack(_OFFSET_VALUE_EXPIRING),
@@ -193,6 +199,15 @@ def _offset_value(value: CommittedOffset) -> bytes:
             legacy_string(value.metadata),
             INT64.pack(value.commit_timestamp_ms),
             INT64.pack(value.expire_timestamp_ms),
+        )
+        return b"".join(parts)
+    if release < _TOPIC_ID_RELEASE:
+        parts = (
+            INT16.pack(_OFFSET_VALUE_LEGACY),
+            INT64.pack(value.offset),
+            INT32.pack(value.leader_epoch),
+            legacy_string(value.metadata),
+            INT64.pack(value.commit_timestamp_ms),
         )
         return b"".join(parts)
     return b"".join(
