@@ -9,6 +9,8 @@ import os
 import re
 import ssl
 import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from minikafka.broker.net.tls.keystores import KeyStore, read_keystore, read_truststore
 from minikafka.core.base.config import ConfigError
@@ -26,6 +28,9 @@ _CLIENT_AUTH = {
     "requested": ssl.CERT_OPTIONAL,
     "required": ssl.CERT_REQUIRED,
 }
+_CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
+_TRUSTED_FOR_ANY_USE = bytes.fromhex("3008 3006 0604 551d2500")
+"""OpenSSL's trust settings of a certificate, in DER: a list with anyExtendedKeyUsage."""
 
 
 def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
@@ -120,12 +125,9 @@ def load_key(context: ssl.SSLContext, keystore: KeyStore) -> None:
     Raises:
         ConfigError: the key cannot be decrypted, or does not fit the certificate.
     """
-    # The module ssl reads keys from files only.
-    descriptor, name = tempfile.mkstemp(prefix="minikafka-", suffix=".pem")
     try:
-        with open(descriptor, "wb") as file:
-            file.write(keystore.pem)
-        context.load_cert_chain(name, password=keystore.password or "")
+        with _temporary_file(keystore.pem) as name:
+            context.load_cert_chain(name, password=keystore.password or "")
     except (ssl.SSLError, ValueError) as error:
         problem = _missing_part(keystore.pem) or str(error)
         if "MISMATCH" in str(error) or "NO_CERTIFICATE_ASSIGNED" in str(error):
@@ -134,6 +136,16 @@ def load_key(context: ssl.SSLContext, keystore: KeyStore) -> None:
                 "certificate of the key must come before those of the authorities"
             )
         raise ConfigError(f"the keystore cannot be used: {problem}") from error
+
+
+@contextmanager
+def _temporary_file(pem: bytes) -> Iterator[str]:
+    """Yield the name of a file, because the module ssl reads keys and trust settings from files."""
+    descriptor, name = tempfile.mkstemp(prefix="minikafka-", suffix=".pem")
+    try:
+        with open(descriptor, "wb") as file:
+            file.write(pem)
+        yield name
     finally:
         os.unlink(name)
 
@@ -163,6 +175,14 @@ def load_trusted(
         context.load_default_certs(purpose)
         return
     try:
-        context.load_verify_locations(cadata=certificates)
+        anchors = "".join(map(_trust_anchor, _CERTIFICATE.findall(certificates)))
+        with _temporary_file(anchors.encode()) as name:
+            context.load_verify_locations(name)
     except (ssl.SSLError, ValueError) as error:
         raise ConfigError(f"the truststore cannot be used: {error}") from error
+
+
+def _trust_anchor(certificate: str) -> str:
+    """Mark a certificate as trusted for any use: Java ignores an anchor's extended key usage."""
+    der = ssl.PEM_cert_to_DER_cert(certificate) + _TRUSTED_FOR_ANY_USE
+    return ssl.DER_cert_to_PEM_cert(der).replace(" CERTIFICATE", " TRUSTED CERTIFICATE")

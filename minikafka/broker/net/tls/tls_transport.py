@@ -179,6 +179,9 @@ def _reason(error: ssl.SSLError) -> str:
     if reason in _PLAINTEXT:
         return "it sent plaintext, and this listener expects TLS: use security.protocol=SSL or SASL_SSL"
     text = reason.lower().replace("_", " ")
-    if "unknown ca" in text or "bad certificate" in text:
+    if isinstance(error, ssl.SSLCertVerificationError):
+        # DIVERGENCE(weak-certificates): OpenSSL refuses some certificates that Java accepts.
+        text += f" ({error.verify_message})"
+    elif "unknown ca" in text or "bad certificate" in text:
         text += "; the client must trust the authority of the broker's certificate"
     return f"TLS failed: {text}"
