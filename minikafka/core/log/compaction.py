@@ -21,7 +21,12 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.segment import Segment
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import keep_records
-from minikafka.core.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.records.record_parser import (
+    RecordKey,
+    decode_records,
+    records_at,
+    scan_keys,
+)
 from minikafka.core.records.transaction_markers import decode_marker
 
 _NO_PRODUCER: ProducerId = -1
@@ -135,9 +140,9 @@ class Compaction:
     def _note_keys(self, batch: Batch) -> None:
         if batch.is_control or self._is_aborted(batch):
             return
-        for record in decode_records(batch):
-            if record.key is not None:
-                self._newest[record.key] = record.offset
+        for key, offset, _, _ in scan_keys(batch):
+            if key is not None:
+                self._newest[key] = offset
 
     def _note_producers(self) -> Iterator[int]:
         """Find the last batch of each producer: its sequence number must stay known."""
@@ -224,29 +229,30 @@ def compacted_batch(
     """
     if not batch.record_count:
         return batch
-    records = decode_records(batch)
+    records = scan_keys(batch)
     horizon_ms = batch.delete_horizon_ms
     expired = horizon_ms is not None and now_timestamp_ms >= horizon_ms
     kept = [record for record in records if _stays(record, newest, expired)]
     if not kept:
         return None
-    marked = horizon_ms is None and any(record.value is None for record in kept)
+    marked = horizon_ms is None and any(is_tombstone for _, _, is_tombstone, _ in kept)
     if len(kept) == len(records) and not marked:
         return batch
     return keep_records(
         batch,
-        kept,
+        records_at(batch, (position for _, _, _, position in kept)),
         now_timestamp_ms=now_timestamp_ms,
         delete_horizon_ms=now_timestamp_ms + delete_retention_ms if marked else None,
     )
 
 
-def _stays(record: DecodedRecord, newest: Mapping[bytes, Offset], expired: bool) -> bool:
-    if record.key is None:  # written before the topic was compacted
+def _stays(record: RecordKey, newest: Mapping[bytes, Offset], expired: bool) -> bool:
+    key, offset, is_tombstone, _ = record
+    if key is None:  # written before the topic was compacted
         return False
-    if record.offset < newest.get(record.key, record.offset):
+    if offset < newest.get(key, offset):
         return False
-    return record.value is not None or not expired
+    return not (is_tombstone and expired)
 
 
 def _size(batches: Sequence[Batch]) -> int:

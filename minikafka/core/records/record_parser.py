@@ -5,8 +5,8 @@ Counterpart: org.apache.kafka.common.record.DefaultRecord.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple, TypeAlias
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset
@@ -41,6 +41,10 @@ class DecodedRecord(NamedTuple):
     headers: Sequence[tuple[str, bytes | None]] = ()
 
 
+RecordKey: TypeAlias = tuple[bytes | None, Offset, bool, int]
+"""A record's key and offset, True for a tombstone, and its position in the decompressed body."""
+
+
 def decompressed_body(batch: Batch) -> memoryview:
     """Return the decompressed bytes of the batch's records.
 
@@ -73,8 +77,7 @@ def largest_record_size(batch: Batch) -> int:
             largest = max(largest, size)
             position += size
     except IndexError as error:
-        message = f"records of {batch!r} are malformed"
-        raise KafkaError(ErrorCode.CORRUPT_MESSAGE, message) from error
+        raise _malformed(batch) from error
     return largest
 
 
@@ -96,8 +99,7 @@ def decode_records(batch: Batch) -> list[DecodedRecord]:
             record, position = _decode_record(data, position, base_offset, base_timestamp_ms)
             records.append(record)
     except (IndexError, UnicodeDecodeError) as error:
-        message = f"records of {batch!r} are malformed"
-        raise KafkaError(ErrorCode.CORRUPT_MESSAGE, message) from error
+        raise _malformed(batch) from error
     if position != len(data):
         message = f"{len(data) - position} bytes after the last record of {batch!r}"
         raise KafkaError(ErrorCode.CORRUPT_MESSAGE, message)
@@ -126,8 +128,58 @@ def record_slices(batch: Batch, size: int) -> Iterator[list[DecodedRecord]]:
                 ]
             yield records
     except (IndexError, UnicodeDecodeError) as error:
-        message = f"records of {batch!r} are malformed"
-        raise KafkaError(ErrorCode.CORRUPT_MESSAGE, message) from error
+        raise _malformed(batch) from error
+
+
+def scan_keys(batch: Batch) -> list[RecordKey]:
+    """Return the key of each record, without decoding timestamps, values or headers.
+
+    Raises:
+        KafkaError: as `decode_records`.
+    """
+    data = bytes(decompressed_body(batch))
+    base_offset = batch.base_offset
+    keys: list[RecordKey] = []
+    end = 0
+    try:
+        for _ in range(_plausible_count(batch.record_count, data)):
+            start = end
+            length, position = _varint(data, start)
+            end = position + length
+            position += 1  # attributes
+            while data[position] >= _MORE:  # timestamp delta
+                position += 1
+            offset_delta, position = _varint(data, position + 1)
+            key, position = _nullable(data, position)
+            if position >= end:
+                raise IndexError(position)
+            keys.append((key, base_offset + offset_delta, data[position] == _NULL, start))
+        if end != len(data):
+            raise IndexError(end)
+    except IndexError as error:
+        raise _malformed(batch) from error
+    return keys
+
+
+def records_at(batch: Batch, positions: Iterable[int]) -> list[DecodedRecord]:
+    """Return the records at these positions, which `scan_keys` has returned.
+
+    Raises:
+        KafkaError: as `decode_records`.
+    """
+    data = bytes(decompressed_body(batch))
+    bases = (batch.base_offset, batch.base_timestamp_ms)
+    try:
+        records = [_decode_record(data, position, *bases)[0] for position in positions]
+    except (IndexError, UnicodeDecodeError) as error:
+        raise _malformed(batch) from error
+    if batch.uses_log_append_time:
+        return [record._replace(timestamp_ms=batch.max_timestamp_ms) for record in records]
+    return records
+
+
+def _malformed(batch: Batch) -> KafkaError:
+    return KafkaError(ErrorCode.CORRUPT_MESSAGE, f"records of {batch!r} are malformed")
 
 
 def _decode_record(
@@ -205,6 +257,10 @@ def _nullable(data: bytes, position: int) -> tuple[bytes | None, int]:
 
 def _varint(data: bytes, position: int) -> tuple[int, int]:
     """Return a zig-zag encoded number of up to 64 bits, and the next position."""
+    if (byte := data[position]) < _MORE:
+        return _ONE_BYTE[byte], position + 1
+    if not byte & 1 and (second := data[position + 1]) < _MORE:  # 64 to 8,191
+        return (byte - _MORE) >> 1 | second << 6, position + 2
     value = shift = 0
     while (byte := data[position]) >= _MORE:
         value |= (byte & 0x7F) << shift

@@ -12,7 +12,8 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, replacing, wi
 
 @replacing(compaction, "_stays")
 def _takes_the_newest(record: Any, newest: Any, expired: bool) -> bool:
-    dropped: bool = record.offset >= newest.get(record.key, record.offset)
+    key, offset, _, _ = record
+    dropped: bool = offset >= newest.get(key, offset)
     return not dropped
 
 

@@ -10,7 +10,12 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch import Batch, check_crc
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
-from minikafka.core.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.records.record_parser import (
+    DecodedRecord,
+    decode_records,
+    records_at,
+    scan_keys,
+)
 from tests.support.builders import batch_of, record
 
 _bytes = st.none() | st.binary(max_size=40)
@@ -34,6 +39,20 @@ def test_records_come_back_as_built(
     assert decode_records(batch) == want
 
 
+@given(records=_records, codec=st.sampled_from(Codec), append_ms=st.none() | st.just(7))
+def test_key_scan_agrees_with_decoding(
+    records: list[DecodedRecord], codec: Codec, append_ms: int | None
+) -> None:
+    """It finds the same keys, offsets and tombstones, and the position of each record."""
+    batch = build_batch(records * 8, base_offset=5, codec=codec, log_append_time_ms=append_ms)
+    decoded = decode_records(batch)
+    keys = scan_keys(batch)
+    assert [key[:3] for key in keys] == [
+        (item.key, item.offset, item.value is None) for item in decoded
+    ]
+    assert records_at(batch, [key[3] for key in keys[::3]]) == decoded[::3]
+
+
 def test_null_and_empty_are_not_the_same() -> None:
     """A missing key or value stays missing, an empty one stays empty."""
     batch = build_batch([record(None, b""), record(b"", None)])
@@ -48,9 +67,10 @@ def test_record_count_that_does_not_fit_is_corrupt(count: int) -> None:
     """The header's count must be exactly what follows."""
     data = bytearray(batch_of(1).view)
     data[57:61] = count.to_bytes(4, signed=True)
-    with pytest.raises(KafkaError) as refused:
-        decode_records(Batch(memoryview(data)))
-    assert refused.value.code is ErrorCode.CORRUPT_MESSAGE
+    for read in (decode_records, scan_keys):
+        with pytest.raises(KafkaError) as refused:
+            read(Batch(memoryview(data)))
+        assert refused.value.code is ErrorCode.CORRUPT_MESSAGE
 
 
 def test_unknown_codec_is_refused() -> None:
