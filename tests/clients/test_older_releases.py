@@ -42,12 +42,14 @@ def test_commit_is_stored_in_the_format_of_the_release(
     release: str, value_version: int
 ) -> None:
     """Lag monitors decode these records. A restarted coordinator reads them, too."""
+    confluent = pytest.importorskip("confluent_kafka")
     with Cluster(1, version=release) as cluster:
         cluster.create_topic("orders")
-        settings = {"bootstrap_servers": cluster.bootstrap_servers, "group_id": "billing"}
-        partition = client.TopicPartition("orders", 0)
-        consumer = client.KafkaConsumer(**settings)
-        consumer.commit({partition: client.OffsetAndMetadata(7, "note", -1)})
+        settings = {"bootstrap.servers": cluster.bootstrap_servers, "group.id": "billing"}
+        consumer = confluent.Consumer(settings)
+        consumer.commit(
+            offsets=[confluent.TopicPartition("orders", 0, 7, "note")], asynchronous=False
+        )
         consumer.close()
         (record,) = cluster.records("__consumer_offsets")
         assert record.value is not None
@@ -55,6 +57,7 @@ def test_commit_is_stored_in_the_format_of_the_release(
 
         cluster.stop(1)
         cluster.restart(1)
-        consumer = client.KafkaConsumer(**settings)
-        assert consumer.committed(partition, metadata=True)[:2] == (7, "note")
+        consumer = confluent.Consumer(settings)
+        (committed,) = consumer.committed([confluent.TopicPartition("orders", 0)], 30)
         consumer.close()
+        assert (committed.offset, committed.metadata) == (7, "note")

@@ -13,6 +13,7 @@ from aiokafka import (
     AIOKafkaProducer,
     ConsumerRebalanceListener,
 )
+from aiokafka import TopicPartition as ClientPartition
 from aiokafka.errors import KafkaError
 
 from minikafka import KafkaError as MinikafkaError
@@ -21,6 +22,8 @@ from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
 from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.sim.runner.seed_runner import run_seeds
+from minikafka.sim.scenario import run
+from minikafka.sim.simulation import Simulation
 
 PARTITIONS = 4
 RECORDS = 40
@@ -276,3 +279,21 @@ def test_run_with_a_group_is_the_same_twice(monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setenv("PYTHONHASHSEED", "4711")
     again = {report.seed: report.hash for report in run_seeds(simulation.job(), range(1))}
     assert once == again
+
+
+def test_commit_in_an_older_release_breaks_no_invariant() -> None:
+    """Its record has no topic id, although the coordinator knows the id."""
+
+    async def scenario(s: Simulation) -> None:
+        await s.cluster.create_topic("orders")
+        async with AIOKafkaConsumer(
+            bootstrap_servers=s.cluster.bootstrap_servers, group_id="billing"
+        ) as consumer:
+            partition = ClientPartition("orders", 0)
+            consumer.assign([partition])
+            for offset in (1, 2):
+                await consumer.commit({partition: offset})
+            assert await consumer.committed(partition) == 2
+
+    result = run(scenario, seed=1, version="3.9", keep_trace=False)
+    assert result.error is None, result.text()

@@ -12,9 +12,10 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_OFFSET, ZERO_ID, TopicPartition
-from minikafka.core.groups.records.group_records import CommittedOffset
+from minikafka.core.groups.records.group_records import TOPIC_ID_RELEASE, CommittedOffset
 from minikafka.core.wire.primitives import FrameError, read_legacy_count, read_legacy_string
 from minikafka.core.wire.shapes import optional
 from minikafka.core.wire.versions import ApiKey
@@ -177,10 +178,14 @@ def _only_what_is_committed_is_shown(event: GroupEvent) -> str | None:
     if not event.latest or event.decision is None or not event.decision.records:
         return None
     coordinator = event.groups.coordinator
+    broker = event.model.brokers.get(event.broker)
+    release = NEWEST_RELEASE if broker is None else broker.config.release
     ids = [group.group_id for group in coordinator.groups()]
     for group_id in (*ids, *coordinator.table.consumers, *coordinator.table.streams):
         for partition, value in coordinator.committed(group_id).items():
-            if _as_stored(value) not in event.offsets.commits.get((group_id, partition), ()):
+            if _as_stored(value, release) not in event.offsets.commits.get(
+                (group_id, partition), ()
+            ):
                 return Problem(
                     f"broker {event.broker} returns {value} for {group_id}, {partition}",
                     partition,
@@ -190,9 +195,10 @@ def _only_what_is_committed_is_shown(event: GroupEvent) -> str | None:
     return None
 
 
-def _as_stored(value: CommittedOffset) -> CommittedOffset:
-    """Return an offset as the log has it: a record with an expiry time has no topic id."""
-    return value if value.expire_timestamp_ms < 0 else replace(value, topic_id=ZERO_ID)
+def _as_stored(value: CommittedOffset, release: str) -> CommittedOffset:
+    """Return an offset as the log has it: older formats of the record have no topic id."""
+    has_topic_id = value.expire_timestamp_ms < 0 and release >= TOPIC_ID_RELEASE
+    return value if has_topic_id else replace(value, topic_id=ZERO_ID)
 
 
 @check("G4", "coordinated")

@@ -51,7 +51,7 @@ _OLD_OFFSET_KEY, _OFFSET_KEY, _GROUP_KEY = 0, 1, 2
 # Only version 1 has the retention that OffsetCommit 2 to 4 can set.
 _OFFSET_VALUE, _OFFSET_VALUE_EXPIRING = 4, 1
 _OFFSET_VALUE_LEGACY = 3
-_TOPIC_ID_RELEASE = "4.1"
+TOPIC_ID_RELEASE = "4.1"
 """The first release of Kafka that stores offsets in version 4, with the topic id."""
 _TOPIC_ID_TAG = uvarint(1) + uvarint(0) + uvarint(16)
 _GROUP_VALUE = 3
@@ -201,7 +201,7 @@ def _offset_value(value: CommittedOffset, release: str) -> bytes:
             INT64.pack(value.expire_timestamp_ms),
         )
         return b"".join(parts)
-    if release < _TOPIC_ID_RELEASE:
+    if release < TOPIC_ID_RELEASE:
         parts = (
             INT16.pack(_OFFSET_VALUE_LEGACY),
             INT64.pack(value.offset),
