@@ -1,7 +1,8 @@
 """Do the brokers' processor time and memory grow faster than the work?
 
 Each row does the same work in the usual size and in ten times that size, each on a new cluster
-of three brokers in one process. Ten times the work should cost ten times as much, or less.
+of three brokers in one process. Then a broker crashes and restarts, while the clients stay. Ten
+times the work should cost ten times as much, or less.
 
     python -m benchmarks.bench_growth [--only partitions,topics] [--rounds 3]
 """
@@ -9,13 +10,15 @@ of three brokers in one process. Ten times the work should cost ten times as muc
 from __future__ import annotations
 
 import asyncio
+import json
 import statistics
 import threading
 import time
+import urllib.request
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from functools import partial
 from typing import Annotated, Any, TypeAlias
 
@@ -25,7 +28,7 @@ from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
 
 from benchmarks.report import publish, table_of
-from benchmarks.systems import ALL, BenchmarkError, Running, run_client
+from benchmarks.systems import ALL, BenchmarkError, Running, minikafka_command, run_client
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
@@ -41,6 +44,8 @@ REQUESTS = 10
 CLIENTS_AT_ONCE = 50
 IDLE_S = 5.0
 FACTOR = 10
+POLL_S = 1.0
+CLUSTER = replace(ALL["minikafka"], command=partial(minikafka_command, http_port="0"))
 
 Work: TypeAlias = Callable[[Running, int, str], Any]
 """Does the work of a size, under a name; a context manager that keeps the clients open."""
@@ -54,11 +59,13 @@ class Cost:
         work_s: processor time of the work, in seconds.
         idle_ms: processor time of one idle second afterwards, in milliseconds.
         memory_mib: resident memory, without that of an empty cluster.
+        fault_s: processor time from the crash of a broker until it is in all ISRs again.
     """
 
     work_s: float
     idle_ms: float
     memory_mib: float
+    fault_s: float
 
 
 @contextmanager
@@ -163,6 +170,13 @@ def on_loop(work: Callable[[Running, int, str], Any]) -> Work:
     return run
 
 
+def address(running: Running, number: int) -> tuple[str, int]:
+    """Return the host and port of a broker; consecutive numbers take the brokers in turn."""
+    addresses = running.bootstrap.split(",")
+    host, _, port = addresses[number % len(addresses)].rpartition(":")
+    return host, int(port)
+
+
 async def connect(host: str, port: int) -> ClientConnection:
     """Open a connection."""
     return await ClientConnection.open(host, port, "app", TIMEOUT_S)
@@ -174,11 +188,10 @@ async def clients(
 ) -> AsyncIterator[None]:
     """Open `size` connections and call `use` on each one, some at a time."""
     free = asyncio.Semaphore(CLIENTS_AT_ONCE)
-    host, _, port = running.bootstrap.partition(",")[0].rpartition(":")
 
     async def one(number: int) -> ClientConnection:
         async with free:
-            client = await connect(host, int(port))
+            client = await connect(*address(running, number))
             await use(client, number)
             return client
 
@@ -256,10 +269,55 @@ ROWS: dict[str, tuple[int, Work]] = {
 }
 
 
+def call(url: str, method: str = "GET") -> Any:
+    """Return the body of a response of the HTTP API."""
+    body = b"{}" if method == "POST" else None
+    request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
+    with urllib.request.urlopen(request, timeout=TIMEOUT_S) as response:
+        return json.loads(response.read() or "null")
+
+
+def wait_for(url: str, field: str, value: object) -> None:
+    """Wait until a field has a value. Ask rarely, because the brokers pay for each request."""
+    for _ in range(round(TIMEOUT_S / POLL_S)):
+        time.sleep(POLL_S)
+        if call(url)[field] == value:
+            return
+    raise BenchmarkError(f"{field} of {url} did not become {value}")
+
+
+async def quorum_leader(running: Running) -> tuple[int, int]:
+    """Return the controller and its epoch, which every election raises."""
+    client = await connect(*address(running, 0))
+    topic = {"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}
+    response = await client.ask(ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
+    await client.close()
+    (quorum,) = response.topics[0].partitions
+    return quorum.leader_id, quorum.leader_epoch
+
+
+def crash_and_restart(running: Running, url: str) -> float:
+    """Crash a broker that is not the controller; return the processor time until it is back."""
+    controller, epoch = asyncio.run(quorum_leader(running))
+    broker = f"{url}/v1/brokers/{controller % 3 + 1}"
+    start_s = running.cpu_s()
+    call(f"{broker}/crash", "POST")
+    wait_for(broker, "fenced", True)
+    call(f"{broker}/restart", "POST")
+    wait_for(f"{url}/v1/cluster", "under_replicated_partitions", 0)
+    spent_s = running.cpu_s() - start_s
+    if asyncio.run(quorum_leader(running)) != (controller, epoch):
+        raise BenchmarkError("the fault caused an election of the controller")
+    return spent_s
+
+
 def measure(work: Work, size: int) -> Cost:
-    """Do the work of one size on a new cluster."""
-    with ALL["minikafka"].running() as running:
+    """Do the work of one size on a new cluster, then crash and restart a broker."""
+    with CLUSTER.running() as running:
+        assert running.process.stdout is not None
+        url = running.process.stdout.readline().strip().partition("=")[2]
         # The first request of each kind loads modules.
+        call(f"{url}/v1/cluster")
         with work(running, 2, "warm"):
             pass
         memory_mib, start_s = running.rss_mib(), running.cpu_s()
@@ -267,7 +325,8 @@ def measure(work: Work, size: int) -> Cost:
             done_s = running.cpu_s()
             time.sleep(IDLE_S)
             idle_ms = (running.cpu_s() - done_s) / IDLE_S * 1000
-            return Cost(done_s - start_s, idle_ms, running.rss_mib() - memory_mib)
+            added_mib = running.rss_mib() - memory_mib
+            return Cost(done_s - start_s, idle_ms, added_mib, crash_and_restart(running, url))
 
 
 def shown(costs: list[tuple[Cost, Cost]], figure: str, digits: int) -> str:
@@ -285,7 +344,11 @@ def main(
 ) -> None:
     """Measure both sizes of each row; print a table and write JSON."""
     table = table_of(
-        "usual / ten times", "processor time, s", "idle, ms a second", "memory, MiB"
+        "usual / ten times",
+        "processor time, s",
+        "idle, ms a second",
+        "memory, MiB",
+        "crash and restart, s",
     )
     samples: dict[str, Any] = {}
     for name in only.split(","):
@@ -304,6 +367,7 @@ def main(
             shown(costs, "work_s", 2),
             shown(costs, "idle_ms", 0),
             shown(costs, "memory_mib", 1),
+            shown(costs, "fault_s", 2),
         )
     publish("growth", [table], {"samples": samples})
 

@@ -31,7 +31,7 @@ __all__ = ["main"]
 
 HALVES: tuple[Callable[[Session], Iterator[Step]], ...] = (latency_steps, load_steps)
 IDLE_LOAD = 0.5
-STEPS_PER_SYSTEM = 13
+STEPS_PER_SYSTEM = 14
 RATIOS = {"minikafka": "3 replicas ÷ mock", "minikafka1": "1 replica ÷ mock"}
 
 

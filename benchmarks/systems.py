@@ -34,6 +34,7 @@ __all__ = [
     "Running",
     "System",
     "chosen",
+    "minikafka_command",
     "run_client",
     "write_bytecode",
 ]
@@ -220,10 +221,10 @@ def write_bytecode() -> None:
     compileall.compile_dir(ROOT / "minikafka", quiet=1)
 
 
-def minikafka_command(_port: int) -> list[str]:
+def minikafka_command(_port: int, http_port: str = "off") -> list[str]:
     """Three brokers in one process."""
     write_bytecode()
-    options = ["--brokers", "3", "--port", "0", "--http-port", "off"]
+    options = ["--brokers", "3", "--port", "0", "--http-port", http_port]
     return [sys.executable, "-m", "minikafka", "up", *options]
 
 

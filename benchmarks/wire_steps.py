@@ -19,6 +19,7 @@ PARTITIONS = 6
 # The mock retains 5 MiB of a partition, so it retains all records of a run in so many.
 EVEN_PARTITIONS = 60
 IDLE_TOPICS, IDLE_PARTITIONS = 10, 60
+SMALL_BATCH_RECORDS = 10
 Figures = dict[str, float]
 Step = tuple[str, Callable[[], Figures]]
 
@@ -58,6 +59,7 @@ class Measure:
 MEASURES = (
     Measure("produce_100", "produce 100 B", "thousand/s"),
     Measure("produce_1k", "produce 1 KiB", "thousand/s"),
+    Measure("produce_small", "produce 100 B in batches of 10", "thousand/s"),
     Measure("consume_100", "consume 100 B", "thousand/s"),
     Measure("consume_1k", "consume 1 KiB", "thousand/s"),
     Measure("consume_even_100", "consume 100 B, retained by all", "thousand/s"),
@@ -104,10 +106,12 @@ class Session:
         self.raw.append({"measure": measure, "topic": topic, **answer})
         return answer
 
-    def produce(self, name: str, size: int, records: int) -> Figures:
+    def produce(self, name: str, size: int, records: int, *options: str) -> Figures:
         """Fill a fresh topic of the size's name."""
         self.system.create_topic(name, PARTITIONS)
-        answer = self.client("produce", name, f"--size={size}", f"--records={records}")
+        answer = self.client(
+            "produce", name, f"--size={size}", f"--records={records}", *options
+        )
         return {
             f"produce_{name}": answer["per_s"] / 1000,
             f"cpu_produce_{name}": answer["broker_cpu_s"] / answer["n"] * 1e6,
@@ -191,3 +195,5 @@ def load_steps(session: Session) -> Iterator[Step]:
         lambda: session.consume_even("1k", 1024, plan.even_large_records),
     )
     yield "memory", lambda: {"rss_load": session.system.rss_mib()}
+    small = f"--batch-records={SMALL_BATCH_RECORDS}"
+    yield "small batches", lambda: session.produce("small", 100, plan.small_records // 5, small)

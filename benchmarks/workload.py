@@ -38,6 +38,7 @@ class Options:
     `size` is in bytes, `wait_ms` is fetch.wait.max.ms, and `budget_s` ends a latency
     measurement early where each sample takes long; a quarter of it bounds the warm-up.
     `spread` gives each partition the same number of records, instead of the client's choice.
+    `batch_records` is batch.num.messages.
     """
 
     bootstrap: str
@@ -50,6 +51,7 @@ class Options:
     wait_ms: int
     budget_s: float
     spread: bool
+    batch_records: int
 
 
 def client_config(options: Options, **more: object) -> dict[str, Any]:
@@ -138,6 +140,7 @@ def produce(options: Options) -> Answer:
     producer = Producer(
         {
             **client_config(options, acks="all", linger_ms=5),
+            "batch.num.messages": options.batch_records,
             "delivery.report.only.error": True,
             "on_delivery": lambda error, _message: failed.append(str(error)),
             "queue.buffering.max.messages": 10_000_000,
@@ -294,6 +297,7 @@ def parse(arguments: Sequence[str]) -> tuple[str, Options]:
     parser.add_argument("--wait-ms", type=int, default=500)
     parser.add_argument("--budget-s", type=float, default=60.0)
     parser.add_argument("--spread", action="store_true")
+    parser.add_argument("--batch-records", type=int, default=10_000)
     given = vars(parser.parse_args(arguments))
     return given.pop("measure"), Options(**given)
 
