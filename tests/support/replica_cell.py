@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, cast
 
 from minikafka.broker.apis.registry import REGISTERED
+from minikafka.broker.connected_clients import ConnectedClients
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
 from minikafka.broker.fetch.fetch_targets import read_target
@@ -63,6 +64,7 @@ class Member:
         self.clock = loop.clock
         self.image = MetadataImage.empty(self.config)
         self.applied = 0
+        self.clients = ConnectedClients(loop.clock)
         self.requests: list[Any] = []
         self.wishes: list[Partition] = []
         self.on_isr_wanted: Callable[[Partition], None] = self.wishes.append
@@ -101,6 +103,7 @@ class Member:
         *,
         client_id: str = "test",
         from_broker: bool = False,
+        connection_id: int = 0,
     ) -> Deferred[Any]:
         """Handle one request, as the dispatcher does."""
         self.requests.append(request)
@@ -109,7 +112,12 @@ class Member:
                 topic.name = None
         registration = REGISTERED[api_key]
         context = RequestContext(
-            cast("Broker", self), version, client_id, 0, self.clock.monotonic_ms(), from_broker
+            cast("Broker", self),
+            version,
+            client_id,
+            connection_id,
+            self.clock.monotonic_ms(),
+            from_broker,
         )
         try:
             value = registration.handler(request, context)

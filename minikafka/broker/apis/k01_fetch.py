@@ -38,6 +38,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED, FetchOperation
 from minikafka.broker.fetch.fetch_sessions import FetchSession, TargetKey
 from minikafka.broker.fetch.fetch_targets import FetchTarget, find_partition, note_follower
+from minikafka.broker.fetch.idle_partitions import IdlePartitions
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition
 from minikafka.core.base.deferred import Deferred
@@ -105,7 +106,9 @@ def _fetch(
 ) -> FetchResponse | Deferred[FetchResponse]:
     broker = context.broker
     session, full = _session(request, context)
-    asked = _targets(request, context, session)
+    idle = _idle_partitions(request, context) if session is None else None
+    asked = _targets(request, context, session, idle)
+    requested = asked if idle is None else idle.requested
     nothing_left = False
     if context.authorizer is not None:
         nothing_left = _refuse_unreadable(request, context, asked, session)
@@ -117,7 +120,7 @@ def _fetch(
     if request.replica_id >= 0:
         _note_progress(request, context, asked, session)
     elif context.connection_id:
-        places = asked if session is None else session.targets
+        places = requested if session is None else session.targets
         broker.clients.note_fetch(context.connection_id, context.client_id, places)
     operation = FetchOperation(
         request,
@@ -127,8 +130,9 @@ def _fetch(
         max_bytes=min(request.max_bytes, broker.config.fetch_max_bytes),
         full=full,
         on_refusal=partial(_hint, context),
+        idle=idle,
     )
-    nothing_left = nothing_left or (session is None and not asked)
+    nothing_left = nothing_left or (session is None and not requested)
     if operation.try_complete():
         operation.done = True
     elif request.max_wait_ms <= 0 or nothing_left:
@@ -138,6 +142,8 @@ def _fetch(
         conditions: list[Condition] = []
         if session is None:
             conditions = _conditions(request, context, asked)
+            if idle is not None:
+                conditions.append(idle.changed)
         else:
             session.parked = operation
         deadline_ms = context.received_ms + request.max_wait_ms
@@ -177,10 +183,32 @@ def _forgotten(request: FetchRequest) -> list[TargetKey]:
     ]
 
 
+def _idle_partitions(request: FetchRequest, context: RequestContext) -> IdlePartitions | None:
+    """Return the idle partitions of a consumer's connection, if they need no work at all."""
+    broker = context.broker
+    if request.replica_id >= 0 or context.from_broker or not context.connection_id:
+        return None
+    if context.authorizer is not None or (request.rack_id and broker.replicas.selector):
+        return None
+    idle = broker.clients.idle_partitions.get(context.connection_id)
+    if idle is None:
+        idle = IdlePartitions(broker.replicas)
+        broker.clients.idle_partitions[context.connection_id] = idle
+    idle.begin(
+        context.api_version,
+        any_replica=context.api_version >= RACK_VERSION,
+        committed_only=request.isolation_level == READ_COMMITTED,
+    )
+    return idle
+
+
 def _targets(
-    request: FetchRequest, context: RequestContext, session: FetchSession | None
+    request: FetchRequest,
+    context: RequestContext,
+    session: FetchSession | None,
+    idle: IdlePartitions | None,
 ) -> dict[TargetKey, FetchTarget]:
-    """Return the requested partitions, with the names of topic ids that the metadata has."""
+    """Return the partitions to read, with the names of topic ids that the metadata has."""
     replicas = context.broker.replicas
     uses_topic_ids = context.api_version >= TOPIC_ID_VERSION
     targets: dict[TargetKey, FetchTarget] = {}
@@ -195,7 +223,11 @@ def _targets(
             name = replicas.topic_name(topic_id)
             if topic_id == CLUSTER_METADATA_TOPIC_ID and context.from_broker:
                 name = CLUSTER_METADATA_TOPIC
-        for asked in topic.partitions:
+        partitions = topic.partitions
+        if idle is not None:
+            label = topic_id if name is None else name
+            partitions = idle.set_aside(name, topic_id, partitions)
+        for asked in partitions:
             key = (label, asked.index)
             if session is None:
                 targets[key] = FetchTarget(name, topic_id, asked)

@@ -22,6 +22,7 @@ from minikafka.broker.fetch.fetch_targets import (
     waiting_bytes,
     watermark_response,
 )
+from minikafka.broker.fetch.idle_partitions import IdlePartitions, PartitionResult
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC
@@ -61,11 +62,13 @@ class FetchOperation(ParkedFetch):
         full: True if the response names every target, changed or not: without a session, and
             for the first request of a session.
         on_refusal: called with a response that holds an error, before it is sent.
+        idle: the requested partitions that have no target, if there is no session.
     """
 
     __slots__ = (
         "_from_replica",
         "_full",
+        "_idle",
         "_max_bytes",
         "_on_refusal",
         "_replicas",
@@ -85,6 +88,7 @@ class FetchOperation(ParkedFetch):
         max_bytes: int,
         full: bool,
         on_refusal: Callable[[FetchResponse], None],
+        idle: IdlePartitions | None = None,
     ) -> None:
         super().__init__()
         self._request = request
@@ -93,6 +97,7 @@ class FetchOperation(ParkedFetch):
         self._replicas = replicas
         self._max_bytes = max_bytes
         self._full = full
+        self._idle = idle
         self._from_replica = request.replica_id >= 0
         self._on_refusal = on_refusal
         self.answer: Deferred[FetchResponse] = Deferred()
@@ -149,6 +154,8 @@ class FetchOperation(ParkedFetch):
             self._respond(self._gather(last_try=False))
 
     def _gather(self, *, last_try: bool) -> _Gathered:
+        if self._idle is not None:
+            self._targets = self._idle.with_changed(self._targets)
         gathered = _Gathered([], [])
         replicas, left = self._replicas, self._max_bytes
         committed_only = self._request.isolation_level == READ_COMMITTED
@@ -283,20 +290,24 @@ class FetchOperation(ParkedFetch):
         session = self._session
         committed_only = self._request.isolation_level == READ_COMMITTED
         for key, target in gathered.quiet:
-            gathered.found.append((key, target, watermark_response(target, committed_only)))
+            assert target.partition is not None
+            response = watermark_response(target.partition, committed_only)
+            gathered.found.append((key, target, response))
         if self._from_replica and self._replicas.throttles.leader.active:
             self._record_throttled(gathered)
-        if gathered.refused:
-            gathered.found.sort(key=lambda each: response_order(each[2].error_code))
-        if session is None:
-            answer = _response(gathered.found, 0)
+        results: list[PartitionResult] = []
+        if self._idle is not None:
+            results = self._idle.completed(gathered.found)
+        elif session is None:
+            results += gathered.found
         else:
             session.parked = None
-            included = []
             for key, target, response in gathered.found:
                 if self._settle(session, key, target, response) or self._full:
-                    included.append((key, target, response))
-            answer = _response(included, session.number)
+                    results.append((key, target, response))
+        if gathered.refused:
+            results.sort(key=lambda result: response_order(result[2].error_code))
+        answer = _response(results, 0 if session is None else session.number)
         if gathered.refused:
             self._on_refusal(answer)
         self.answer.set(answer)
@@ -346,15 +357,18 @@ class FetchOperation(ParkedFetch):
         return target.fetch_offset < end
 
 
-def _response(
-    found: Iterable[tuple[TargetKey, FetchTarget, FetchPartitionResponse]], session_id: int
-) -> FetchResponse:
+def _response(found: Iterable[PartitionResult], session_id: int) -> FetchResponse:
     """Group the partitions by topic, in their order, as Kafka does."""
     response = FetchResponse(session_id=session_id, topics=[])
     last: FetchTopicResponse | None = None
     for _, target, partition in found:
-        if last is None or last.name != target.topic or last.topic_id is not target.topic_id:
+        if (
+            last is None
+            or last.name != target.topic
+            or (last.topic_id is not target.topic_id and last.topic_id != target.topic_id)
+        ):
             last = FetchTopicResponse(target.topic, target.topic_id, [])
             response.topics.append(last)
+        last.topic_id = target.topic_id  # the next partition probably has the same object
         last.partitions.append(partition)
     return response

@@ -246,12 +246,11 @@ def knows_watermark(target: FetchTarget) -> bool:
     return target.partition.log.high_watermark == target.cached_high_watermark
 
 
-def watermark_response(target: FetchTarget, committed_only: bool) -> FetchPartitionResponse:
-    """Return the response for a quiet target: the same as a read would return."""
-    assert target.partition is not None
-    log = target.partition.log
+def watermark_response(partition: Partition, committed_only: bool) -> FetchPartitionResponse:
+    """Return the response for a fetcher at the end: the same as a read would return."""
+    log = partition.log
     return FetchPartitionResponse(
-        target.index,
+        partition.topic_partition.partition,
         high_watermark=log.high_watermark,
         last_stable_offset=log.last_stable_offset,
         log_start_offset=log.log_start_offset,

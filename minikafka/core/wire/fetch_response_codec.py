@@ -47,7 +47,7 @@ _PARTITION_0 = Struct(">ihq")
 _PARTITION_4 = Struct(">ihqq")
 # and the log start offset
 _PARTITION_5 = Struct(">ihqqq")
-# and null aborted transactions, the preferred read replica
+# and null or empty aborted transactions, the preferred read replica
 _PARTITION_12_PLAIN = Struct(">ihqqqBi")
 # producer id, first offset
 _ABORTED = Struct(">qq")
@@ -84,14 +84,14 @@ def encode_fetch_response(version: int, response: FetchResponse) -> list[Buffer]
         )
         current += uvarint(len(topic.partitions) + 1)
         for partition in topic.partitions:
-            if partition.aborted_transactions is None:
+            if not partition.aborted_transactions:
                 current += _PARTITION_12_PLAIN.pack(
                     partition.index,
                     partition.error_code,
                     partition.high_watermark,
                     partition.last_stable_offset,
                     partition.log_start_offset,
-                    0,
+                    0 if partition.aborted_transactions is None else 1,
                     partition.preferred_read_replica,
                 )
             else:
@@ -101,10 +101,11 @@ def encode_fetch_response(version: int, response: FetchResponse) -> list[Buffer]
                 buffers.append(current)
                 buffers += [batch.view for batch in partition.batches]
                 current = bytearray()
+            elif partition.records:
+                current += uvarint(len(partition.records) + 1)
+                current += partition.records
             else:
-                records = partition.records or b""
-                current += uvarint(len(records) + 1)
-                current += records
+                current += b"\1"
             current += _partition_tags(partition)
         current += b"\0"
     current += b"\0" if version < _ENDPOINTS else endpoints_section(response.node_endpoints)

@@ -21,12 +21,12 @@ _FETCHES_PER_ERROR = 20
 def _fails_some_fetches() -> list[Patch]:
     real, count = k01_fetch._targets, 0
 
-    def targets(request: Any, context: Any, session: Any) -> Any:
+    def targets(request: Any, *more: Any) -> Any:
         nonlocal count
         count += 1
         if count % _FETCHES_PER_ERROR == 0:
             raise KeyError(request.session_id)
-        return real(request, context, session)
+        return real(request, *more)
 
     return [(k01_fetch, "_targets", targets)]
 

@@ -192,7 +192,7 @@ def test_target_is_quiet_once_all_is_told_and_loud_with_every_change(cell: Cell)
     cell[1].replicas.on_follower_fetch(cell[1].partition(), 2, 1, 0, BROKER_EPOCH + 2, 0)
     assert is_quiet(made, from_replica=True)
     assert not knows_watermark(made), "it has moved"
-    assert watermark_response(made, False) == read(cell, made, from_replica=True)
+    assert watermark_response(cell[1].partition(), False) == read(cell, made, from_replica=True)
     made.high_watermark = 0
     assert not is_quiet(made, from_replica=True), "it tells its own, an older one"
     made.high_watermark = made.cached_high_watermark = 1

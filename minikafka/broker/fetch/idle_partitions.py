@@ -1,0 +1,178 @@
+"""The partitions of a consumer's fetch that have nothing to read.
+
+Without a fetch session, as in librdkafka and aiokafka, each request and each response lists all
+partitions of the consumer. Most of them are usually at the high watermark. The broker keeps the
+response for such a partition with the connection, and reads the partition again only after it, or
+the request for it, has changed. Clients cannot see a difference.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TypeAlias
+
+from msgspec import Struct
+
+from minikafka.broker.fetch.fetch_sessions import TargetKey
+from minikafka.broker.fetch.fetch_targets import FetchTarget, watermark_response
+from minikafka.broker.partition import Partition
+from minikafka.broker.purgatory import Condition, Watcher
+from minikafka.broker.replicas.replica_manager import ReplicaManager
+from minikafka.core.base.ids import TopicId
+from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse
+
+
+class IdlePartition(Struct):
+    """A partition that was requested at its high watermark, from its current leader."""
+
+    topic: str
+    topic_id: TopicId | None
+    asked: FetchPartition
+    partition: Partition
+    response: FetchPartitionResponse
+
+
+PartitionResult: TypeAlias = tuple[
+    TargetKey, FetchTarget | IdlePartition, FetchPartitionResponse
+]
+
+
+class IdlePartitions(Watcher):
+    """The idle partitions of one connection, which has at most one fetch at a time.
+
+    Attributes:
+        requested: all partitions of the current fetch in order; None if a partition is not idle.
+        changed: wakes when a partition of the current fetch stops being idle.
+    """
+
+    __slots__ = (
+        "_any_replica",
+        "_committed_only",
+        "_idle",
+        "_replicas",
+        "_version",
+        "_watched",
+        "_woken",
+        "changed",
+        "requested",
+    )
+
+    def __init__(self, replicas: ReplicaManager) -> None:
+        self._replicas = replicas
+        self._version = -1
+        self._any_replica = False
+        self._committed_only = False
+        self._idle: dict[TargetKey, IdlePartition] = {}
+        self._watched: dict[Condition, None] = {}
+        self._woken: set[Partition] = set()
+        self.requested: dict[TargetKey, IdlePartition | None] = {}
+        self.changed = Condition(self)
+
+    def begin(self, version: int, *, any_replica: bool, committed_only: bool) -> None:
+        """Start the connection's next fetch."""
+        if version != self._version or committed_only != self._committed_only:
+            self.clear()
+        self._version = version
+        self._any_replica = any_replica
+        self._committed_only = committed_only
+        self._woken.clear()
+        self.requested = {}
+
+    def clear(self) -> None:
+        """Drop all kept responses, and stop watching their partitions."""
+        for condition in self._watched:
+            condition.watchers.pop(self, None)
+        self._watched.clear()
+        self._idle.clear()
+
+    def set_aside(
+        self, topic: str | None, topic_id: TopicId | None, partitions: list[FetchPartition]
+    ) -> list[FetchPartition]:
+        """Add the partitions of one topic to the fetch, and return those that must be read."""
+        requested = self.requested
+        if topic is None:
+            requested.update({(topic_id, asked.index): None for asked in partitions})
+            return partitions
+        to_read = []
+        for asked in partitions:
+            key = (topic, asked.index)
+            idle = self._idle.get(key)
+            if key in requested:
+                idle = None  # the last of several entries for a partition replaces its target
+            elif idle is None or idle.asked != asked:
+                idle = self._watch(topic, topic_id, asked)
+            requested[key] = idle
+            if idle is None:
+                to_read.append(asked)
+        return to_read
+
+    def _watch(
+        self, topic: str, topic_id: TopicId | None, asked: FetchPartition
+    ) -> IdlePartition | None:
+        """Keep the response for a partition; return None if the partition is not idle."""
+        partition = self._replicas.partition((topic, asked.index))
+        if (
+            partition is None
+            or partition.leader is None
+            or asked.fetch_offset != partition.log.high_watermark
+            or asked.current_leader_epoch not in (partition.leader.leader_epoch, -1)
+            or asked.last_fetched_epoch >= 0
+            or topic_id not in (None, partition.topic_id)
+            or partition.internal
+            or partition.is_doubtful
+        ):
+            return None
+        response = watermark_response(partition, self._committed_only)
+        # One object for all partitions of a topic, because comparing ids by value is slow.
+        shared_id = None if topic_id is None else partition.topic_id
+        idle = IdlePartition(topic, shared_id, asked, partition, response)
+        self._idle[topic, asked.index] = idle
+        partition.high_watermark_moved.watchers[self] = None
+        self._watched[partition.high_watermark_moved] = None
+        return idle
+
+    def on_wake(self, condition: Condition) -> None:
+        """Drop the response for a partition whose offsets or role have changed."""
+        partition = condition.owner
+        assert isinstance(partition, Partition)
+        self._idle.pop(partition.topic_partition, None)
+        if partition.topic_partition in self.requested:
+            # Keep watching, because the fetch may need several changes to reach min_bytes.
+            self._woken.add(partition)
+            self.changed.wake()
+        if partition.deleted or partition.topic_partition not in self.requested:
+            condition.watchers.pop(self, None)
+            self._watched.pop(condition, None)
+
+    def with_changed(
+        self, targets: dict[TargetKey, FetchTarget]
+    ) -> dict[TargetKey, FetchTarget]:
+        """Return `targets` and the partitions that are no longer idle, in request order."""
+        woken = self._woken
+        if not woken and not targets:
+            return targets
+        # One fetch of a follower can move several high watermarks before the first one wakes.
+        changed = [
+            (key, idle)
+            for key, idle in self.requested.items()
+            if idle is None
+            or idle.partition in woken
+            or idle.partition.log.high_watermark != idle.asked.fetch_offset
+        ]
+        woken.clear()
+        for key, idle in changed:
+            if idle is not None:
+                self.requested[key] = None
+                targets[key] = FetchTarget(idle.topic, idle.topic_id, idle.asked)
+                targets[key].any_replica = self._any_replica
+        return {key: targets[key] for key, _ in changed}
+
+    def completed(self, results: Iterable[PartitionResult]) -> list[PartitionResult]:
+        """End the fetch; return `results` and those of the idle partitions, in request order."""
+        read = {result[0]: result for result in results}
+        requested = self.requested
+        self.requested = {}
+        return [
+            read[key] if idle is None else (key, idle, idle.response)
+            for key, idle in requested.items()
+        ]
