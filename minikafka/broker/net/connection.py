@@ -1,7 +1,8 @@
 """The server side of a client connection: reads frames and writes responses in request order.
 
-Handlers may respond in any order and at any time; the responses leave in the order of the
-requests (W1). All responses that are ready leave in one write. Counterpart: SocketServer.
+The dispatcher mutes a client's connection while a request waits. Requests of brokers can overlap,
+but the responses always leave in the order of the requests (W1). All responses that are ready leave
+in one write. Counterpart: SocketServer.
 
 This module also provides the memory for large frames, which the log keeps.
 
@@ -177,6 +178,7 @@ class Connection(asyncio.BufferedProtocol):
         self._transport: asyncio.Transport | None = None
         self._writer: SocketWriter | None = None
         self._scratch = memoryview(bytearray(SCRATCH_BYTES_MIN))
+        self._consumed = 0  # the frames before this position have been handled
         self._filled = 0
         self._large: memoryview | None = None
         self._large_filled = 0
@@ -269,7 +271,7 @@ class Connection(asyncio.BufferedProtocol):
                 self._split()
                 if grow:
                     self._grow()
-                if self._mutes:
+                if self._filled or self._reading_paused:
                     self._check_reading()
         finally:
             self._corked = False
@@ -293,6 +295,8 @@ class Connection(asyncio.BufferedProtocol):
 
     def close(self, reason: str = "") -> None:
         """Close the connection after the pending writes; drop later responses."""
+        if self._flush_scheduled:
+            self._scheduled_flush()
         if not self.closed:
             self._reason = self.reason or reason or "the broker closed it"
             self.closed = True
@@ -327,7 +331,8 @@ class Connection(asyncio.BufferedProtocol):
         self._is_silent = True
         self._slots.clear()
         self._postponed.clear()
-        self._filled, self._large = 0, None
+        self._consumed = self._filled = 0
+        self._large = None
         if self.idle is not None:
             self.idle.cancel()
 
@@ -371,15 +376,15 @@ class Connection(asyncio.BufferedProtocol):
         """
         if self._mutes:
             self._mutes -= 1
-            if not self._mutes:
+            if not self._mutes and (self._filled or self._postponed or self._reading_paused):
                 self._turns.soon(self._after_mute)
 
     def _after_mute(self) -> None:
         while self._postponed and not self._mutes:
             self._postponed.popleft()()
-        if not self.closed and not self._mutes:
+        if not self.closed and not self._mutes and not self._held:
+            self._split()
             self._check_reading()
-            self._received(0)
 
     def abort(self, reason: str = "") -> None:
         """Reset the connection, as the kernel does if a process dies."""
@@ -402,6 +407,8 @@ class Connection(asyncio.BufferedProtocol):
     def release(self) -> None:
         """Continue after `hold`."""
         self._held = False
+        if self._filled:
+            self._turns.soon(self._after_mute)
         self._go_on()
         self._check_reading()
         self.answered()
@@ -418,7 +425,11 @@ class Connection(asyncio.BufferedProtocol):
         if not self._slots or not self._slots[0].done:
             return
         self._flush_scheduled = True
-        self._turns.soon(self._scheduled_flush)
+        if self._filled:
+            # Further requests have arrived, and their responses can share the system call.
+            self._turns.last(self._scheduled_flush)
+        else:
+            self._turns.soon(self._scheduled_flush)
 
     def _scheduled_flush(self) -> None:
         self._flush_scheduled = False
@@ -460,8 +471,8 @@ class Connection(asyncio.BufferedProtocol):
             self._check_reading()
 
     def _split(self) -> None:
-        """Split the read buffer into frames, and move the rest to its start."""
-        scratch, filled, position = self._scratch, self._filled, 0
+        """Split the read buffer into frames, and move an incomplete one to its start."""
+        scratch, filled, position = self._scratch, self._filled, self._consumed
         while filled - position >= 4 and not self.closed and not self._mutes:
             (length,) = LENGTH.unpack_from(scratch, position)
             if not 0 < length <= self._frame_bytes_max:
@@ -476,7 +487,10 @@ class Connection(asyncio.BufferedProtocol):
             # Copy exactly the frame, because the log keeps its memory.
             self._take(memoryview(bytearray(scratch[start:end])))
             position = end
-        if position:
+        if self._mutes and position < filled:
+            self._consumed = position
+        elif position:
+            self._consumed = 0
             rest = filled - position
             if rest:
                 scratch[:rest] = bytes(scratch[position:filled])
@@ -493,7 +507,7 @@ class Connection(asyncio.BufferedProtocol):
         self._large = new_memory(length)
         self._large_filled = filled - start
         self._large[: self._large_filled] = self._scratch[start:filled]
-        self._filled = 0
+        self._consumed = self._filled = 0
 
     def _take(self, frame: memoryview) -> None:
         slot = Slot(self)
@@ -504,7 +518,7 @@ class Connection(asyncio.BufferedProtocol):
 
     def _check_reading(self) -> None:
         """Pause reading if the client reads too slowly or has too many pending requests."""
-        full = self._mutes > 0 and self._filled == len(self._scratch)
+        full = self._filled == len(self._scratch)
         busy = self._writing_paused or self._held or full or len(self._slots) >= PENDING_MAX
         if busy == self._reading_paused or self._transport is None or self.closed:
             return

@@ -31,13 +31,14 @@ class Turns:
         later: calls a function after a number of seconds.
     """
 
-    __slots__ = ("_entered", "_loop", "_scheduled", "_steps", "later")
+    __slots__ = ("_entered", "_last_steps", "_loop", "_scheduled", "_steps", "later")
 
     def __init__(
         self, loop: asyncio.AbstractEventLoop, timers: TimerSource | None = None
     ) -> None:
         self._loop = loop
         self._steps: deque[tuple[Callable[..., Any], tuple[Any, ...]]] = deque()
+        self._last_steps: list[Callable[[], None]] = []
         self._entered = False
         self._scheduled = False
         self.later: Callable[..., Timer] = (timers or loop).call_later
@@ -48,6 +49,13 @@ class Turns:
         if not self._entered and not self._scheduled:
             self._scheduled = True
             self._loop.call_soon(self._run_scheduled)
+
+    def last(self, step: Callable[[], None]) -> None:
+        """Run `step` after the other steps of this turn, before the event loop continues."""
+        if self._entered:
+            self._last_steps.append(step)
+        else:
+            self.soon(step)
 
     def entered(self, step: Callable[..., Any], *args: Any) -> None:
         """Run `step(*args)` now, then all steps that it added.
@@ -73,9 +81,14 @@ class Turns:
         steps = self._steps
         left = STEPS_MAX
         try:
-            while steps and left:
-                left -= 1
-                step, args = steps.popleft()
+            while True:
+                if steps and left:
+                    left -= 1
+                    step, args = steps.popleft()
+                elif self._last_steps:
+                    step, args = self._last_steps.pop(0), ()
+                else:
+                    break
                 try:
                     step(*args)
                 except Exception as error:  # noqa: BLE001 - passed to the handler of the event loop

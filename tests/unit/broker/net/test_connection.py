@@ -373,3 +373,54 @@ def test_lost_response_lets_earlier_ones_leave_first() -> None:
     first.answer([b"1"])
     peer.loop.run()
     assert (peer.transport.writes, peer.transport.calls) == ([b"1"], ["close"])
+
+
+class SerialPeer(Peer):
+    """Mutes the connection for each request, and responds in the next step."""
+
+    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+        assert all(earlier.done for earlier in self.slots[-1:])
+        super().on_frame(frame, connection, slot)
+        connection.mute()
+        self.loop.turns.soon(slot.answer, [bytes(frame)])
+        self.loop.turns.soon(connection.unmute)
+
+
+def test_backlog_of_serial_requests_shares_its_writes() -> None:
+    """The backlog is larger than the buffer, and has a large frame in its middle."""
+    bodies = [b"%0100d" % number for number in range(3_000)]
+    bodies[1_500] = bytes(SCRATCH_BYTES)
+    data = framed(*bodies)
+    peer = SerialPeer()
+    while data:
+        if peer.transport.calls[-1:] == ["pause"]:
+            peer.loop.run()
+            assert peer.transport.calls[-1] == "resume"
+        room = len(peer.connection.get_buffer(-1))
+        assert room
+        peer.send(data[:room])
+        data = data[room:]
+    peer.loop.run()
+    assert b"".join(peer.transport.writes) == b"".join(bodies)
+    assert len(peer.transport.writes) < 100
+
+
+def test_response_is_written_before_the_next_request_closes_the_connection() -> None:
+    """Its write was still waiting for further responses."""
+    peer = SerialPeer()
+    peer.send(framed(b"valid") + b"\xff" * 4)
+    assert (peer.transport.writes, peer.connection.closed) == ([b"valid"], True)
+
+
+def test_backlog_waits_while_the_broker_is_paused() -> None:
+    """The end of a mute does not let a paused broker work."""
+    peer = Peer()
+    peer.connection.mute()
+    peer.send(framed(b"next"))
+    peer.connection.hold()
+    peer.connection.unmute()
+    peer.loop.run()
+    assert peer.got() == []
+    peer.connection.release()
+    peer.loop.run()
+    assert peer.got() == [b"next"]
