@@ -44,7 +44,7 @@ REQUESTS = 10
 CLIENTS_AT_ONCE = 50
 IDLE_S = 5.0
 FACTOR = 10
-POLL_S = 1.0
+POLL_S = 0.5
 CLUSTER = replace(ALL["minikafka"], command=partial(minikafka_command, http_port="0"))
 
 Work: TypeAlias = Callable[[Running, int, str], Any]
@@ -277,36 +277,38 @@ def call(url: str, method: str = "GET") -> Any:
         return json.loads(response.read() or "null")
 
 
-def wait_for(url: str, field: str, value: object) -> None:
-    """Wait until a field has a value. Ask rarely, because the brokers pay for each request."""
-    for _ in range(round(TIMEOUT_S / POLL_S)):
-        time.sleep(POLL_S)
-        if call(url)[field] == value:
-            return
-    raise BenchmarkError(f"{field} of {url} did not become {value}")
-
-
-async def quorum_leader(running: Running) -> tuple[int, int]:
-    """Return the controller and its epoch, which every election raises."""
+async def describe_quorum(running: Running) -> Any:
+    """Return the state of the metadata log, at a cost that does not grow with the cluster."""
     client = await connect(*address(running, 0))
     topic = {"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}
     response = await client.ask(ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
     await client.close()
-    (quorum,) = response.topics[0].partitions
-    return quorum.leader_id, quorum.leader_epoch
+    return response.topics[0].partitions[0]
+
+
+def change_all_isrs(running: Running, url: str, fault: str, partition_count: int, short: int) -> None:
+    """Cause a fault, and wait until `short` partitions are under-replicated."""
+    # The brokers pay for each description of the cluster, so poll the metadata log instead.
+    end_offset = asyncio.run(describe_quorum(running)).high_watermark + partition_count
+    call(url + fault, "POST")
+    for _ in range(round(TIMEOUT_S / POLL_S)):
+        is_committed = asyncio.run(describe_quorum(running)).high_watermark >= end_offset
+        time.sleep(POLL_S)
+        if is_committed and call(f"{url}/v1/cluster")["under_replicated_partitions"] == short:
+            return
+    raise BenchmarkError(f"the ISRs have not settled after {fault}")
 
 
 def crash_and_restart(running: Running, url: str) -> float:
     """Crash a broker that is not the controller; return the processor time until it is back."""
-    controller, epoch = asyncio.run(quorum_leader(running))
-    broker = f"{url}/v1/brokers/{controller % 3 + 1}"
+    before = asyncio.run(describe_quorum(running))
+    broker = f"/v1/brokers/{before.leader_id % 3 + 1}"
+    count = call(f"{url}/v1/cluster")["partitions"]
     start_s = running.cpu_s()
-    call(f"{broker}/crash", "POST")
-    wait_for(broker, "fenced", True)
-    call(f"{broker}/restart", "POST")
-    wait_for(f"{url}/v1/cluster", "under_replicated_partitions", 0)
+    change_all_isrs(running, url, f"{broker}/crash", count, short=count)
+    change_all_isrs(running, url, f"{broker}/restart", count, short=0)
     spent_s = running.cpu_s() - start_s
-    if asyncio.run(quorum_leader(running)) != (controller, epoch):
+    if asyncio.run(describe_quorum(running)).leader_epoch != before.leader_epoch:
         raise BenchmarkError("the fault caused an election of the controller")
     return spent_s
 
@@ -317,7 +319,6 @@ def measure(work: Work, size: int) -> Cost:
         assert running.process.stdout is not None
         url = running.process.stdout.readline().strip().partition("=")[2]
         # The first request of each kind loads modules.
-        call(f"{url}/v1/cluster")
         with work(running, 2, "warm"):
             pass
         memory_mib, start_s = running.rss_mib(), running.cpu_s()
