@@ -286,7 +286,9 @@ async def describe_quorum(running: Running) -> Any:
     return response.topics[0].partitions[0]
 
 
-def change_all_isrs(running: Running, url: str, fault: str, partition_count: int, short: int) -> None:
+def change_all_isrs(
+    running: Running, url: str, fault: str, partition_count: int, short: int
+) -> None:
     """Cause a fault, and wait until `short` partitions are under-replicated."""
     # The brokers pay for each description of the cluster, so poll the metadata log instead.
     end_offset = asyncio.run(describe_quorum(running)).high_watermark + partition_count
