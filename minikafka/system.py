@@ -539,9 +539,9 @@ def raise_descriptor_limit(wanted: int) -> None:
             resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
 
 
-def open_file(path: Path, flags: int = 0) -> int:
-    """Open or create a file to read and to write. Windows would translate line ends by default."""
-    return os.open(path, os.O_RDWR | os.O_CREAT | getattr(os, "O_BINARY", 0) | flags, 0o644)
+def open_file(path: Path | str, flags: int = os.O_CREAT) -> int:
+    """Open a file to read and to write. Windows would translate line ends by default."""
+    return os.open(path, os.O_RDWR | getattr(os, "O_BINARY", 0) | flags, 0o644)
 
 
 if sys.platform == "win32":

@@ -49,6 +49,7 @@ from minikafka.core.log.storage import MemoryStorage, Storage
 from minikafka.core.log.stored_logs import StoredLogs
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import MetadataDelta
+from minikafka.core.quorum.log_survey import LogSurvey
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import VoterSet
@@ -157,6 +158,7 @@ class Broker:
             None keeps all of them in memory.
         capacity_bytes: default of log.memory.max.bytes if `storage` is in memory; None for no
             limit.
+        is_from_files: the storage may differ from what the broker's last process has left.
 
     Attributes:
         memory_limit: of records in memory; None if the records are in files.
@@ -188,6 +190,7 @@ class Broker:
         log_directory: uuid.UUID = ZERO_ID,
         log_memory_max_bytes: int | None = None,
         capacity_bytes: int | None = None,
+        is_from_files: bool = False,
     ) -> None:
         timers = timers or network.time
         self._network, self._storage, self.observer = network, storage, observer
@@ -224,14 +227,17 @@ class Broker:
             log_directory=log_directory,
             on_registered=self._on_registered,
         )
-        self._make_replicas()
-        self._make_coordinators()
-        self.quorum = self._make_quorum(machine)
+        self._make_parts(machine, is_from_files and config.replica_comparison_enable)
         if observer is not None:
             observer.started(self)
 
-    def _make_quorum(self, machine: QuorumMachine) -> QuorumDriver:
-        return QuorumDriver(
+    def _make_parts(self, machine: QuorumMachine, compares_logs: bool) -> None:
+        self._make_replicas(compares_logs)
+        self._make_coordinators()
+        if compares_logs and not machine.log_end.offset:
+            machine.survey = LogSurvey(may_be_new=True)
+            machine.survey.ends[self.node_id] = machine.log_end
+        self.quorum = QuorumDriver(
             self.services,
             machine,
             broker_epoch=self._broker_epoch,
@@ -241,7 +247,7 @@ class Broker:
             on_snapshot=self._on_snapshot,
         )
 
-    def _make_replicas(self) -> None:
+    def _make_replicas(self, compares_logs: bool) -> None:
         observer = self.observer
         self._isr_changes = IsrChanges(
             self.node_id,
@@ -267,6 +273,7 @@ class Broker:
             log_observer=observer,
             stored_logs=self._stored_logs,
             log_memory=self._log_memory,
+            compares_logs=compares_logs,
         )
         if self._log_memory is not None:
             self._log_memory.on_damage = self._on_damage

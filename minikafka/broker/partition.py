@@ -22,7 +22,10 @@ class Partition:
         internal: True for the metadata log, which brokers follow and clients never see.
         is_held: True if the log was opened with holes, and the leader has not responded to the
             request for a copy. The replica does not follow until then, so it cannot join the ISR.
-        is_doubtful: True while the log has the mark of `mark_missing_records`, and so no role.
+        is_doubtful: True while a log from files may lack committed records. It follows, but
+            serves no consumer, and leads only after `BestCopies` has compared it.
+        is_last_resort: True if the controller elects this doubtful log for lack of a better one,
+            without a user's consent to an unclean election.
         records_lost: how many offsets below the high watermark this replica has truncated to
             follow a leader without them, which only an unclean election can cause.
         high_watermark_moved: wakes the fetches of consumers and produce requests with acks=all;
@@ -36,6 +39,7 @@ class Partition:
         "internal",
         "is_doubtful",
         "is_held",
+        "is_last_resort",
         "leader",
         "log",
         "log_end_moved",
@@ -59,7 +63,7 @@ class Partition:
         self.leader: PartitionLeader | None = None
         self.follower: PartitionFollower | None = None
         self.deleted = False
-        self.moved = self.is_doubtful = False
+        self.moved = self.is_doubtful = self.is_last_resort = False
         self.internal = internal
         self.is_held = bool(log.holes)
         self.records_lost = 0

@@ -43,7 +43,8 @@ from minikafka.core.base.config_listeners import (
     secured_link,
 )
 from minikafka.core.base.config_own import REGISTERS
-from minikafka.core.base.errors import ErrorCode, KafkaError, QuorumDataLost
+from minikafka.core.base.errors import QuorumDataLost
+from minikafka.core.log.fail_stop import is_storage_error
 from minikafka.core.wire.releases import release_name
 
 COMMAND = "minikafka broker"
@@ -257,8 +258,7 @@ def _halt_in_one_line(running: StandaloneBroker) -> None:
             running.security.close()
             os._exit(1)
         # Each part that uses the failed disk raises this; `_serve` names the cause once.
-        follows = isinstance(error, KafkaError) and error.code == ErrorCode.KAFKA_STORAGE_ERROR
-        if not (follows and running.failed.done()):
+        if not (is_storage_error(error) and running.failed.done()):
             report(loop, context)
 
     loop.set_exception_handler(handle)

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack
 from functools import cached_property
 from typing import TYPE_CHECKING, Self
 
@@ -59,8 +59,6 @@ if TYPE_CHECKING:
 
 START_TIMEOUT_S = 30.0
 """Time for the brokers to register before `start` fails."""
-CATCH_UP_S = 5.0
-"""How long `start` waits for the replicas of stored topics to be in sync."""
 
 _TRANSPORTS: tuple[Transport, ...] = ("memory", "tcp")
 
@@ -212,9 +210,14 @@ class AsyncCluster:
             if brokers.files is not None:
                 brokers.files.stored.runs += 1
                 brokers.files.save()
-            # The first voter starts last: it asks the others for their votes at once.
-            for broker in reversed(brokers.ids):
-                nodes.insert(0, await brokers.start_node(broker))
+            if is_new:
+                # The first voter starts last: it asks the others for their votes at once.
+                for broker in reversed(brokers.ids):
+                    nodes.insert(0, await brokers.start_node(broker))
+            else:
+                from minikafka.cluster import stored_start
+
+                nodes = await stored_start.start_stored_nodes(brokers)
             deadline = brokers.hosting.time.time() + START_TIMEOUT_S
             if importer is not None:
                 nodes[0].broker.quorum.campaign()
@@ -223,9 +226,7 @@ class AsyncCluster:
             if importer is not None:
                 await importer.until_ready(self._view, self._waits)
             if not is_new:
-                # A replica that is far behind catches up while the cluster is in use.
-                with suppress(TimeoutError):
-                    await self._waits.wait_in_sync(timeout=CATCH_UP_S)
+                await stored_start.wait_for_replicas(brokers, self._waits)
             self._security.keep_authority()
             await self._security.create_users()
             brokers.publish_addresses()

@@ -7,6 +7,8 @@ MetaPropertiesEnsemble, LogManager.lockLogDirs. KIP-858.
 
 from __future__ import annotations
 
+import errno
+import os
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
@@ -15,12 +17,15 @@ from uuid import UUID
 
 from minikafka.cluster.file_storage import FileStorage
 from minikafka.cluster.hosting import DataDirectoryRefused
+from minikafka.core.base.clock import Timer, TimerSource
 from minikafka.core.base.ids import parse_short_id, short_id
-from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
+from minikafka.core.log.checkpoint import write_checkpoint
+from minikafka.core.log.fail_stop import FailStopStorage
 from minikafka.system import close_locked, fsync_directory, open_locked
 
 _LOCK = ".lock"
 _META = "meta.properties"
+_CHECK_INTERVAL_S = 0.5
 _VERSION = "1"
 _KEYS = ("cluster.id", "node.id", "directory.id")
 
@@ -59,25 +64,54 @@ class DataDirectory:
         if lock is None:
             raise DataDirectoryRefused(f"{path} is in use by another broker")
         self._lock = lock
-        # Use a storage, so that this file is replaced atomically like the broker's other files.
+        self._timer: Timer | None = None
         try:
-            with closing(FileStorage(path, ignored=(_LOCK,))) as meta:
-                found = read_checkpoint(meta, _META)
-                if found is None:
-                    self.cluster_id = cluster_id or default_cluster_id
-                    self._refuse_foreign_files(meta)
-                    self.id = new_id()
-                    write_checkpoint(meta, _META, self._text(node_id, self.id))
-                    fsync_directory(path.parent)
-                else:
-                    self.cluster_id, self.id = self._check(found, node_id, cluster_id)
+            meta = path / _META
+            if meta.exists() and (text := meta.read_text("utf-8", "replace")):
+                self.cluster_id, self.id = self._check(text, node_id, cluster_id)
+            else:
+                self.cluster_id = cluster_id or default_cluster_id
+                self.id = new_id()
+                self._format(node_id)
             self.storage = FileStorage(path, ignored=(_LOCK, _META, f"{_META}.tmp"))
         except BaseException:
             close_locked(self._lock)
             raise
 
+    def _format(self, node_id: int) -> None:
+        # Use a storage, so that this file is replaced atomically like the broker's other files.
+        with closing(FileStorage(self.path, ignored=(_LOCK,))) as meta:
+            self._refuse_foreign_files(meta)
+            write_checkpoint(meta, _META, self._text(node_id, self.id))
+        fsync_directory(self.path.parent)
+
+    def watched_storage(
+        self, timers: TimerSource, on_failure: Callable[[OSError], None]
+    ) -> FailStopStorage:
+        """Return the storage for a broker, which also fails if a user deletes its directories."""
+        storage = FailStopStorage(self.storage, on_failure)
+
+        def check() -> None:
+            self._timer = timers.call_later(_CHECK_INTERVAL_S, check)
+            storage.check(self._check_presence)
+
+        self._stop_watching()
+        self._timer = timers.call_later(_CHECK_INTERVAL_S, check)
+        return storage
+
+    def _check_presence(self) -> None:
+        lock = self.path / _LOCK
+        if not lock.exists() or not os.path.samestat(lock.stat(), os.fstat(self._lock)):
+            raise OSError(errno.ENOENT, "the directory was deleted or replaced")
+        self.storage.check()
+
+    def _stop_watching(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+
     def close(self) -> None:
         """Close the files and unlock the directory."""
+        self._stop_watching()
         self.storage.close()
         close_locked(self._lock)
 

@@ -10,10 +10,11 @@ import asyncio
 import logging
 import os
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
+from typing import Any
 from uuid import UUID
 
 import msgspec
@@ -26,9 +27,10 @@ from minikafka.cluster.hosting import BrokerLocation, DataDirectoryRefused, Dire
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.local_hosting import Disks, LocalHosting
 from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.checkpoint import DamagedFile
-from minikafka.core.log.fail_stop import FailStopStorage
+from minikafka.core.log.fail_stop import is_storage_error
 from minikafka.faults import Restart, named
 from minikafka.system import close_locked, fsync_directory, open_locked
 
@@ -97,7 +99,11 @@ def _refusals(path: Path) -> Iterator[None]:
 
 
 class FileHosting(LocalHosting):
-    """All brokers in this process, with their files below one folder; valid after `load`."""
+    """All brokers in this process, with their files below one folder; valid after `load`.
+
+    Attributes:
+        deleted: set when a broker has noticed that the whole folder is gone.
+    """
 
     def __init__(self, network: Network, clock: LoopClock, seeds: Seeds, folder: str) -> None:
         super().__init__(network, clock, seeds)
@@ -105,7 +111,11 @@ class FileHosting(LocalHosting):
         self._lock: int | None = None
         self._open: dict[int, DataDirectory] = {}
         self._failures: dict[int, OSError] = {}
-        self._halting: list[asyncio.Task[None]] = []
+        self._halting: dict[int, asyncio.Task[None]] = {}
+        # The brokers whose files may differ from what their last process has left.
+        self._from_files: set[int] = set()
+        self._restore_handler: Callable[[], None] | None = None
+        self.deleted = asyncio.Event()
 
     def load(self, new: StoredCluster, voters: int, *, is_given: bool) -> StoredCluster:
         """Lock the folder, and return the cluster there; `new` if none has run yet.
@@ -142,13 +152,30 @@ class FileHosting(LocalHosting):
                 f"the cluster in {path} began with {named(first)}, and {count} of them as voters: "
                 "ask for the same brokers and voters, or use another folder"
             )
-        for folder in map(self._folder, stored.racks):
-            if not folder.is_dir():
-                fix = "restore it, or create it as an empty folder to give the broker an empty disk"
-                raise DataDirectoryRefused(f"{folder} is missing: {fix}")
         self.stored = stored
+        self._check_folders()
         self._directories = Directories(self._seeds.child(f"run-{stored.runs}"))
+        self._from_files.update(stored.racks)
+        for broker in stored.racks:
+            # A voter with an empty folder keeps its vote, because the start compares the logs of
+            # all voters. A sole voter would begin an empty cluster.
+            self._directory(broker, stored.first_voters.get(broker) if count > 1 else None)
         return stored
+
+    def _check_folders(self) -> None:
+        for folder in map(self._folder, self.stored.racks):
+            if not folder.is_dir():
+                raise DataDirectoryRefused(
+                    f"{folder} is missing: restore it, or create it as an empty folder, and the "
+                    "broker copies what the other replicas have"
+                )
+        metadata = f"broker-*/{METADATA_PARTITION}"
+        has_run = any(self.path.glob(f"{metadata}/quorum-state"))
+        if has_run and not any(self.path.glob("broker-*/*/*.log")):
+            raise DataDirectoryRefused(
+                f"{self.path} lacks all files named *.log, which contain the records: restore the "
+                "files. If the folder comes from git, a .gitignore may have left them out"
+            )
 
     def save(self) -> None:
         """Replace `cluster.json` durably with `stored`."""
@@ -183,13 +210,21 @@ class FileHosting(LocalHosting):
         directory = self._directory(broker)
         return replace(
             super().place(broker, listeners),
-            storage=FailStopStorage(directory.storage, partial(self._on_failure, broker)),
+            storage=directory.watched_storage(self.time, partial(self._on_failure, broker)),
             log_directory=directory.id,
+            is_from_files=broker in self._from_files,
         )
 
     async def restart(self, broker: int, fault: Restart) -> None:
         """Start a broker that is down, with its files as they are now."""
+        if broker in self._halting:
+            await self._halting.pop(broker)
+        left = self.storage(broker).sizes() if broker in self._open else None
         self._release(broker)
+        if self.storage(broker).sizes() == left:
+            self._from_files.discard(broker)
+        else:
+            self._from_files.add(broker)
         await super().restart(broker, fault)
 
     def replace_disk(self, broker: int) -> None:
@@ -209,7 +244,10 @@ class FileHosting(LocalHosting):
 
     async def close(self) -> None:
         """Close the files, and unlock the folder."""
-        await asyncio.gather(*self._halting)
+        await asyncio.gather(*self._halting.values())
+        if self._restore_handler is not None:
+            self._restore_handler()
+            self._restore_handler = None
         for broker in tuple(self._open):
             self._release(broker)
         lock, self._lock = self._lock, None
@@ -220,13 +258,17 @@ class FileHosting(LocalHosting):
     def _folder(self, broker: int) -> Path:
         return self.path / f"broker-{broker}"
 
-    def _directory(self, broker: int) -> DataDirectory:
+    def _directory(self, broker: int, id_if_empty: UUID | None = None) -> DataDirectory:
         if broker not in self._open:
             folder, cluster_id = self._folder(broker), self.stored.cluster_id
-            new_id = partial(self._directories.id, broker)
+            new_id = id_if_empty or self._directories.id(broker)
             with _refusals(folder):
                 self._open[broker] = DataDirectory(
-                    folder, broker, cluster_id, new_id=new_id, default_cluster_id=cluster_id
+                    folder,
+                    broker,
+                    cluster_id,
+                    new_id=lambda: new_id,
+                    default_cluster_id=cluster_id,
                 )
         return self._open[broker]
 
@@ -239,16 +281,40 @@ class FileHosting(LocalHosting):
         self._release(broker)
         if self._folder(broker).exists():
             with _refusals(self._folder(broker)):
-                shutil.rmtree(self._folder(broker))
+                target = self._folder(broker).resolve()
+                shutil.rmtree(target)
+                if self._folder(broker).is_symlink():
+                    target.mkdir()
+
+    def _hide_consequences(self) -> None:
+        """Keep the loop from printing a traceback for each part that uses a failed disk."""
+        if self._restore_handler is not None:
+            return
+        loop = asyncio.get_running_loop()
+        former = loop.get_exception_handler()
+        report = former or type(loop).default_exception_handler
+
+        def handle(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+            if not (self._failures and is_storage_error(context.get("exception"))):
+                report(loop, context)
+
+        loop.set_exception_handler(handle)
+        self._restore_handler = partial(loop.set_exception_handler, former)
 
     def _on_failure(self, broker: int, error: OSError) -> None:
         """Halt a broker whose disk has failed, as Kafka does. The others go on."""
         self._failures[broker] = error
+        self._hide_consequences()
+        if not (self.path / CLUSTER_FILE).exists():
+            if not self.deleted.is_set():
+                logger.error("%s was deleted or moved, so the brokers halt", self.path)
+            self.deleted.set()
+        elif broker in self._nodes:
+            problem = f"it cannot use {self._folder(broker)}: {error.strerror or error}"
+            logger.error("broker %d has halted, because %s. Restart it", broker, problem)
 
         async def halt() -> None:
             if broker in self._nodes:
-                problem = f"it cannot use {self._folder(broker)}: {error.strerror or error}"
-                logger.error("broker %d has halted, because %s. Restart it", broker, problem)
                 await self.crash(broker, "kill")
 
-        self._halting.append(asyncio.get_running_loop().create_task(halt()))
+        self._halting[broker] = asyncio.get_running_loop().create_task(halt())

@@ -5,6 +5,10 @@ data is still there; after a power loss, all data that was fsynced, and every tr
 and deletion. Sizes and names are cached, so only data needs a system call. All calls block, also
 fsync: docs/maintainers/design/0013. Counterpart: org.apache.kafka.common.record.FileRecords.
 
+The storage follows symbolic links, and never writes to a file that it has neither listed nor
+created. A new directory that has only its first checkpoint becomes durable with the next fsync in
+it, because a broker creates thousands of them at a time.
+
 Windows and macOS take `Orders-0` and `orders-0` for one directory, and Windows takes `aux.a-0` for a
 device. Such a directory gets `+` before its name, which no topic has.
 """
@@ -13,24 +17,20 @@ from __future__ import annotations
 
 import errno
 import os
-from collections import OrderedDict
 from pathlib import Path
 
+from minikafka.cluster.directory_scan import scan_files
+from minikafka.cluster.open_files import OpenFiles
 from minikafka.core.base.errors import BrokerBug
-from minikafka.core.log.storage import Buffer
+from minikafka.core.log.checkpoint import TEMPORARY_SUFFIX
+from minikafka.core.log.damage.own_files import is_log_name
+from minikafka.core.log.storage import Buffer, copy_bytes
 from minikafka.system import (
-    descriptor_limit,
     fsync_directory,
     is_device_name,
     open_file,
     read_at,
 )
-
-DESCRIPTORS_MAX = 256
-"""Number of files that are open at a time; beyond it, the least recently used one is closed.
-
-A process with a low limit (`ulimit -n`) uses a quarter of it, and leaves the rest to connections.
-"""
 
 _PREFIX = "+"
 
@@ -60,29 +60,45 @@ class FileStorage:
 
     def __init__(self, root: Path, *, ignored: tuple[str, ...] = ()) -> None:
         self._root = root
-        limit = descriptor_limit()
-        self._descriptors_max = (
-            DESCRIPTORS_MAX if limit is None else min(DESCRIPTORS_MAX, limit // 4 + 1)
-        )
+        self._checked_ns = 0  # the modification time of the root at the last `check`
+        self._unflushed: set[str] = set()  # directories whose own names may not be durable
         self._files: dict[str, _File] = {}
         # Names by directory: a broker with thousands of partitions lists one at a time.
         self._directories: dict[str, dict[str, None]] = {}
-        self._descriptors: OrderedDict[str, int] = OrderedDict()
         self._prefixes: dict[str, str] = {}  # by directory
-        for path in sorted(root.rglob("*")):
-            stored = name = path.relative_to(root).as_posix()
-            if name not in ignored and path.is_file():
+        for stored, size in sorted(scan_files(root)):
+            name = stored
+            if name not in ignored:
                 if "/" in name and name.startswith(_PREFIX):
                     name = stored.lstrip(_PREFIX)
                     self._prefixes[_directory(name)] = stored.removesuffix(name)
                 # The file's writer may have died before making it durable.
-                self._add(name, file := _File(path.stat().st_size, entry_durable=False))
+                self._add(name, file := _File(size, entry_durable=False))
                 file.durable_size = file.size
+        self._unflushed.update(self._directories)
+        self._descriptors = OpenFiles()
 
     def close(self) -> None:
         """Close all files without flushing them. Do not use the storage afterwards."""
-        while self._descriptors:
-            os.close(self._descriptors.popitem()[1])
+        self._descriptors.close()
+
+    def check(self) -> None:
+        """Raise OSError if the directory of a log is gone: writes to its open files would succeed.
+
+        Also close the files that exceed this storage's present share of descriptors.
+        """
+        self._descriptors.trim()
+        modified_ns = self._root.stat().st_mtime_ns
+        if modified_ns != self._checked_ns:
+            self._checked_ns = modified_ns
+            present = {f"{name.lstrip(_PREFIX)}/" for name in os.listdir(self._root)}
+            for directory in sorted(self._directories.keys() - present):
+                if is_log_name(directory[:-1]) and not self._path(directory).exists():
+                    raise OSError(errno.ENOENT, f"{directory[:-1]} was deleted or moved")
+
+    def sizes(self) -> dict[str, int]:
+        """Return the sizes of all files by their names."""
+        return {name: file.size for name, file in self._files.items()}
 
     def append(self, name: str, data: Buffer) -> int:
         """Write `data`, usually with one system call; see `Storage`."""
@@ -130,7 +146,7 @@ class FileStorage:
             raise BrokerBug(f"fsync of {name}, which does not exist")
         os.fsync(self._open(name))
         file.durable_size = file.size
-        if not file.entry_durable:
+        if not file.entry_durable and not name.endswith(TEMPORARY_SUFFIX):  # a rename follows
             self._fsync_entries(name)
 
     def truncate(self, name: str, size: int) -> None:
@@ -148,21 +164,38 @@ class FileStorage:
         file = self._files.get(old)
         if file is None:
             raise BrokerBug(f"rename of {old}, which does not exist")
-        self._shut(old)
-        self._shut(new)
+        self._descriptors.close_file(old)
+        self._descriptors.close_file(new)
         self._make_directory(new)
-        os.replace(self._path(old), self._path(new))
+        source = self._path(old)
+        target = self._path(new)
+        if new not in self._files and os.path.lexists(target):
+            raise _unread(new)
+        is_move = _directory(old) != _directory(new)
+        if is_move and any(map(os.path.islink, (source, source.parent, target.parent.parent))):
+            self._move_by_copy(old, new)  # a link may lead to another file system
+            return
+        os.replace(source, target)
         self._forget(old)
         self._forget(new)
         self._add(new, file)
-        self._fsync_entries(new)
-        if _directory(old) != _directory(new):
+        if is_move or len(self._directories[_directory(new)]) > 1:
+            self._fsync_entries(new)
+        else:
+            fsync_directory(target.parent)
+        if is_move:
             self._left(_directory(old))
+
+    def _move_by_copy(self, old: str, new: str) -> None:
+        self.delete(new)
+        copy_bytes(self, old, 0, self.size(old), new)
+        self.fsync(new)
+        self.delete(old)
 
     def delete(self, name: str) -> None:
         """Delete the file, and the directory if it is empty then; see `Storage`."""
         if name in self._files:
-            self._shut(name)
+            self._descriptors.close_file(name)
             self._path(name).unlink()
             self._forget(name)
             self._left(_directory(name))
@@ -189,6 +222,11 @@ class FileStorage:
         if name.startswith("/") or ".." in name.split("/"):
             raise BrokerBug(f"{name!r} cannot be the name of a log's file")
         self._make_directory(name)
+        try:
+            descriptor = open_file(self._path(name), os.O_APPEND | os.O_CREAT | os.O_EXCL)
+        except FileExistsError:
+            raise _unread(name) from None
+        self._descriptors.add(name, descriptor)
         file = _File(0, entry_durable=False)
         self._add(name, file)
         return file
@@ -201,7 +239,10 @@ class FileStorage:
                 prefix += _PREFIX
             if prefix:
                 self._prefixes[directory] = prefix
-            self._path(name).parent.mkdir(parents=True, exist_ok=True)
+            # The root is left out, so that a deleted data directory does not return half empty.
+            for path in reversed(self._path(name).parents[: name.count("/")]):
+                path.mkdir(exist_ok=True)
+            self._unflushed.add(directory)
 
     def _is_taken(self, path: Path) -> bool:
         """Return True if the file system takes a new directory for one that has files."""
@@ -212,33 +253,33 @@ class FileStorage:
         )
 
     def _open(self, name: str) -> int:
-        """Return the file's descriptor; create the file if it does not exist."""
-        descriptors = self._descriptors
-        descriptor = descriptors.get(name)
-        if descriptor is not None:
-            descriptors.move_to_end(name)
-            return descriptor
-        if len(descriptors) >= self._descriptors_max:
-            os.close(descriptors.popitem(last=False)[1])
-        descriptor = descriptors[name] = open_file(self._path(name), os.O_APPEND)
+        """Return the descriptor of an existing file."""
+        descriptor = self._descriptors.get(name)
+        if descriptor is None:
+            # A start opens thousands of files, and a `Path` costs more than the system call.
+            prefix = self._prefixes.get(_directory(name), "")
+            descriptor = open_file(f"{self._root}/{prefix}{name}", os.O_APPEND)
+            self._descriptors.add(name, descriptor)
         return descriptor
-
-    def _shut(self, name: str) -> None:
-        descriptor = self._descriptors.pop(name, None)
-        if descriptor is not None:
-            os.close(descriptor)
 
     def _fsync_entries(self, name: str) -> None:
         """Make the names of a directory's files durable, and those of the directories above."""
-        for directory in self._path(name).parents[: name.count("/") + 1]:
-            fsync_directory(directory)
+        directory, *above = self._path(name).parents[: name.count("/") + 1]
+        fsync_directory(directory)
+        if _directory(name) in self._unflushed:
+            for path in above:
+                fsync_directory(path)
+            # The flush of the root has covered all directories directly below it.
+            self._unflushed = {other for other in self._unflushed if other.count("/") > 1}
+            self._unflushed.discard(_directory(name))
         self._files[name].entry_durable = True
 
     def _left(self, directory: str) -> None:
         """Make a deletion durable; delete the directory, too, if it is empty."""
         path = self._path(directory)
-        if directory and directory not in self._directories:
+        if directory and directory not in self._directories and not path.is_symlink():
             self._prefixes.pop(directory, None)
+            self._unflushed.discard(directory)
             try:
                 path.rmdir()
             except OSError as error:
@@ -259,6 +300,10 @@ class FileStorage:
             del names[name]
             if not names:
                 del self._directories[directory]
+
+
+def _unread(name: str) -> OSError:
+    return OSError(errno.EEXIST, f"{name} has appeared since the broker read the directory")
 
 
 def _directory(name: str) -> str:

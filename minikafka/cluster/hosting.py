@@ -53,6 +53,8 @@ class BrokerLocation(Struct, frozen=True):
         log_memory_max_bytes: bounds the records in memory. None is the config if the broker has
             a `log_directory`, and otherwise keeps all records in memory.
         capacity_bytes: default limit for a storage in memory; None for no limit.
+        is_from_files: the storage may differ from what the broker's last process has left, so the
+            broker compares its logs with other replicas. False after a fault that a test injects.
     """
 
     listeners: tuple[ClientListener, ...]
@@ -69,6 +71,7 @@ class BrokerLocation(Struct, frozen=True):
     log_directory: uuid.UUID = ZERO_ID
     log_memory_max_bytes: int | None = None
     capacity_bytes: int | None = None
+    is_from_files: bool = False
 
 
 class Hosting(Protocol):

@@ -323,6 +323,7 @@ class Node:
             log_directory=place.log_directory,
             log_memory_max_bytes=self._log_memory_max_bytes(),
             capacity_bytes=place.capacity_bytes,
+            is_from_files=place.is_from_files,
         )
         if former is not None:
             self._broker.clients = former.clients

@@ -301,7 +301,8 @@ class ClusterView:
         leader = self.leader(topic, partition)
         if leader is None or leader not in self.nodes:
             return None
-        return self._log(leader, topic, partition)
+        replica = self.nodes[leader].broker.replicas.partition((topic, partition))
+        return None if replica is None or replica.is_doubtful else replica.log
 
     def record_count(self, topic: str, partition: int) -> int | None:
         """Return the number of committed records, or None if no leader is running."""

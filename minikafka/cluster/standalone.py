@@ -35,10 +35,10 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import ZERO_ID, short_id
 from minikafka.core.base.seeds import Seeds, random_id
 from minikafka.core.log.checkpoint import DamagedFile
-from minikafka.core.log.fail_stop import FailStopStorage
 from minikafka.core.log.storage import MemoryStorage, Storage
 from minikafka.core.quorum.voters import static_voters
 from minikafka.core.wire.releases import get_release
+from minikafka.faults import named
 
 if TYPE_CHECKING:
     from minikafka.cluster.broker_links import LinkOpener
@@ -228,7 +228,7 @@ class StandaloneBroker:
                 default_cluster_id=cluster_id,
             )
             cluster_id = self._directory.cluster_id
-            storage = FailStopStorage(self._directory.storage, self._on_failure)
+            storage = self._directory.watched_storage(loop, self._on_failure)
         if options.import_from and not storage.list(""):
             self._import(storage, config, cluster_id)
         new_node: Callable[..., Node] = Node
@@ -271,6 +271,7 @@ class StandaloneBroker:
             advertised_to_brokers=address,
             log_directory=ZERO_ID if self._directory is None else self._directory.id,
             capacity_bytes=memory_bytes() // 2,
+            is_from_files=self._directory is not None,
         )
 
     @property
@@ -368,6 +369,12 @@ class StandaloneBroker:
     @property
     def why(self) -> str:
         """The last reason why the broker could not register, after a colon, or an empty string."""
+        machine = self._node.broker.quorum.machine
+        if machine.survey is not None and (awaited := machine.survey.awaited(machine.voters)):
+            return (
+                f": this voter has no metadata, so it waits for {named(tuple(awaited))}. Start each "
+                "missing voter, with an empty data directory if its files are lost"
+            )
         refusal = self._node.broker.lifecycle.refusal
         return f": {refusal}" if refusal else ""
 

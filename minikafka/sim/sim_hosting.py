@@ -252,4 +252,5 @@ class SimHosting:
             observer=self._observer(broker),
             directory_id=self.directory_id(broker),
             log_memory_max_bytes=self._log_memory_max_bytes,
+            is_from_files=self.disk(broker).is_edited,
         )

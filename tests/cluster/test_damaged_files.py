@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import shutil
 import signal
-import struct
 from contextlib import ExitStack, closing
 from functools import partial
 from pathlib import Path
@@ -23,6 +22,7 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.records.batch import Batch, split_batches
 from tests.support.advice import follow_advice
+from tests.support.mishaps import damage_file
 from tests.support.patience import until
 from tests.support.processes import HOST, BrokerProcess, free_ports
 
@@ -136,24 +136,7 @@ def read(client: dict[str, Any]) -> tuple[list[bytes | None], int]:
 def damage(directory: Path, chosen: Combination, draws: Random) -> None:
     """Damage one of the files that the combination names."""
     found = [each for each in sorted(directory.glob(chosen.files)) if each.stat().st_size]
-    path = draws.choice(found)
-    if chosen.damage == "delete":
-        shutil.rmtree(path) if path.is_dir() else path.unlink()
-        return
-    data = bytearray(path.read_bytes())
-    position = draws.randrange(len(data))
-    if chosen.damage == "cut":
-        del data[position:]
-    else:
-        if chosen.damage == "header":
-            starts = [0]
-            while starts[-1] <= position:
-                starts.append(
-                    starts[-1] + 12 + struct.unpack_from(">i", data, starts[-1] + 8)[0]
-                )
-            position = starts[-2] + draws.randrange(21)
-        data[position] ^= 1 << draws.randrange(8)
-    path.write_bytes(data)
+    damage_file(draws.choice(found), chosen.damage, draws)
 
 
 def start(broker: BrokerProcess, directory: Path) -> None:

@@ -1,16 +1,14 @@
-"""After an operator's mistake on one broker, every acknowledged record is in the log or set aside.
+"""After an operator's mistake on one broker, a consumer reads every acknowledged record.
 
-The brokers are processes with files. A seed draws the mistake, the broker that it hits, the voters,
-`min.insync.replicas`, the signal, and the order of the stops and of the starts.
+The brokers are processes with files and default settings. Each mistake meets each order of the
+starts. A seed draws the broker that it hits, the voters, `min.insync.replicas`, the signal and the
+order of the stops; `tests/simulation/test_best_copy.py` has the whole product.
 """
 
 import itertools
-import json
 import select
 import shutil
 import signal
-import subprocess
-import sys
 from contextlib import ExitStack, closing, suppress
 from random import Random
 
@@ -19,61 +17,11 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from tests.support.advice import follow_advice
+from tests.support.mishaps import MISTAKES, PARTITIONS, read_all
 from tests.support.patience import until
 from tests.support.processes import HOST, BrokerProcess, free_ports
 
 REPLICAS = [1, 2, 3]
-PLACES = [("x", 0), ("x", 1), ("y", 0)]
-CONFIG = {
-    "broker.heartbeat.interval.ms": 200,
-    "broker.session.timeout.ms": 6_000,
-    "replica.fetch.backoff.ms": 50,
-    "controller.quorum.fetch.timeout.ms": 3_000,
-    "auto.create.topics.enable": "false",
-}
-
-
-def put(source, target):
-    """Replace a directory with a copy of another one."""
-    shutil.rmtree(target)
-    shutil.copytree(source, target)
-
-
-def swap(one, other):
-    """Give two directories each other's names."""
-    one.rename(spare := one.with_name("spare"))
-    other.rename(one)
-    spare.rename(other)
-
-
-def delete_files(data, draws):
-    """Delete any files of a log."""
-    files = sorted((data / "x-0").iterdir())
-    for file in draws.sample(files, draws.randint(1, len(files))):
-        file.unlink()
-
-
-def delete_oldest_files(data, _):
-    """Delete the first segment, and the file that says where the log starts."""
-    for file in (data / "x-0" / "log-start-offset-checkpoint", *data.glob(f"x-0/{0:020}.*")):
-        file.unlink()
-
-
-MISTAKES = {
-    "old backup": lambda data, _: put(data.parent / "cold", data),
-    "backup of a running broker": lambda data, _: put(data.parent / "hot", data),
-    "backup copied over the files": lambda data, _: shutil.copytree(
-        data.parent / "cold", data, dirs_exist_ok=True
-    ),
-    "old folder of the partition": lambda data, _: put(data.parent / "cold/x-0", data / "x-0"),
-    "folder of an earlier topic": lambda data, _: put(data.parent / "earlier", data / "y-0"),
-    "swapped partitions": lambda data, _: swap(data / "x-0", data / "x-1"),
-    "swapped topics": lambda data, _: swap(data / "x-0", data / "y-0"),
-    "deleted files": delete_files,
-    "deleted oldest files": delete_oldest_files,
-    "deleted folder": lambda data, _: shutil.rmtree(data / "x-0"),
-    "deleted data directory": lambda data, _: shutil.rmtree(data),
-}
 
 
 class Brokers:
@@ -84,7 +32,7 @@ class Brokers:
         self._numbers = itertools.count()
         voters = draws.choice(([0], REPLICAS))
         quorum = ",".join(f"{node}@{HOST}:{ports[4 + node]}" for node in voters)
-        config = {**CONFIG, "min.insync.replicas": draws.choice((1, 1, 2))}
+        config = draws.choice(({}, {}, {"min.insync.replicas": 2}))
         settings = [
             word for item in config.items() for word in ("--set", "{}={}".format(*item))
         ]
@@ -117,13 +65,15 @@ class Brokers:
             assert error is None
             self.acked.add((record.topic(), record.partition(), record.value().decode()))
 
-        expected = len(self.acked) + count * len(PLACES)
-        for number in itertools.islice(self._numbers, count * len(PLACES)):
-            topic, partition = place = PLACES[number % len(PLACES)]
-            value = f"{number:0{20_000 if place == PLACES[0] else 20}}"
+        expected = len(self.acked) + count * len(PARTITIONS)
+        for number in itertools.islice(self._numbers, count * len(PARTITIONS)):
+            topic, partition = place = PARTITIONS[number % len(PARTITIONS)]
+            value = f"{number:0{20_000 if place == PARTITIONS[0] else 20}}"
             producer.produce(topic, value, partition=partition, on_delivery=delivered)
         producer.flush()
         assert len(self.acked) == expected
+        with closing(Consumer({**self.client, "group.id": "g"})) as consumer:
+            consumer.commit(offsets=[TopicPartition("x", 0, count)], asynchronous=False)
 
     def stop(self, node, number):
         self.said += self.nodes[node].end(number)[1]
@@ -137,42 +87,12 @@ class Brokers:
                 broker.start()
         with suppress(KafkaException, KeyError):
             found = AdminClient(self.client).list_topics(timeout=2)
-            states = [found.topics[topic].partitions[number] for topic, number in PLACES]
+            states = [found.topics[topic].partitions[number] for topic, number in PARTITIONS]
             is_ready = all(
                 select.select([b.process.stdout], [], [], 0)[0] for b in self.starting
             )
             return is_ready and all(len(state.isrs) == len(REPLICAS) for state in states)
         return False
-
-    def read(self):
-        """Return the records of all partitions."""
-        config = {**self.client, "group.id": "g", "enable.partition.eof": True}
-        config |= {"enable.auto.commit": False, "auto.offset.reset": "earliest"}
-        records, ended = set(), set()
-        with closing(Consumer(config)) as reader:
-            reader.assign([TopicPartition(*place, 0) for place in PLACES])
-
-            def is_at_the_end():
-                for record in reader.consume(1000, 0.1):
-                    if record.error() is None:
-                        records.add(
-                            (record.topic(), record.partition(), record.value().decode())
-                        )
-                    elif record.error().name() == "_PARTITION_EOF":
-                        ended.add((record.topic(), record.partition()))
-                return len(ended) == len(PLACES)
-
-            until(is_at_the_end, "a consumer does not reach the end")
-        return records
-
-
-def recovered(directory):
-    """Return the records that `minikafka recover` prints."""
-    command = [sys.executable, "-m", "minikafka", "recover", str(directory)]
-    lines = subprocess.run(command, capture_output=True, check=True).stdout.splitlines()
-    return {
-        (each["topic"], each["partition"], each["value"]) for each in map(json.loads, lines)
-    }
 
 
 @pytest.fixture(scope="module")
@@ -183,13 +103,17 @@ def own_ports():
 
 @pytest.mark.parametrize(
     "seed",
-    [pytest.param(n, marks=pytest.mark.nightly if n else pytest.mark.long) for n in range(100)],
+    [
+        pytest.param(n, marks=pytest.mark.nightly if n else pytest.mark.long)
+        for n in range(len(MISTAKES) * 6)
+    ],
 )
-def test_every_acknowledged_record_is_in_the_log_or_set_aside(seed, tmp_path, own_ports):
-    """Only a mistake that looks like a power loss may need `minikafka recover`."""
+def test_every_acknowledged_record_is_read(seed, tmp_path, own_ports):
+    """The offset of the group is there, too."""
     draws = Random(seed)
     mistake = list(MISTAKES)[seed % len(MISTAKES)]
-    stops, starts = draws.sample(REPLICAS, 3), draws.sample(REPLICAS, 3)
+    stops = draws.sample(REPLICAS, 3)
+    starts = list(itertools.permutations(REPLICAS))[seed // len(MISTAKES)]
     victim = draws.choice((stops[-1], stops[-1], *stops))  # the last one is the next leader
     ending = draws.choice((signal.SIGTERM, signal.SIGTERM, signal.SIGKILL))
     data = tmp_path / str(victim)
@@ -224,14 +148,10 @@ def test_every_acknowledged_record_is_in_the_log_or_set_aside(seed, tmp_path, ow
             )  # it may need a quorum
         brokers.starting = [brokers.nodes[node] for node in starts]
         until(brokers.is_in_sync, "a replica is not in sync")
-        missing = brokers.acked - brokers.read()
+        records, offset = read_all(brokers.client)
         for node in brokers.nodes:
             brokers.stop(node, signal.SIGKILL)
-    print(brokers.said, f"needed recover: {len(missing)}")
+    print(brokers.said)
     assert "Traceback" not in brokers.said
-    assert not missing or missing <= recovered(tmp_path)
-    looks_like_power_loss = (
-        ending == signal.SIGKILL or "running" in mistake or "data" in mistake
-    )
-    assert not missing or looks_like_power_loss or "over" in mistake
+    assert (len(brokers.acked - records), offset) == (0, 60)
     shutil.rmtree(tmp_path)

@@ -109,6 +109,7 @@ def test_broker_halts_if_its_disk_fails(
             cluster.create_topic("orders", replication_factor=2)
             cluster.wait_until(lambda: cluster.overview().brokers[2].condition == "down", 60)
         assert "broker-3: No space left on device" in caplog.text
+        assert "Traceback" not in caplog.text
         cluster.restart(3)
         cluster.wait_in_sync(timeout=60)
 
@@ -165,7 +166,7 @@ def test_advice_about_a_damaged_folder_loses_no_record(tmp_path, advice):
     data, backup = tmp_path / "data", tmp_path / "backup"
     action, name = advice.split()
     with Cluster(data=data) as cluster:
-        cluster.create_topic("orders", config={"min.insync.replicas": 2})
+        cluster.create_topic("orders")
         cluster.produce("orders", "old")
     shutil.copytree(data, backup)
     with Cluster(data=data) as cluster:

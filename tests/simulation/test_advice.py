@@ -19,9 +19,13 @@ VALUES = [b"%03d" % number * 100 for number in range(12)]
 LOG = f"t-0/{0:020}.log"
 METADATA = "__cluster_metadata-0/"
 FOLLOWED = {
-    "broker/replicas/log_repair.py": 2,
+    "broker/replicas/log_repair.py": 1,
+    "broker/replicas/best_copy.py": 1,
+    "cluster/directory_scan.py": 2,  # in tests/cluster/test_later_starts.py
+    "cluster/stored_start.py": 1,  # in tests/cluster/test_later_starts.py
+    "cluster/standalone.py": 1,  # in test_best_copy.py
     "cli/broker_command.py": 1,  # in tests/cluster/test_processes.py
-    "cluster/file_hosting.py": 2,  # in tests/cluster/test_stored_cluster.py
+    "cluster/file_hosting.py": 3,  # in test_stored_cluster.py and test_later_starts.py
     "cluster/importing/partition_directories.py": 2,  # in tests/cluster/test_importing.py
     "cluster/security/run_certificates.py": 1,  # a certificate, which has no records
     "core/log/checkpoint.py": 1,
@@ -36,6 +40,7 @@ def test_each_advice_about_a_file_has_a_test():
     """A new message makes this test fail, until a test follows it and `FOLLOWED` counts it."""
     advice = re.compile(
         r"(?i)\b(delete|move|restore) (it(:|,| to| from)|its whole|their d|the file)|run this in"
+        r"|remove the link|with an empty data directory"
     )
     root, found = Path(minikafka.__file__).parent, {}
     for folder in ("broker", "cli", "cluster", "core"):
@@ -187,8 +192,8 @@ def test_hole_without_a_copy_is_given_up(caplog):
     assert outcome(scenario, check_invariants=False) == VALUES[1:]
 
 
-@pytest.mark.parametrize("waits", [True, False])
-def test_old_backup_waits_for_the_other_replica_or_is_told_to_lead(caplog, waits):
+@pytest.mark.parametrize("way", ["start", "empty", "unclean"])
+def test_old_backup_waits_for_the_other_replica_or_is_told_to_lead(caplog, way):
     """If the user does not wait, the other replica sets the newer record aside."""
 
     async def scenario(s):
@@ -201,16 +206,31 @@ def test_old_backup_waits_for_the_other_replica_or_is_told_to_lead(caplog, waits
         restore(last, backup)
         last.restart()
         await s.sleep(15)
-        assert caplog.messages[-1].endswith(delete_command(["t-0/missing-records"]))
+        assert (
+            "waiting for broker 2, which may have newer records of t-0" in caplog.messages[-1]
+        )
         request = fetch_request({TopicPartition("t", 0): len(VALUES) + 1}, 0)
         response = await s.cluster.client().call(last.id, ApiKey.FETCH, 12, request)
         assert response.topics[0].partitions[0].error_code == ErrorCode.NOT_LEADER_OR_FOLLOWER
-        if not waits:
-            await last.stop()
-            last.disk.lose("t-0/missing-records")
+        if way == "empty":
+            restore(other, {})
+        elif way == "unclean":
+            config = {
+                "name": "unclean.leader.election.enable",
+                "config_operation": 0,
+                "value": "true",
+            }
+            resource = {"resource_type": 2, "resource_name": "t", "configs": [config]}
+            change = {"resources": [resource], "validate_only": False}
+            await s.cluster.client().call(1, "IncrementalAlterConfigs", 1, change)
+            await s.cluster.wait_for_records("t", len(VALUES))
         logged = await values(s)
         kept = [other.disk.content(name) for name in other.disk.list("set-aside/t-0/")]
         return logged, [b"newer" in bytes(b.view) for file in kept for b in valid_batches(file)]
 
-    expected = ([*VALUES, b"newer"], []) if waits else (VALUES, [True])
+    expected = {
+        "start": ([*VALUES, b"newer"], []),
+        "empty": (VALUES, []),
+        "unclean": (VALUES, [True]),
+    }[way]
     assert outcome(scenario, check_invariants=False) == expected

@@ -165,6 +165,8 @@ class _Processes:
         command = [sys.executable, "-m", "minikafka", "broker", "--node-id", str(broker)]
         command += ["--voters", self._voters, "--listen", self._addresses[broker]]
         command += ["--data", str(Path(self._folder, str(broker)))]
+        # A restart is an injected fault here, so it must have the outcome that it has in Kafka.
+        command += ["--config", "replica.comparison.enable=false"]
         for name, value in self._plan.config.items():
             command += ["--config", f"{name}={config_text(value)}"]
         self._running[broker] = BenchProcess(command, {}, ".")

@@ -7,6 +7,7 @@ the comparison continues after the hole, and after any holes that follow it dire
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import chain, takewhile
 
 from minikafka.broker.partition import Partition
@@ -15,7 +16,7 @@ from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.broker.replicas.replica_fetcher import FETCH_VERSION
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import NO_LEADER_EPOCH, BrokerId, LeaderEpoch, Offset
+from minikafka.core.base.ids import NO_LEADER_EPOCH, BrokerId, LeaderEpoch, Offset, TopicId
 from minikafka.core.log.damage.holes import Hole, placeholders
 from minikafka.core.log.file_batches import checked_batches
 from minikafka.core.log.storage import Storage
@@ -57,22 +58,42 @@ async def fetch_copy(
     Raises:
         ChannelClosed, KafkaError: the broker is down or has not responded, or the log is deleted.
     """
+    responses = await fetch_copies(services, [partition], broker_id, offset, last_epoch)
+    if partition.deleted or partition not in responses:
+        raise KafkaError(ErrorCode.OPERATION_NOT_ATTEMPTED)
+    return responses[partition]
+
+
+async def fetch_copies(
+    services: BrokerServices,
+    partitions: Sequence[Partition],
+    broker_id: BrokerId,
+    offset: Offset,
+    last_epoch: LeaderEpoch,
+) -> dict[Partition, FetchPartitionResponse]:
+    """Do `fetch_copy` for several partitions in one request."""
     config, broker = services.config, services.metadata.image.brokers.get(broker_id)
     if broker is None or broker.fenced:
         raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE)
-    topic, index = partition.topic_partition
-    asked = FetchPartition(
-        index, COPY_EPOCH, offset, last_epoch, max_bytes=config.replica_fetch_max_bytes
-    )
-    request = FetchRequest(
-        replica_id=services.node_id, topics=[FetchTopic(topic, partition.topic_id, [asked])]
-    )
+    topics: dict[TopicId, FetchTopic] = {}
+    asked: dict[tuple[TopicId, int], Partition] = {}
+    for partition in partitions:
+        name, index = partition.topic_partition
+        topic = topics.setdefault(partition.topic_id, FetchTopic(name, partition.topic_id, []))
+        topic.partitions.append(
+            FetchPartition(
+                index, COPY_EPOCH, offset, last_epoch, max_bytes=config.replica_fetch_max_bytes
+            )
+        )
+        asked[partition.topic_id, index] = partition
+    request = FetchRequest(replica_id=services.node_id, topics=list(topics.values()))
     channel = services.channels.to(broker_id, "repair", config.broker_session_timeout_ms)
     response = await settled(channel.request(ApiKey.FETCH, FETCH_VERSION, request))
-    if partition.deleted or not response.topics:
-        raise KafkaError(ErrorCode(response.error_code or ErrorCode.OPERATION_NOT_ATTEMPTED))
-    fetched: FetchPartitionResponse = response.topics[0].partitions[0]
-    return fetched
+    return {
+        asked[topic.topic_id, fetched.index]: fetched
+        for topic in response.topics
+        for fetched in topic.partitions
+    }
 
 
 class HoleCopy:

@@ -15,7 +15,7 @@ from functools import partial
 
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
-from minikafka.broker.replicas.catch_up import catch_up
+from minikafka.broker.replicas.best_copy import BestCopies
 from minikafka.broker.replicas.hole_copy import HoleCopy, copy_file, other_replicas
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
@@ -23,7 +23,6 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset
 from minikafka.core.log.checking.verification import verification
 from minikafka.core.log.damage.holes import Hole
-from minikafka.core.log.directory import mark_file
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.log.segment import Segment
 from minikafka.core.log.storage import Storage
@@ -60,7 +59,7 @@ class LogRepair:
         self._unverified: dict[Partition, None] = {}
         self._suspects: dict[Segment, None] = {}
         self._healing: dict[Partition, None] = {}
-        self._doubtful: dict[Partition, None] = {}
+        self._is_comparing = False
 
     def watch(self, partition: Partition) -> None:
         """Start to verify and to repair a log, if it needs that."""
@@ -73,9 +72,9 @@ class LogRepair:
         if partition.log.holes and partition not in self._healing:
             self._healing[partition] = None
             self._start("log repair", partial(self._heal, partition))
-        if partition.is_doubtful and partition not in self._doubtful:
-            self._doubtful[partition] = None
-            self._start("log repair", partial(self._catch_up, partition))
+        if partition.is_doubtful and not self._is_comparing:
+            self._is_comparing = True
+            self._start("comparison of replicas", self._compare)
 
     def on_damage(self, damage: DamagedRecords) -> None:
         """Mend the file in which a reader has found damage, after the reader has finished."""
@@ -157,25 +156,9 @@ class LogRepair:
             self._replicas.on_copied(partition)
             self._on_change()
 
-    async def _catch_up(self, partition: Partition) -> None:
-        """Whenever this broker is elected for a doubtful log, try to catch up, and then lead."""
-        name, attempts = partition.log.name, 0
-        while partition.is_doubtful and not partition.deleted:
-            if self._leader(partition) == self._services.node_id:
-                silent, attempts = await catch_up(self._services, partition), attempts + 1
-                if not silent and partition.is_doubtful and not partition.deleted:
-                    self._replicas.trust(partition)
-                    self._replicas.on_copied(partition)
-                    self._on_change()
-                elif attempts == _PATIENCE_MS // _ASK_AGAIN_MS:
-                    logger.warning(
-                        "%s may be older than the logs of its other replicas, so it waits for "
-                        "broker %s. To lead with it as it is, stop this broker, and run this in its "
-                        "data directory: %s",
-                        *(name, ", ".join(map(str, silent)), delete_command([mark_file(name)])),
-                    )
-            await self._services.purgatory.pause(_ASK_AGAIN_MS)
-        del self._doubtful[partition]
+    async def _compare(self) -> None:
+        await BestCopies(self._services, self._replicas, self._on_change).run()
+        self._is_comparing = False
 
     def _has_leader_responded(self, partition: Partition, silent: list[list[BrokerId]]) -> bool:
         leader = self._leader(partition)

@@ -33,7 +33,6 @@ from minikafka.core.log.directory import (
     claimed_by,
     is_foreign,
     mark_file,
-    mark_missing_records,
     set_directory_aside,
 )
 from minikafka.core.log.log_memory import LogMemory
@@ -48,6 +47,7 @@ from minikafka.core.metadata.image_parts import (
     MetadataDelta,
     PartitionImage,
 )
+from minikafka.core.metadata.leadership import is_vouched_for
 from minikafka.core.replication.follower import PartitionFollower
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.replication.quota import ReplicationQuota, throttled_partitions
@@ -107,6 +107,7 @@ class ReplicaManager:
         log_observer: follows every log, for checks.
         stored_logs: the logs on the disk, if they are loaded already.
         log_memory: bounds the records in memory; None keeps all of them there.
+        compares_logs: the logs are doubtful at the start; see `best_copy`.
 
     Attributes:
         selector: the class that chooses the replica that a consumer reads from; None always
@@ -130,7 +131,9 @@ class ReplicaManager:
         log_observer: LogObserver | None = None,
         stored_logs: StoredLogs | None = None,
         log_memory: LogMemory | None = None,
+        compares_logs: bool = False,
     ) -> None:
+        self._compares_logs = compares_logs
         self._log_memory = log_memory
         self._stored_logs = stored_logs
         self._watermarks = {} if stored_logs is None else stored_logs.watermarks
@@ -300,7 +303,8 @@ class ReplicaManager:
     def flush(self) -> None:
         """Make every log durable; raise KafkaError KAFKA_STORAGE_ERROR if that fails."""
         for partition in tuple(self._partitions.values()):
-            partition.log.flush()
+            if partition.log.durable_end_offset < partition.log.log_end_offset:
+                partition.log.flush()
             partition.log.save_point()
 
     def store_watermarks(self) -> None:
@@ -328,10 +332,9 @@ class ReplicaManager:
         partition.wake_all()
 
     def trust(self, partition: Partition) -> None:
-        """Remove the mark of a doubtful log."""
+        """Let a doubtful log lead and serve consumers."""
         self._storage.delete(mark_file(partition.log.name))
-        partition.is_doubtful = False
-        partition.is_held = partition.is_held and bool(partition.log.holes)
+        partition.is_doubtful = partition.is_last_resort = False
 
     def log_extents(self) -> dict[str, LogExtent]:
         """Return the current state of every log, for the record of a clean shutdown."""
@@ -453,12 +456,6 @@ class ReplicaManager:
         name, stored = str(place), self._stored_logs
         claim_directory(self._storage, name, topic_id, self.clock.wall_ms())
         segments = None if stored is None else stored.take(name, topic_id)
-        # Only an unclean shutdown leaves the last leader outside both the ISR and the ELR.
-        is_last_resort = state.last_known_elr == (self.node_id,) and not (
-            state.isr or state.elr
-        )
-        if is_last_resort and stored is not None and stored.contradicts(segments):
-            mark_missing_records(self._storage, name, "is older than this broker's last run")
         log = PartitionLog(
             place,
             topic_id,
@@ -471,18 +468,39 @@ class ReplicaManager:
             wall_ms=self.clock.wall_ms,
         )
         partition = self._partitions[place] = Partition(place, topic_id, log)
-        partition.is_doubtful = self._storage.size(mark_file(name)) > 0
+        is_unchecked = stored is not None and self._compares_logs and len(state.replicas) > 1
+        if is_unchecked or self._is_marked(partition):
+            partition.is_doubtful = True
+            partition.is_last_resort = (
+                self.node_id in state.isr + state.elr + state.last_known_elr
+            )
         return partition
 
+    def _is_marked(self, partition: Partition) -> bool:
+        return self._storage.size(mark_file(partition.log.name)) > 0
+
     def _take_role(self, partition: Partition, state: PartitionImage) -> None:
+        if partition.is_doubtful:
+            self._review_doubt(partition, state)
         if state.leader != self.node_id:
-            if partition.is_doubtful and state.leader != NO_LEADER:
+            self._follow(partition, state)
+        elif partition.is_doubtful:
+            partition.follower = None  # `BestCopies` comes first
+        else:
+            self._lead(partition, state)
+
+    def _review_doubt(self, partition: Partition, state: PartitionImage) -> None:
+        assert self._image is not None
+        if state.leader not in (NO_LEADER, self.node_id):
+            partition.is_last_resort = False
+            if self._is_marked(partition):
                 # This must precede the first fetch, with which the follower would join the ISR.
                 partition.log.truncate_fully(0)
-                self.trust(partition)
-            self._follow(partition, state)
-        elif not partition.is_doubtful:  # otherwise `catch_up` comes first
-            self._lead(partition, state)
+                self._storage.delete(mark_file(partition.log.name))
+                partition.is_held = False
+        is_vouched = is_vouched_for(state, self.node_id, has_elr=self._image.has_elr)
+        if is_vouched and not self._is_marked(partition):
+            self.trust(partition)
 
     def _lead(self, partition: Partition, state: PartitionImage) -> None:
         now_ms = self.clock.steady_ms()

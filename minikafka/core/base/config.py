@@ -173,6 +173,7 @@ class BrokerConfig(Struct, frozen=True):
     initial_broker_registration_timeout_ms: int
     controlled_shutdown_enable: bool
     broker_registration_enable: bool
+    replica_comparison_enable: bool
     # changes that take a moment
     transaction_marker_delay_ms: int
     metadata_apply_delay_ms: int

@@ -14,10 +14,14 @@ REGISTERS = "broker.registration.enable"
 LIKE_ZOOKEEPER = "zookeeper.errors.enable"
 """True to report a topic that is being created as a broker with ZooKeeper does."""
 
+COMPARES_REPLICAS = "replica.comparison.enable"
+"""False lets a broker that starts from files lead and vote with them unchecked, as in Kafka."""
+
 OWN_KEYS = read_table(f"""
 log.memory.max.bytes LONG ~ R 0..
 {REGISTERS} BOOLEAN true R
 {LIKE_ZOOKEEPER} BOOLEAN false R
+{COMPARES_REPLICAS} BOOLEAN true R
 transaction.marker.delay.ms INT 0 R 0..
 metadata.apply.delay.ms INT 0 R 0..
 {JAAS_FILE} STRING ~ R

@@ -7,11 +7,10 @@ from __future__ import annotations
 
 from minikafka.core.log.storage import Storage
 
-_TEMPORARY_SUFFIX = ".tmp"
+TEMPORARY_SUFFIX = ".tmp"
 DAMAGED_METADATA = "metadata.damaged"
 """If a user has moved the metadata log here, the broker copies it from the other voters."""
-# Not an empty data directory: the broker may be the next leader of a partition, and its followers
-# would delete their records.
+# Not an empty data directory: the broker may have the only copy of a record.
 METADATA_FIX = (
     "If this broker is the only voter, restore its whole data directory from a backup. Otherwise "
     "run this in the data directory (`move` on Windows), and the broker copies the metadata from "
@@ -37,7 +36,7 @@ class DamagedFile(Exception):
 
 def write_checkpoint(storage: Storage, name: str, content: str | bytes) -> None:
     """Replace the content of file `name`; it is durable on return."""
-    temporary = name + _TEMPORARY_SUFFIX
+    temporary = name + TEMPORARY_SUFFIX
     storage.delete(temporary)  # left by a crash between the steps below
     storage.append(temporary, content.encode() if isinstance(content, str) else content)
     storage.fsync(temporary)

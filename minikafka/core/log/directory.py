@@ -38,12 +38,20 @@ def claim_directory(
     Raises:
         DamagedFile: the file with the topic id is not readable.
     """
-    name = f"{log_name}/{_FILE}"
+    if has_label(storage, log_name, topic_id):
+        return
     if is_foreign(storage, log_name, topic_id):
         set_directory_aside(storage, log_name, now_ms)
-    text = encode_partition_metadata(topic_id) + _partition_line(log_name)
-    if read_checkpoint(storage, name) != text:
-        write_checkpoint(storage, name, text)
+    write_checkpoint(storage, f"{log_name}/{_FILE}", _label(log_name, topic_id))
+
+
+def has_label(storage: Storage, log_name: str, topic_id: TopicId) -> bool:
+    """Return True if a directory has exactly the label that `claim_directory` writes."""
+    return read_checkpoint(storage, f"{log_name}/{_FILE}") == _label(log_name, topic_id)
+
+
+def _label(log_name: str, topic_id: TopicId) -> str:
+    return encode_partition_metadata(topic_id) + _partition_line(log_name)
 
 
 def is_foreign(storage: Storage, log_name: str, topic_id: TopicId | None) -> bool:
@@ -124,7 +132,7 @@ def mark_file(log_name: str) -> str:
 
 
 def mark_missing_records(storage: Storage, log_name: str, reason: str) -> None:
-    """Mark a log whose files contradict the last shutdown or the controller; `reason` is for people.
+    """Mark a log whose files contradict the last shutdown; `reason` is for people.
 
     Such a log may lack records anywhere. A follower therefore copies it again from the start, and a
     leader first catches up with the other replicas. The mark stays until then, also across a restart.

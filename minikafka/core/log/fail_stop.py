@@ -10,10 +10,16 @@ Rules of this file
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.log.storage import Buffer, Storage
+
+
+def is_storage_error(error: object) -> bool:
+    """Return True for the exception with which a failed storage refuses a call."""
+    return isinstance(error, KafkaError) and error.code == ErrorCode.KAFKA_STORAGE_ERROR
 
 
 class FailStopStorage:
@@ -71,6 +77,11 @@ class FailStopStorage:
         """See `Storage`."""
         names: list[str] = self._try(self._storage.list, prefix)
         return names
+
+    def check(self, probe: Callable[[], None]) -> None:
+        """Fail as after a failed write if `probe` raises OSError."""
+        with suppress(KafkaError):  # `on_failure` reports it
+            self._try(probe)
 
     def _try(self, call: Callable[..., Any], *args: Any) -> Any:
         if self._failed:

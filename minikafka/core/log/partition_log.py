@@ -658,7 +658,9 @@ class PartitionLog(ReadableLog):
             # DIVERGENCE(no-timestamp-age): Kafka takes the time at which the file was modified.
             segment.written_ms = self._active_since_ms
         self.unverified_below = 0 if point is None else point.offset
-        if point is None or point.offset < self.log_end_offset:
+        if self._segments.is_flushed:
+            self.durable_end_offset = self.log_end_offset
+        elif point is None or point.offset < self.log_end_offset:
             self.flush()
         if start:
             self._save_log_start()  # earlier releases left it out for a single segment

@@ -48,6 +48,7 @@ class Segments:
         stored_epochs: the epochs that started below it when it was stored.
         committed_below: the high watermark at the last clean shutdown, or 0.
         stored_watermark: the last one that the running broker stored, or None.
+        is_flushed: the files were loaded as a clean shutdown has left them.
         holes: the offsets whose records a disk has damaged.
         lost: the parts of the files that do not belong to the log, as recovery found them.
         point: the state up to the offset from which a start has read the files; None if it has
@@ -62,6 +63,7 @@ class Segments:
         "committed_below",
         "gaps_below",
         "holes",
+        "is_flushed",
         "items",
         "lost",
         "point",
@@ -76,6 +78,7 @@ class Segments:
         self._storage = storage
         self._log_name = log_name
         self.committed_below: Offset = 0
+        self.is_flushed = False
         self.stored_watermark: StoredWatermark | None = None
         self.gaps_below, self.stored_epochs = read_compacted(storage, log_name)
         self.point: RecoveryPoint | None = None
@@ -160,7 +163,8 @@ class Segments:
         self.items.append(segment)
         self._base_offsets.append(base_offset)
         self._storage.append(segment.name, b"")
-        self._storage.fsync(segment.name)
+        if base_offset:  # a log without any file begins at 0 anyway
+            self._storage.fsync(segment.name)
 
     def read(
         self, offset: Offset, max_bytes: int, end_offset: Offset, at_least_one: bool

@@ -28,6 +28,7 @@ from minikafka.core.log.clean_shutdown import (
 from minikafka.core.log.damage.own_files import log_names
 from minikafka.core.log.directory import (
     claimed_by,
+    has_label,
     is_foreign,
     is_same_topic,
     mark_missing_records,
@@ -76,7 +77,6 @@ class StoredLogs:
         if isinstance(storage, SavedStorage):
             names -= storage.logs.keys()
             known = {name: extent for name, extent in known.items() if name in names}
-        self._is_new = not names
         is_whole = _METADATA_LOG in names or not storage.list(f"{DAMAGED_METADATA}/")
         if is_whole:
             self._check_metadata(storage, known.get(_METADATA_LOG), names)
@@ -96,14 +96,16 @@ class StoredLogs:
             MendedStart,  # a new broker has no logs
         )
 
-        if is_foreign(storage, name, None if known is None else known.topic_id):
+        topic_id = None if known is None else known.topic_id
+        is_labelled = topic_id is not None and has_label(storage, name, topic_id)
+        if not is_labelled and is_foreign(storage, name, topic_id):
             if known is None:
                 # Perhaps a user's copy, which stays unless a partition needs its name.
                 return True
             set_directory_aside(storage, name, self._now_ms)
         start = MendedStart(storage, name, memory, known)
         segments = self._segments[name] = start.segments
-        self._topic_ids[name] = claimed_by(storage, name)
+        self._topic_ids[name] = topic_id if is_labelled else claimed_by(storage, name)
         if known is not None:
             segments.committed_below = known.high_watermark
         changed = _change(known, segments, is_mended=start.is_mended)
@@ -118,6 +120,7 @@ class StoredLogs:
         is_intact = not (changed or start.is_mended or segments.lost)
         if known is not None and is_intact:
             self.unopened[name] = known
+            segments.is_flushed = True
         return is_intact or (known is not None and not changed)
 
     def take(self, name: str, topic_id: TopicId) -> Segments | None:
@@ -128,17 +131,6 @@ class StoredLogs:
         if found is not None and watermark is not None and watermark.topic_id == topic_id:
             found.stored_watermark = watermark
         return found if is_same_topic(self._topic_ids.get(name), topic_id) else None
-
-    def contradicts(self, segments: Segments | None) -> bool:
-        """Return True if the disk contradicts the unclean shutdown that the controller recorded.
-
-        It does if it records a clean shutdown, as an old backup does, or if only this log is
-        missing. An empty disk contradicts nothing: as in Kafka, it has lost everything.
-
-        Args:
-            segments: the result of `take` for that log.
-        """
-        return self.previous_broker_epoch >= 0 or (segments is None and not self._is_new)
 
     def _check_metadata(
         self, storage: Storage, known: LogExtent | None, names: Collection[str]

@@ -9,7 +9,7 @@ KIP-500, KIP-631, KIP-730.
 
 Rules of this file
     register-after-fencing: A new process of a broker is registered only after the previous one
-        is fenced.
+        is fenced, or has shut down cleanly and released its directory.
     unclean-shutdown-leaves-isr: A broker that did not shut down cleanly is removed from every
         ISR and ELR before it is registered.
 
@@ -262,6 +262,8 @@ class Controller:
 
         DIVERGENCE(own-session): a new incarnation with the locked directory of the old one need not
         wait until the session of the old one expires, because only one process can lock it.
+        If the old one has shut down cleanly without leaving, as when a whole cluster stops, the new
+        one keeps its leaderships. It gets a new broker epoch, which no backup has.
 
         Raises:
             KafkaError: DUPLICATE_BROKER_REGISTRATION while another incarnation is alive.
@@ -275,8 +277,11 @@ class Controller:
                 "Another broker is registered with that broker id.",
             )
         records: list[MetadataRecord] = []
-        if not same:
-            clean = is_clean_shutdown(old, command.previous_broker_epoch)
+        clean = is_clean_shutdown(old, command.previous_broker_epoch)
+        resumes = is_successor and clean and self._image.is_active(command.broker_id)
+        if resumes:
+            self._liveness.heartbeat(command.broker_id, now_ms)
+        elif not same:
             records += fence_changes(self._image, command.broker_id, lost_records=not clean)
             if old is not None and not old.fenced:
                 # C7: the old incarnation is fenced before the new one is registered.
@@ -292,7 +297,7 @@ class Controller:
                 command.host,
                 command.port,
                 command.rack,
-                keep is None or keep.fenced,
+                not resumes if keep is None else keep.fenced,
                 command.broker_host,
                 command.broker_port,
                 command.log_directory,

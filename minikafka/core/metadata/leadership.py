@@ -227,6 +227,17 @@ def is_unclean(old: PartitionImage | PartitionChanged, new_leader: BrokerId) -> 
     return new_leader not in old.isr and new_leader not in old.elr
 
 
+def is_vouched_for(partition: PartitionImage, broker_id: BrokerId, *, has_elr: bool) -> bool:
+    """Return True if the state proves that a registered broker has all committed records.
+
+    A broker leaves the ISR and the ELR when it registers without the files of its last clean
+    shutdown. It returns by catching up, or by an unclean election, after which the partition is
+    recovering. Without ELR, the last replica stays in the ISR, whatever it has lost.
+    """
+    is_member = broker_id in partition.isr or broker_id in partition.elr
+    return is_member and (len(partition.isr) > 1 or (has_elr and not partition.recovering))
+
+
 def created_partition(
     topic_id: TopicId, number: int, replicas: tuple[BrokerId, ...], is_alive: IsAlive
 ) -> PartitionCreated | None:

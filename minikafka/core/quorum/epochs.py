@@ -18,6 +18,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.quorum.effects import Effect, LeaderFound, LeaderLost
 from minikafka.core.quorum.election import Ballot, LogEnd
 from minikafka.core.quorum.leading import Leadership
+from minikafka.core.quorum.log_survey import LogSurvey
 from minikafka.core.quorum.roles import LEADER_UNKNOWN, Cause, Role, next_role
 from minikafka.core.quorum.snapshots import SnapshotStore, last_epoch
 from minikafka.core.quorum.state_store import ElectionState, QuorumStateStore
@@ -65,6 +66,7 @@ class EpochKeeper:
         "role",
         "snapshots",
         "state",
+        "survey",
     )
 
     # Invariant: state equals what the store has durably.
@@ -91,6 +93,8 @@ class EpochKeeper:
         self.role = Role.UNATTACHED
         self.leadership: Leadership | None = None
         self.state = state_store.read()
+        # Set while this node's log may lack records that it has once acknowledged.
+        self.survey: LogSurvey | None = None
         self._store = state_store
         self._timing = timing
         self._draw = draw

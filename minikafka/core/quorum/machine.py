@@ -35,7 +35,7 @@ from minikafka.core.quorum.effects import (
     SendBeginEpoch,
     SendVote,
 )
-from minikafka.core.quorum.election import Ballot, VoteAnswer, VoteRequest, may_grant
+from minikafka.core.quorum.election import Ballot, LogEnd, VoteAnswer, VoteRequest, may_grant
 from minikafka.core.quorum.leading import Leadership
 from minikafka.core.quorum.roles import Cause, Role
 from minikafka.core.quorum.state_store import ElectionState
@@ -103,7 +103,10 @@ class QuorumMachine(LeaderDuties):
         """Answer a vote request; a granted vote is durable on return."""
         if request.epoch > self.epoch:
             self._see_epoch(request.epoch, now_ms)
-        granted = request.epoch == self.epoch and may_grant(
+        if self.survey is not None:
+            self.survey.ends[request.candidate_id] = request.log_end
+        is_electable = request.epoch == self.epoch and self._is_best(request.log_end)
+        granted = is_electable and may_grant(
             request,
             role=self.role,
             own_end=self.log_end,
@@ -216,6 +219,8 @@ class QuorumMachine(LeaderDuties):
             return self.take_effects()
         if batches:
             self._take_over(batches)
+        if 0 < high_watermark <= log.log_end_offset:
+            self.survey = None
         if log.advance_high_watermark(min(high_watermark, log.log_end_offset)):
             self._effects.append(HighWatermarkAdvanced(log.high_watermark))
         return self.take_effects()
@@ -233,6 +238,9 @@ class QuorumMachine(LeaderDuties):
             raise BrokerBug(f"log of epoch {self.last_epoch} in quorum epoch {self.epoch}")
 
     # --- inside ---
+
+    def _is_best(self, candidate: LogEnd) -> bool:
+        return self.survey is None or self.survey.is_best(candidate, self.voters)
 
     def _on_deadline(self, now_ms: int, now_timestamp_ms: int) -> None:
         role, self._deadline_ms = self.role, None
@@ -274,7 +282,7 @@ class QuorumMachine(LeaderDuties):
     def _count(self, now_ms: int, now_timestamp_ms: int) -> None:
         """Act on a won round: pre-votes lead to an election, votes to leadership."""
         ballot = self._ballot
-        if ballot is None or not ballot.won:
+        if ballot is None or not ballot.won or not self._is_best(self.log_end):
             return
         self._turn(Cause.MAJORITY_GRANTED)
         if ballot.request.pre_vote:
@@ -290,6 +298,7 @@ class QuorumMachine(LeaderDuties):
 
     def _lead(self, granted: Sequence[BrokerId], now_ms: int, now_timestamp_ms: int) -> None:
         self._deadline_ms = None
+        self.survey = None
         self._save(replace(self.state, leader_id=self.node_id))
         start = self.log.log_end_offset
         self.leadership = Leadership(

@@ -72,7 +72,7 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
     "backup-leads": Mutation(
         "a broker leads with the logs of an old backup",
         ("S9",),
-        lambda: [(StoredLogs, "contradicts", lambda *arguments: False)],
+        lambda: [(replica_manager, "is_vouched_for", lambda *arguments, has_elr: True)],
         ("old_backup",),
         profile="disks",
         config={"min.insync.replicas": 1},

@@ -82,6 +82,7 @@ class SimDisk:
         capacity_bytes: an append raises ENOSPC if all appends of the run together exceed this.
             Deleting a file frees nothing. None for no limit.
         forgets_fsync: True if fsync succeeds without making data durable, as on some hardware.
+        is_edited: True after `put` or `lose`, with which a user changes files, until `replace`.
         losses: how often the disk has lost or changed data.
         on_loss: called after each loss or change.
     """
@@ -90,6 +91,7 @@ class SimDisk:
         self.fsync_s = (0.0, 0.0)
         self.capacity_bytes: int | None = None
         self.forgets_fsync = False
+        self.is_edited = False
         self.losses = 0
         self.on_loss: Callable[[], None] = lambda: None
         self._host = host
@@ -144,6 +146,7 @@ class SimDisk:
         """Replace the disk with an empty one."""
         self.mend()
         self._publish(ReplaceDisk(self._host.endpoint), "replaced")
+        self.is_edited = False
         for name in self._store.list(""):
             self._store.delete(name)
         self._lost()
@@ -179,6 +182,7 @@ class SimDisk:
     def lose(self, name: str) -> None:
         """Delete a file, without any error."""
         self._publish(LoseFile(self._host.endpoint, name), f"loses: {name}")
+        self.is_edited = True
         self._store.delete(name)
         self._lost()
 
@@ -189,6 +193,7 @@ class SimDisk:
     def put(self, name: str, data: bytes) -> None:
         """Write a file durably, as a user would; replace any file with this name."""
         self._host.network.publish(PutFile(self._host.endpoint, name, data))
+        self.is_edited = True
         self._store.delete(name)
         self._store.append(name, data)
         self._store.fsync(name)

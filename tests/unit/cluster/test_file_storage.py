@@ -13,6 +13,7 @@ import pytest
 
 from minikafka.cluster import file_storage
 from minikafka.cluster.file_storage import FileStorage
+from minikafka.cluster.open_files import DESCRIPTORS_MAX
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
 from tests.house.tree import ROOT
@@ -77,10 +78,10 @@ def test_directory_goes_with_its_last_file(storage: FileStorage, tmp_path: Path)
 
 def test_more_files_than_may_be_open(storage: FileStorage) -> None:
     """Descriptors are bounded, and a file that was closed is opened again at its end."""
-    names = [f"t-{number}/1" for number in range(file_storage.DESCRIPTORS_MAX + 5)]
+    names = [f"t-{number}/1" for number in range(DESCRIPTORS_MAX + 5)]
     for name in names * 2:
         storage.append(name, b"ab")
-    assert len(storage._descriptors) <= file_storage.DESCRIPTORS_MAX
+    assert len(storage._descriptors) <= DESCRIPTORS_MAX
     assert all(storage.size(name) == 4 for name in names)
     assert all(b"".join(storage.read(name, 1, 2)) == b"ba" for name in names)
 
@@ -193,3 +194,12 @@ def test_directory_with_a_file_of_another_program_stays(
     (tmp_path / "orders-0" / ".DS_Store").touch()
     storage.delete("orders-0/log")
     assert storage.list("") == []
+
+
+@pytest.mark.parametrize("write", [FileStorage.append, write_checkpoint])
+def test_file_that_appears_later_is_not_written(storage, tmp_path, write) -> None:
+    """Neither a new file nor a rename replaces what the storage has not listed."""
+    (tmp_path / "late").write_bytes(b"of a user")
+    with pytest.raises(FileExistsError, match="late has appeared"):
+        write(storage, "late", b"x")
+    assert (tmp_path / "late").read_bytes() == b"of a user"

@@ -81,7 +81,10 @@ class MendedStart:
         storage, name, known = self._storage, self._name, self._known
         start = read_log_start(storage, name)
         if known is None and self._bases:
-            if start is None and labelled_partition(storage, name):
+            is_of_old_release = claimed_by(storage, name) and not labelled_partition(
+                storage, name
+            )
+            if start is None and not is_of_old_release:
                 # Only a log that starts at 0 has no checkpoint.
                 start = max(0, self._bases[0] - HOLE_OFFSETS_MAX)
             if start is not None and start < self._bases[0]:

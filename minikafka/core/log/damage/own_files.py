@@ -25,7 +25,12 @@ _FILE = (
 def log_names(storage: Storage) -> list[str]:
     """Return the directories that are named `<topic>-<partition>`, sorted."""
     directories = dict.fromkeys(name.rpartition("/")[0] for name in storage.list(""))
-    return sorted(name for name in directories if re.fullmatch(_DIRECTORY, name))
+    return sorted(name for name in directories if is_log_name(name))
+
+
+def is_log_name(name: str) -> bool:
+    """Return True for a name of the form `<topic>-<partition>`."""
+    return re.fullmatch(_DIRECTORY, name) is not None
 
 
 def is_own_file(name: str) -> bool:

@@ -1,0 +1,59 @@
+"""The steps that only the later starts of a cluster with `data` take."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.hosting import DataDirectoryRefused
+from minikafka.cluster.node import Node
+from minikafka.cluster.waits.waits import Waits
+from minikafka.core.quorum.election import LogEnd
+from minikafka.core.quorum.log_survey import LogSurvey
+from minikafka.faults import named
+
+COPY_S = 300.0
+"""How long a start waits for leaders that copy their logs from other replicas."""
+CATCH_UP_S = 5.0
+"""How long it then waits for the followers."""
+
+
+async def start_stored_nodes(brokers: Brokers) -> list[Node]:
+    """Start all brokers, so that the voter with the best metadata log becomes the controller.
+
+    Raises:
+        DataDirectoryRefused: no voter has the metadata.
+    """
+    survey = LogSurvey(may_be_new=False)
+    for broker in reversed(brokers.ids):
+        node = await brokers.start_node(broker)
+        machine = node.broker.quorum.machine
+        survey.ends[broker] = machine.log_end if machine.is_voter else LogEnd(-1, 0)
+        if node.config.replica_comparison_enable and not machine.is_leader:
+            machine.survey = survey
+    nodes = [brokers.nodes[broker] for broker in brokers.ids]
+    machines = [node.broker.quorum.machine for node in nodes]
+    newest = max(machines, key=lambda machine: machine.log_end)
+    # All logs are empty if the first start has failed.
+    is_unused = not newest.log_end.offset and any(machine.is_voter for machine in machines)
+    if not is_unused and not any(end.offset for end in survey.ends.values()):
+        raise DataDirectoryRefused(
+            f"the voters in {brokers.data} ({named(newest.voters)}) have lost the metadata of the "
+            "cluster: restore their directories from a backup, or use another folder"
+        )
+    return nodes
+
+
+async def wait_for_replicas(brokers: Brokers, waits: Waits) -> None:
+    """Wait until the partitions can be used. A slow replica catches up while they are in use."""
+
+    def has_leaders() -> bool:
+        return not any(
+            partition.is_last_resort
+            for node in brokers.nodes.values()
+            for partition in node.broker.replicas
+        )
+
+    with suppress(TimeoutError):
+        await waits.wait_until(has_leaders, timeout=COPY_S)
+        await waits.wait_in_sync(timeout=CATCH_UP_S)
