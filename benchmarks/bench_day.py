@@ -3,7 +3,8 @@
     python -m benchmarks.bench_day -- --data /tmp/day --config log.memory.max.bytes=1048576
 
 Each minute of load has 960 records of 100 bytes, 20 transactions, 7 new members of a group, and
-4 faults. The arguments after `--` are those of `minikafka up`.
+4 faults, each with a topic that is created, filled and deleted.
+The arguments after `--` are those of `minikafka up`.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ import urllib.request
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from urllib.error import HTTPError
 
 import psutil
 from confluent_kafka import Consumer, KafkaException, Producer
@@ -35,7 +37,8 @@ FAULTS = (
 class Load:
     """The clients, each in a thread of its own."""
 
-    def __init__(self, servers: str, url: str, speed: float) -> None:
+    def __init__(self, servers: str, url: str, speed: float, *, has_pauses: bool) -> None:
+        self.has_pauses = has_pauses
         self.settings = {"bootstrap.servers": servers, **QUIET}
         self.url, self.speed = url, speed
         self.done: Counter[str] = Counter()
@@ -88,16 +91,41 @@ class Load:
 
     def faults(self) -> None:
         """Break and repair each broker in turn."""
-        for number in self.every(13):
+        for number in self.every(13 if self.has_pauses else 0):
             for action in FAULTS[number % len(FAULTS)]:
                 self.post(f"/v1/brokers/{number % 3 + 1}/{action}")
-                time.sleep(max(0.2, 1 / self.speed))
+                time.sleep(max(0.2, 1 / self.speed) if self.has_pauses else 0)
             self.done["faults"] += 1
+            topic = f"scratch-{number}"
+            self.post("/v1/topics", {"name": topic, "replication_factor": 3}, done_if=409)
+            self.post(f"/v1/topics/{topic}/records", {"value": "x" * 10_000})
+            self.post(f"/v1/topics/{topic}", method="DELETE", done_if=404)
+            self.done["deleted_topics"] += 1
 
-    def post(self, path: str) -> None:
-        """Call a route without a body."""
-        request = urllib.request.Request(self.url + path, b"")
-        urllib.request.urlopen(request, timeout=120).close()
+    def post(
+        self, path: str, body: object = None, method: str = "POST", done_if: int = 0
+    ) -> None:
+        """Call a route, and repeat the call while the cluster recovers from a fault.
+
+        Args:
+            done_if: the status which shows that an earlier attempt has succeeded.
+        """
+        content = b"" if body is None else json.dumps(body).encode()
+        headers = {"Content-Type": "application/json"}
+        request = urllib.request.Request(self.url + path, content, headers, method=method)
+        deadline = time.monotonic() + 120
+        while True:
+            try:
+                urllib.request.urlopen(request, timeout=120).close()
+            except HTTPError as error:
+                error.close()
+                if error.code == done_if:
+                    return
+                if time.monotonic() > deadline:
+                    raise
+                time.sleep(0.05)
+            else:
+                return
 
 
 def main() -> None:
@@ -105,6 +133,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--minutes", type=int, default=60)
     parser.add_argument("--speed", type=float, default=1, help="shortens all pauses")
+    parser.add_argument("--faults", type=int, default=0, help="cause so many, without pauses")
     parser.add_argument("options", nargs="*")
     arguments = parser.parse_args()
     command = [sys.executable, "-m", "minikafka", "up", "--port", "0", "--http-port", "0"]
@@ -112,7 +141,8 @@ def main() -> None:
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as up:
         assert up.stdout is not None
         servers, url = (up.stdout.readline().strip().partition("=")[2] for _ in range(2))
-        load, process = Load(servers, url, arguments.speed), psutil.Process(up.pid)
+        load = Load(servers, url, arguments.speed, has_pauses=not arguments.faults)
+        process = psutil.Process(up.pid)
         jobs: list[Callable[[], None]] = [
             load.records,
             load.transactions,
@@ -123,10 +153,17 @@ def main() -> None:
         try:
             for thread in threads:
                 thread.start()
-            for minute in range(1, arguments.minutes + 1):
+            for minute in itertools.count(1):
                 time.sleep(60 / arguments.speed)
                 mib = round(process.memory_info().rss / 2**20, 1)
                 print(json.dumps({"minute": minute, "rss_mib": mib, **load.done}), flush=True)
+                if not all(thread.is_alive() for thread in threads):
+                    sys.exit("a part of the load has failed")
+                if (
+                    minute >= arguments.minutes
+                    and load.done["deleted_topics"] >= arguments.faults
+                ):
+                    break
         finally:
             load.ended.set()
             for thread in threads:

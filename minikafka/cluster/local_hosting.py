@@ -127,6 +127,7 @@ class LocalHosting:
             self._unpowered[broker] = node
             await node.lose_power()
             self.storage(broker).lose_unflushed()
+        node.broker.replicas.release()
 
     async def stop(self, broker: int) -> None:
         """Shut a running broker down cleanly."""
@@ -135,6 +136,7 @@ class LocalHosting:
         await node.shut_down()
         if self._nodes.get(broker) is node:
             del self._nodes[broker]
+            node.broker.replicas.release()
 
     async def restart(self, broker: int, fault: Restart) -> None:
         """Start a broker that is down."""
@@ -153,7 +155,8 @@ class LocalHosting:
     def replace_disk(self, broker: int) -> None:
         """Replace the disk of a stopped broker with an empty one."""
         self.publish(ReplaceDisk(broker))
-        self._storages.pop(broker, None)
+        if broker in self._storages:
+            self._storages.pop(broker).clear()
         self._directories.replace(broker)
 
     def change_links(self, fault: LinkFault) -> None:
@@ -246,6 +249,8 @@ class LocalHosting:
         The clock goes back, too: the time that was skipped since then would expire records,
         offsets and transactions.
         """
+        for former in self._storages.values():
+            former.clear()
         self._storages = {
             broker: SavedStorage(storage, storage.logs)
             for broker, storage in disks.storages.items()

@@ -156,11 +156,7 @@ class Snapshots:
         from minikafka.cluster.restored_logs import ContinuedLogs
 
         brokers, hosting = self._brokers, snapshot._hosting
-        self._faults.clear()
-        await brokers.end_faults()
-        hosting.change_links(Heal())
-        for _ in range(TURNS):  # the brokers notice which clients have closed their connections
-            await pause(hosting.time, 0)
+        await self._end_faults(hosting)
         members = self._running_members(snapshot)
         if not keep:
             members.intersection_update(snapshot._members)
@@ -172,6 +168,7 @@ class Snapshots:
         continued.find(brokers.view, down, snapshot._disks, snapshot._registered)
         machines = [node.broker.quorum.machine for node in brokers.nodes.values()]
         machines += [self._stored_machine(hosting, broker) for broker in self._down()]
+        former = [node.broker.replicas for node in brokers.nodes.values()]
         reused = {
             broker: node
             for broker, node in brokers.nodes.items()
@@ -186,6 +183,8 @@ class Snapshots:
                 await (node.kill_broker(keep) if broker in reused else node.kill())
             brokers.rotated_keys.clear()
             self._put_back(snapshot, machines, continued)
+            for replicas in former:
+                replicas.release()
             for broker in snapshot._running:
                 await brokers.start_node(broker, reused.pop(broker, None))
             brokers.traffic.journal.clear()
@@ -199,6 +198,13 @@ class Snapshots:
                 server.release()
         for problem in problems:
             warnings.warn(problem, stacklevel=1)
+
+    async def _end_faults(self, hosting: LocalHosting) -> None:
+        self._faults.clear()
+        await self._brokers.end_faults()
+        hosting.change_links(Heal())
+        for _ in range(TURNS):  # the brokers notice which clients have closed their connections
+            await pause(hosting.time, 0)
 
     def _members(self) -> dict[_Member, int]:
         return {

@@ -31,6 +31,9 @@ PARTITIONS_AT_ONCE = 50
 LARGE_CHANGE = 200
 """The least number of changed partitions for which a change is applied in parts."""
 
+_RECORDS_BETWEEN_SNAPSHOTS = 2000
+_RECORDS_PER_PARTITION = 10
+
 
 class AppliedMetadata:
     """Applies committed records to the metadata image and publishes each new image.
@@ -196,6 +199,9 @@ class SnapshotKeeper:
         self._max_interval_ms = config.metadata_log_max_snapshot_interval_ms
         self._retention_bytes = config.metadata_max_retention_bytes
         self._retention_ms = config.metadata_max_retention_ms
+        self._has_own_retention = any(
+            "metadata.max.retention." in name for name in config.explicit
+        )
         self._bytes = 0
         self._since_ms = clock.monotonic_ms()
 
@@ -213,6 +219,22 @@ class SnapshotKeeper:
             self._machine.clean(
                 self._retention_bytes, self._retention_ms, self._clock.wall_ms()
             )
+        elif self._is_log_long(image):
+            # The records since the previous snapshot stay, for followers that are a little behind.
+            self._machine.clean(0, -1, self._clock.wall_ms())
+            self._write(image, timestamp_ms)
+
+    def _is_log_long(self, image: MetadataImage) -> bool:
+        """Return True if the log has many more records than a new snapshot would have.
+
+        DIVERGENCE(short-metadata-log): the log is in memory, where each fault would add to it.
+        """
+        latest = self._machine.snapshots.latest
+        count = image.offset - (0 if latest is None else latest.end_offset)
+        if self._has_own_retention or count < _RECORDS_BETWEEN_SNAPSHOTS:
+            return False
+        partitions = sum(len(topic.partitions) for topic in image.topics.values())
+        return count > _RECORDS_PER_PARTITION * partitions
 
     def reset(self) -> None:
         """Reset the limits after a new snapshot."""

@@ -235,6 +235,10 @@ class ReplicaFetcher:
         if followed is not None:
             self._forget(followed.partition)
             self._send_soon()
+        if len(self._names) > 2 * len(self._followed):  # most belong to deleted topics
+            self._names = {
+                other.partition.topic_id: topic for (topic, _), other in self._followed.items()
+            }
 
     def _forget(self, partition: Partition) -> None:
         topic, index = partition.topic_partition
@@ -278,6 +282,7 @@ class ReplicaFetcher:
         )
         if full and not topics:
             # No partition is followed, or all of them wait for a retry.
+            self._forgotten.clear()  # there is no session that has them
             return
         forgotten = _forgotten_topics(self._forgotten) if self._forgotten and not full else []
         self._changed.clear()

@@ -307,6 +307,11 @@ class ReplicaManager:
                 partition.log.flush()
             partition.log.save_point()
 
+    def release(self) -> None:
+        """Free the records in memory, after the broker has ended."""
+        for partition in self:
+            partition.log.release()
+
     def store_watermarks(self) -> None:
         """Store the high watermarks of all logs, unless none has changed."""
         if self._image is None:
@@ -550,6 +555,8 @@ class ReplicaManager:
         partition.deleted = True
         self._on_role(partition)
         partition.wake_all()
+        # Without these cycles, the partition is freed with its last reference.
+        partition.log_end_moved.owner = partition.high_watermark_moved.owner = None
         partition.log.delete()
         if self._log_observer is not None:
             self._log_observer.deleted(partition.log)

@@ -459,8 +459,12 @@ class PartitionLog(ReadableLog):
 
     def delete(self) -> None:
         """Delete all files, when the replica leaves this broker; do not use the log afterwards."""
-        self._segments.close()
+        self.release()
         delete_log(self.storage, self.name)
+
+    def release(self) -> None:
+        """Free the records in memory now: reference cycles can keep the log itself for long."""
+        self._segments.release()
 
     def save(self) -> SavedLog:
         """Return the state in memory, for a log that continues with a copy of the files."""

@@ -280,6 +280,12 @@ class Segments:
         for segment in self.items:
             segment.close()
 
+    def release(self) -> None:
+        """Drop all batches of a log that is not used any more."""
+        for segment in self.items:
+            segment.close()
+            segment.truncate(0)
+
     def flush(self, from_offset: Offset) -> None:
         """Make durable the segment that contains `from_offset`, and all later ones."""
         for segment in self.items[self.index_of(from_offset) :]:

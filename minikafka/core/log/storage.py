@@ -122,6 +122,12 @@ class MemoryStorage:
         for name, file in source._files.items():
             self._add(name, file.copy())
 
+    def clear(self) -> None:
+        """Delete all files, and so free their memory even if the storage is still referenced."""
+        self._files.clear()
+        self._directories.clear()
+        self.size_bytes = self.piece_count = 0
+
     def append(self, name: str, data: Buffer) -> int:
         """Keep a reference to `data`; see `Storage`."""
         file = self._files.get(name)
