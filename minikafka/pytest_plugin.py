@@ -309,6 +309,25 @@ def _made(kind: Callable[..., T], options: Mapping[str, Any]) -> T:
         raise _invalid(str(error)) from None
 
 
+def _missing(cluster: Any, topics: _Topics, options: Mapping[str, Any]) -> _Topics:
+    """Return the topics that the folder `data` lacks; fail if it has one with other settings."""
+    if options.get("data") is None:
+        return topics
+    from minikafka.cluster.stored_notes import topic_differences
+
+    overview = cluster.overview()
+    for name, arguments in topics.items():
+        if name in overview.topics and (
+            differs := topic_differences(overview, name, **arguments)
+        ):
+            raise _invalid(
+                f"the stored topic {name!r} has {differs}: use another folder for data"
+            )
+    return {
+        name: arguments for name, arguments in topics.items() if name not in overview.topics
+    }
+
+
 def _create_topics(cluster: Any, topics: _Topics) -> None:
     for name, arguments in topics.items():
         with _creating(cluster, name):
@@ -409,7 +428,7 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         return
     made = _existing(request.config, options) or _made(_cluster_class(), options)
     with made as cluster, _reported(request.node, cluster), _cleaned(cluster):
-        _create_topics(cluster, topics)
+        _create_topics(cluster, _missing(cluster, topics, options))
         yield cluster
 
 
@@ -436,7 +455,7 @@ def _new_async_kafka() -> Callable[[pytest.FixtureRequest], AsyncIterator[AsyncC
             return
         async with _made(AsyncCluster, options) as cluster:
             with _reported(request.node, cluster):
-                for name, arguments in topics.items():
+                for name, arguments in _missing(cluster, topics, options).items():
                     with _creating(cluster, name):
                         await cluster.create_topic(name, **arguments)
                 yield cluster
@@ -532,6 +551,11 @@ def _session_cluster(config: pytest.Config, given: Mapping[str, Any]) -> Iterato
     # `--kafka-bootstrap` replaces the cluster that the other options describe.
     needed = {name: options.get(name) for name in ("brokers", "config", "racks", "import_from")}
     made = _existing(config, needed) or _made(_cluster_class(), options)
+    if options.get("data") is not None and not _is_existing(made):
+        raise _invalid(
+            "the cluster of the session is reset after each test, so it cannot have `data`: "
+            "use import_from, or the fixture kafka"
+        )
     with made as cluster, _cleaned(cluster), pytest.MonkeyPatch.context() as patch:
         _create_topics(cluster, topics)
         patch.setattr(config, "_minikafka_cluster", cluster, raising=False)

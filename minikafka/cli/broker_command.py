@@ -112,12 +112,12 @@ def _options(typed: BrokerArguments) -> StandaloneOptions:
         broker_listen=configured
         if broker_listen is None
         else parse_address("--broker-listen", broker_listen),
-        data=Path(data) if data else None,
+        data=Path(os.path.expanduser(data)) if data else None,
         cluster_id=typed.cluster_id or (image.cluster_id if image else None),
         config={name: text for name, text in config.items() if name not in _OF_THIS_NODE},
         listeners=_listeners(typed, config),
         release=NEWEST_RELEASE if typed.version is None else release_name(typed.version),
-        import_from=tuple(Path(each) for each in typed.import_from),
+        import_from=tuple(Path(os.path.expanduser(each)) for each in typed.import_from),
         users=users or (image.users if image else None) or None,
     )
 

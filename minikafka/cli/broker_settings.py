@@ -35,7 +35,7 @@ def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
         ValueError: the file cannot be read, or is no properties file.
     """
     try:
-        data = Path(path).read_bytes()
+        data = Path(os.path.expanduser(path)).read_bytes()
     except OSError as error:
         raise ValueError(f"cannot read {option} {path}: {error.strerror}") from error
     try:

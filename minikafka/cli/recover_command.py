@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -20,6 +21,7 @@ from minikafka.core.log.set_aside import set_aside_ms
 
 def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
     """Print the records as JSON, and a line about each file; with `only_list`, only those lines."""
+    directory = Path(os.path.expanduser(directory))
     listing, total = sys.stdout if only_list else sys.stderr, 0
     with failures_of("minikafka recover"):
         if not any(directory.rglob("meta.properties")):

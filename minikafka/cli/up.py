@@ -281,7 +281,7 @@ async def _serve(
 
 
 async def _announce(started: StartedCluster) -> None:
-    """Print the addresses, and wait until the task is cancelled."""
+    """Print the addresses, and wait until the task is cancelled or the data is deleted."""
     cluster = started.cluster
     lines = f"bootstrap.servers={cluster.bootstrap_servers}\nhttp={started.http_url or 'off'}\n"
     if started.registry_url is not None:
@@ -297,7 +297,9 @@ async def _announce(started: StartedCluster) -> None:
     sys.stdout.flush()
     if started.http_url is not None and sys.stderr.isatty():
         sys.stderr.write(f"The console is at {started.http_url}/\n")
-    await asyncio.get_running_loop().create_future()
+    files = brokers_of(cluster).files
+    await (asyncio.Event() if files is None else files.deleted).wait()
+    raise CommandFailed("minikafka up", "the cluster has stopped, because its folder is gone")
 
 
 async def _start(cluster: AsyncCluster, options: UpOptions, listeners: str | None) -> None:

@@ -39,11 +39,9 @@ async def create_topics(
             elif name in stored:
                 if spec in specs and (differs := _differences(cluster, spec)):
                     note = f"--topic does not change the stored topic {name!r}, which has {differs}"
+                    note += "; delete the topic to create it again"
                     show_note(printable(f"{command}: {note}"))
-                if sources and _has_had_records(cluster, name):
-                    has = (
-                        "has had records" if begun is None else "has a part of an earlier input"
-                    )
+                if sources and (has := _earlier_records(cluster, name, begun is not None)):
                     fix = "delete the topic to fill it again"
                     show_note(f"{command}: {name!r} {has}, so its --input is left out; {fix}")
                     continue
@@ -84,21 +82,25 @@ def _note_input(cluster: AsyncCluster, topic: str, *, is_unfinished: bool) -> No
         files.save()
 
 
-def _has_had_records(cluster: AsyncCluster, topic: str) -> bool:
-    replicas = (
-        each for node in brokers_of(cluster).nodes.values() for each in node.broker.replicas
-    )
-    return any(
-        each.log.log_end_offset for each in replicas if each.topic_partition.topic == topic
-    )
+def _earlier_records(cluster: AsyncCluster, topic: str, is_unfinished: bool) -> str:
+    """Describe the records that a topic has had; "" if it never had one."""
+    logs = [
+        partition.log
+        for node in brokers_of(cluster).nodes.values()
+        for partition in node.broker.replicas
+        if partition.topic_partition.topic == topic and partition.log.log_end_offset
+    ]
+    if not logs:
+        return ""
+    if all(log.log_start_offset == log.log_end_offset for log in logs):
+        return "has had records, which have expired or were deleted"
+    return "has a part of an earlier input" if is_unfinished else "has had records"
 
 
 def _differences(cluster: AsyncCluster, spec: TopicSpec) -> str:
     """Return the settings in which an existing topic differs from `--topic`."""
-    topic = cluster.overview().topics[spec.name]
-    count, factor = len(topic.partitions), len(topic.partitions[0].replicas)
-    found = [f"{count} partition{'s' * (count > 1)}"] if count != spec.partitions else []
-    if spec.replication_factor not in (None, factor):
-        found.append(f"the replication factor {factor}")
-    changed = (key for key, value in spec.config.items() if topic.config.get(key) != value)
-    return ", ".join([*found, *(f"another {key}" for key in changed)])
+    from minikafka.cluster.stored_notes import topic_differences
+
+    return topic_differences(
+        cluster.overview(), spec.name, spec.partitions, spec.replication_factor, spec.config
+    )

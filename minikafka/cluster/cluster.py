@@ -139,10 +139,12 @@ class AsyncCluster:
         self._registry = EmbeddedRegistry(schema_registry, host, hosts)
         self._voter_count = voters
         self._transport = one_of("transport", transport, _TRANSPORTS)
-        self._importer = None if import_from is None else Importer(import_from)
+        folder = data_folder(data, is_simulated=hosting is not None)
+        self._importer = None if import_from is None else _importer(import_from, folder)
         release = NEWEST_RELEASE if version is None else release_name(version)
         first = first_id(config)
         config = shared_config(config or {})
+        self._config_names = tuple(config)
         self._has_default_factor = "default.replication.factor" in config
         given = {
             # Keep Kafka's failover timeouts in a simulation, in which waiting costs nothing.
@@ -153,7 +155,6 @@ class AsyncCluster:
         }
         seeds = Seeds(fresh_seed() if seed is None else seed)
         placed = dict(enumerate(racks or [None] * brokers, first))
-        folder = data_folder(data, is_simulated=hosting is not None)
         self._brokers = own = Brokers(placed, given, release, seeds, hosting, folder)
         found = listeners_of(own.configs[first], brokers, host, port, advertised_host, security)
         self._security = SecurityPlan(own, found, config, users, self._transport)
@@ -227,6 +228,9 @@ class AsyncCluster:
                 await importer.until_ready(self._view, self._waits)
             if not is_new:
                 await stored_start.wait_for_replicas(brokers, self._waits)
+                await stored_start.explain_stored_state(
+                    brokers, self._waits, self._config_names
+                )
             self._security.keep_authority()
             await self._security.create_users()
             brokers.publish_addresses()
@@ -561,6 +565,15 @@ class AsyncCluster:
     fail_schema_registry = of_part(EmbeddedRegistry.fail_schema_registry)
     heal_schema_registry = of_part(EmbeddedRegistry.heal_schema_registry)
     set_schema_registry_users = of_part(EmbeddedRegistry.set_schema_registry_users)
+
+
+def _importer(source: ImportSource, folder: str | None) -> Importer | None:
+    if folder is not None:
+        from minikafka.cluster.stored_start import skips_import
+
+        if skips_import(folder):
+            return None
+    return Importer(source)
 
 
 async def _stop(node: Node) -> None:

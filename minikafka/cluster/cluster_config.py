@@ -44,7 +44,7 @@ def data_folder(data: str | os.PathLike[str] | None, *, is_simulated: bool) -> s
         raise ValueError("data must not be empty; leave it out to keep the logs in memory")
     if data is not None and is_simulated:
         raise ValueError("a simulated cluster has simulated disks: leave out data")
-    return None if data is None else os.path.abspath(data)
+    return None if data is None else os.path.abspath(os.path.expanduser(data))
 
 
 def shared_config(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:

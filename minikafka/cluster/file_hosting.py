@@ -67,7 +67,7 @@ def stored_cluster(folder: str | Path) -> StoredCluster | None:
     Raises:
         DataDirectoryRefused: the folder has other files, or `cluster.json` cannot be read.
     """
-    path = Path(folder)
+    path = Path(os.path.expanduser(folder))
     file = path / CLUSTER_FILE
     with _refusals(path):
         names = sorted(os.listdir(path)) if path.exists() else []

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
+import logging
 import socket
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
@@ -24,6 +25,7 @@ from minikafka.cluster.data_directory import DataDirectory
 from minikafka.cluster.hosting import BrokerLocation, DataDirectoryRefused, memory_bytes
 from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.stored_notes import config_notes
 from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, address_text
 from minikafka.core.base.clock import LoopClock
@@ -45,6 +47,8 @@ if TYPE_CHECKING:
     from minikafka.cluster.security.client_settings import ClientAccess
     from minikafka.cluster.security.cluster_security import ClusterSecurity
     from minikafka.cluster.security.run_certificates import SharedCertificates
+
+logger = logging.getLogger(__name__)
 
 Address: TypeAlias = tuple[str, int]
 _ID_BYTES = 16
@@ -231,6 +235,11 @@ class StandaloneBroker:
             storage = self._directory.watched_storage(loop, self._on_failure)
         if options.import_from and not storage.list(""):
             self._import(storage, config, cluster_id)
+        elif options.import_from:
+            message = (
+                "nothing is imported, because %s has logs: to import again, use a new directory"
+            )
+            logger.warning(message, options.data)
         new_node: Callable[..., Node] = Node
         if security is not None:
             from minikafka.cluster.security.secured_node import SecuredNode
@@ -354,6 +363,8 @@ class StandaloneBroker:
             raise TimeoutError(f"not registered within {timeout_s:g} s{self.why}") from error
         self.security.keep_authority()
         await self._create_users()
+        for note in config_notes(self._node.broker, self.options.config):
+            logger.warning("%s", note)
 
     async def _create_users(self) -> None:
         """Store the credentials of users who have none yet."""

@@ -2,20 +2,38 @@
 
 from __future__ import annotations
 
+import logging
+from collections.abc import Collection
 from contextlib import suppress
 
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.file_hosting import stored_cluster
 from minikafka.cluster.hosting import DataDirectoryRefused
 from minikafka.cluster.node import Node
+from minikafka.cluster.stored_notes import config_notes, expiry_notes
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.quorum.election import LogEnd
 from minikafka.core.quorum.log_survey import LogSurvey
 from minikafka.faults import named
 
+logger = logging.getLogger(__name__)
+
 COPY_S = 300.0
 """How long a start waits for leaders that copy their logs from other replicas."""
 CATCH_UP_S = 5.0
 """How long it then waits for the followers."""
+
+
+def skips_import(folder: str) -> bool:
+    """Return True, with a note, if a folder has a cluster. The source may be gone by then."""
+    with suppress(DataDirectoryRefused):  # the start reports it
+        if (stored := stored_cluster(folder)) and stored.runs:
+            logger.warning(
+                "nothing is imported, because %s has a cluster: to import again, use a new folder",
+                folder,
+            )
+            return True
+    return False
 
 
 async def start_stored_nodes(brokers: Brokers) -> list[Node]:
@@ -57,3 +75,16 @@ async def wait_for_replicas(brokers: Brokers, waits: Waits) -> None:
     with suppress(TimeoutError):
         await waits.wait_until(has_leaders, timeout=COPY_S)
         await waits.wait_in_sync(timeout=CATCH_UP_S)
+
+
+async def explain_stored_state(brokers: Brokers, waits: Waits, given: Collection[str]) -> None:
+    """Log which of the user's configs have no effect, and what is about to expire."""
+    running = [node.broker for node in brokers.nodes.values()]
+    runners = [runner for broker in running for runner in broker.groups.all()]
+    with suppress(TimeoutError):
+        await waits.wait_until(
+            lambda: not any(runner.loading for runner in runners), CATCH_UP_S
+        )
+    notes = [note for broker in running for note in config_notes(broker, given)]
+    for note in dict.fromkeys([*notes, *expiry_notes(running)]):
+        logger.warning("%s", note)

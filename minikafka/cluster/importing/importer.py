@@ -49,7 +49,9 @@ class Importer:
                 f"import_from must be a directory or a list of them, not {source!r}"
             )
         with reading_files():
-            self._imported = find_partitions([Path(each) for each in several])
+            self._imported = find_partitions(
+                [Path(os.path.expanduser(each)) for each in several]
+            )
 
     def fill_disks(self, cluster: Brokers, *, has_default_factor: bool) -> None:
         """Fill the disks of the brokers, before they start.

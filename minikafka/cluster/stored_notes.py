@@ -1,0 +1,116 @@
+"""Explains where stored data overrides the options of a later start, or is about to expire."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from typing import TYPE_CHECKING
+
+from minikafka.broker.broker import Broker
+from minikafka.core.base.config import BROKER_KEYS, config_text
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.metadata.image_parts import BROKER_RESOURCE
+
+if TYPE_CHECKING:
+    from minikafka.cluster.overview import Overview
+
+_INTERNAL_TOPICS = {
+    "offsets.topic": "__consumer_offsets",
+    "transaction.state.log": "__transaction_state",
+    "share.coordinator.state.topic": "__share_group_state",
+}
+"""By the prefix of the configs with which they are created."""
+_NAMES_MAX = 3
+
+
+def config_notes(broker: Broker, given: Collection[str]) -> Iterator[str]:
+    """Yield a line for each of these static configs that the stored metadata overrides."""
+    image, config = broker.image, broker.config
+    for entity in ("", str(broker.node_id)):
+        option = f"--entity-name {entity}" if entity else "--entity-default"
+        for name, stored in image.configs.get((BROKER_RESOURCE, entity), {}).items():
+            key = BROKER_KEYS.get(name)
+            if key is not None and name in given and key.parse(stored) != config.value(name):
+                # The values are left out, because some are passwords.
+                yield (
+                    f"the config {name} has no effect, because the cluster has stored another "
+                    "value. To change that, run kafka-configs.sh with --alter --entity-type "
+                    f"brokers {option} --add-config {name}=VALUE"
+                )
+    for prefix, topic in _INTERNAL_TOPICS.items():
+        if topic in image.topics:
+            partitions = image.topics[topic].partitions
+            shape = {
+                f"{prefix}.num.partitions": len(partitions),
+                f"{prefix}.replication.factor": len(partitions[0].replicas),
+            }
+            for name, count in shape.items():
+                if name in given and config.get_int(name) != count:
+                    yield (
+                        f"the config {name} has no effect, because {topic} was created with "
+                        f"{count}. Only a cluster in a new folder takes another value"
+                    )
+
+
+def expiry_notes(brokers: Collection[Broker]) -> Iterator[str]:
+    """Yield a line about the partitions, and one about the offsets, that have outlived retention."""
+    topics: set[str] = set()
+    groups: set[str] = set()
+    for broker in brokers:
+        now_ms = broker.clock.wall_ms()
+        for partition in broker.replicas:
+            if partition.leader is not None and _has_expired(partition.log, now_ms):
+                topics.add(partition.topic_partition.topic)
+        oldest_ms = now_ms - broker.config.offsets_retention_minutes * 60_000
+        for runner in broker.groups.all():
+            for (group, _), offset in runner.coordinator.offsets().items():
+                if offset.commit_timestamp_ms <= oldest_ms:
+                    groups.add(group)
+    if topics:
+        yield (
+            f"retention is about to delete the old records of {_listed(topics)}. To keep them, "
+            "stop the cluster now, and start it with the config log.retention.ms=-1. A topic's "
+            "own retention.ms takes precedence"
+        )
+    if groups:
+        yield (
+            f"the old committed offsets of {_listed(groups)} expire unless the group gets a "
+            "member. To keep them, start the cluster with the config "
+            f"offsets.retention.minutes={2**31 - 1}"
+        )
+
+
+def _has_expired(log: PartitionLog, now_ms: int) -> bool:
+    """Return True if the next check of retention leaves no record."""
+    if not log.size_bytes or not log.config.deleted:
+        return False
+    age_ms = now_ms - max(segment.latest_ms for segment in log.segments if segment.size)
+    return 0 <= log.config.retention_ms < age_ms
+
+
+def _listed(names: Collection[str]) -> str:
+    more = len(names) - _NAMES_MAX
+    shown = ", ".join(map(repr, sorted(names)[:_NAMES_MAX]))
+    return f"{shown} and {more} more" if more > 0 else shown
+
+
+def topic_differences(
+    overview: Overview,
+    name: str,
+    partitions: int | None = None,
+    replication_factor: int | None = None,
+    config: Mapping[str, ConfigInput] | None = None,
+) -> str:
+    """Return the settings in which a stored topic differs from these arguments of `create_topic`."""
+    topic = overview.topics[name]
+    count = len(topic.partitions)
+    factor = len(topic.partitions[0].replicas)
+    differences = []
+    if partitions not in (None, count):
+        differences.append(f"{count} partition{'s' * (count > 1)}")
+    if replication_factor not in (None, factor):
+        differences.append(f"the replication factor {factor}")
+    for key, value in (config or {}).items():
+        if topic.config.get(key) != config_text(value):
+            differences.append(f"another {key}")
+    return ", ".join(differences)
