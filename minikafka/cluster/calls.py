@@ -76,8 +76,15 @@ async def _wait_applied(view: ClusterView) -> None:
         (node.broker.config.metadata_apply_delay_ms, node.time) for node in view.nodes.values()
     ]
     delay_ms, time = max(delays, key=itemgetter(0), default=(0, None))
-    if delay_ms and time is not None:
-        await pause(time, delay_ms / 1000)
+    if not delay_ms or time is None:
+        return
+    committed = max(node.broker.quorum.machine.log.high_watermark for node in view.nodes.values())
+    await pause(time, delay_ms / 1000)
+    # The controller's timer is due at the same instant, and may run after this one.
+    for _ in range(_ELECTION_POLLS_MAX):
+        if not view.nodes or view.image().offset >= committed:
+            return
+        await pause(time, _ELECTION_POLL_S)
 
 
 def _forwarding_broker(view: ClusterView) -> int | None:
