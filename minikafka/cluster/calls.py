@@ -78,7 +78,9 @@ async def _wait_applied(view: ClusterView) -> None:
     delay_ms, time = max(delays, key=itemgetter(0), default=(0, None))
     if not delay_ms or time is None:
         return
-    committed = max(node.broker.quorum.machine.log.high_watermark for node in view.nodes.values())
+    committed = max(
+        node.broker.quorum.machine.log.high_watermark for node in view.nodes.values()
+    )
     await pause(time, delay_ms / 1000)
     # The controller's timer is due at the same instant, and may run after this one.
     for _ in range(_ELECTION_POLLS_MAX):

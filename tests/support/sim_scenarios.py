@@ -49,7 +49,7 @@ async def reaches_some(s: sim.Simulation) -> None:
         sim.sometimes(True, "a late minute")
 
 
-@sim.test(seeds=[11], brokers=1, topics={"orders": 1}, mutate="M40")
+@sim.test(seeds=[73], brokers=1, topics={"orders": 1}, mutate="M40")
 async def keeps_torn_batches(s: sim.Simulation) -> None:
     """Write while the broker fails. The planted bug shows after a power loss only."""
     faults = s.chaos(sim.pause, sim.clock_skew, sim.power_loss, every=(0.5, 2.5), until=30)

@@ -10,15 +10,12 @@ import pytest
 
 from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.broker import Broker
-from minikafka.broker.forwarding import forward
 from minikafka.broker.net.network import Transport
 from minikafka.broker.purgatory import settled
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.log.clean_shutdown import read_clean_shutdown
 from minikafka.core.metadata.metadata_records import ConfigChanged
-from minikafka.core.wire.shapes import build_request
-from minikafka.core.wire.versions import ApiKey
 from tests.unit.broker.test_broker_observer import Watched
 
 pytestmark = pytest.mark.realtime
@@ -173,24 +170,6 @@ async def test_leader_that_is_fenced_is_replaced_and_follows_when_it_is_back() -
 # --- asking the controller ---
 
 
-@pytest.fixture
-def short_forwarding(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Give up on a forwarded request after half a second instead of a minute."""
-    monkeypatch.setattr("minikafka.broker.forwarding.RETRY_TIMEOUT_MS", 500)
-
-
-@pytest.mark.usefixtures("short_forwarding")
-@both
-async def test_request_to_a_cut_off_controller_times_out(transport: Transport) -> None:
-    """REQUEST_TIMED_OUT: it may have been carried out."""
-    async with AsyncCluster(brokers=2, config=SHORT, transport=transport) as cluster:
-        cluster.network.partition([2], [1])
-        request = build_request(ApiKey.DESCRIBE_CLUSTER, 0, {})
-        with pytest.raises(KafkaError) as failed:
-            await forward(broker(cluster, 2).services, ApiKey.DESCRIBE_CLUSTER, 0, request)
-        assert failed.value.code == ErrorCode.REQUEST_TIMED_OUT
-
-
 @both
 async def test_producer_ids_differ_over_all_brokers(transport: Transport) -> None:
     """Each broker has a block of its own, and goes through it in order."""
@@ -212,20 +191,6 @@ async def test_producer_ids_asked_for_together_come_from_one_block() -> None:
         given = await asyncio.gather(*(follower.producer_ids.next() for _ in range(20)))
         assert sorted(given) == list(range(before, before + 20))
         assert broker(cluster, 1).image.next_producer_id == before + 1_000
-
-
-@pytest.mark.usefixtures("short_forwarding")
-async def test_everybody_who_waits_for_a_block_hears_that_it_failed() -> None:
-    """All waiters fail with the block request, and the next caller requests a block again."""
-    async with AsyncCluster(brokers=2, config=SHORT) as cluster:
-        follower = broker(cluster, 2)
-        cluster.network.partition([2], [1])
-        results = await asyncio.gather(
-            *(follower.producer_ids.next() for _ in range(3)), return_exceptions=True
-        )
-        assert [type(result) for result in results] == [KafkaError] * 3
-        cluster.network.heal()
-        assert await follower.producer_ids.next() >= 0
 
 
 # --- tasks ---

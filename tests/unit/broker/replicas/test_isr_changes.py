@@ -295,14 +295,13 @@ async def test_returning_broker_rejoins_many_isrs_with_few_requests(
         return decide(image, command)
 
     monkeypatch.setattr(alter_partition, "alter_partition", counting)
-    monkeypatch.setattr(isr_changes, "PARTITIONS_MAX", 40)
-    async with AsyncCluster() as cluster:
-        await cluster.create_topic("orders", partitions=200)
+    async with AsyncCluster(2) as cluster:
+        await cluster.create_topic("orders", partitions=600)
         await cluster.stop(2)
         await cluster.restart(2)
         await cluster.wait_in_sync("orders")
-    assert (sum(sizes), max(sizes)) == (200, 40)
-    assert len(sizes) <= 12
+    assert (sum(sizes), max(sizes)) == (600, isr_changes.PARTITIONS_MAX)
+    assert len(sizes) <= 4
 
 
 def test_unregistered_broker_wishes_nothing() -> None:

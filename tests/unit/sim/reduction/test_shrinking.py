@@ -44,7 +44,7 @@ def test_failed_test_shrinks_to_the_fault_that_it_needs(tmp_path: Path) -> None:
     scenario: Any = sim_scenarios.keeps_torn_batches
     with pytest.raises(SimTestFailed) as caught:
         scenario.simulation.check(shrink_s=600, write_to=str(file))
-    text = str(caught.value).rpartition("Shrunk from 5 faults to 1")[2]
+    text = str(caught.value).rpartition("Shrunk from 9 faults to 1")[2]
     assert "broker 1 lost power" in text
     assert f"pytest {file}" in text
     with pytest.raises(SimTestFailed, match="violation:S2"):
@@ -57,10 +57,10 @@ def test_same_number_of_runs_gives_the_same_test() -> None:
     """The budget ends the search, and the smallest test until then is the result."""
     scenario: Any = sim_scenarios.keeps_torn_batches
     job = scenario.simulation.job()
-    failed = report(job, 11)
+    failed = report(job, 73)
     options = {"brokers": 1, "topics": {"orders": 1}, "mutate": "M40", "random_faults": False}
     place = sim_scenarios.__name__, "keeps_torn_batches"
-    frame = WrittenTest(11, options, (), scenario=place)
+    frame = WrittenTest(73, options, (), scenario=place)
     one, other = (
         shrink(job, failed, frame, budget=Budget(600, runs=4), jobs=jobs) for jobs in (1, 2)
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any, cast
 
+from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
@@ -203,7 +204,9 @@ def test_offset_that_expires_too_early_breaks_g8() -> None:
         cell.offsets.emptied_ms["g"] = 5
         wall_ms = cell.desk.coordinator.table.limits.offsets_retention_ms + more_ms
         clock = SimpleNamespace(wall_ms=lambda wall_ms=wall_ms: wall_ms)
-        cell.model.brokers[1] = cast("Any", SimpleNamespace(clock=clock))
+        cell.model.brokers[1] = cast(
+            "Any", SimpleNamespace(clock=clock, config=BrokerConfig.parse(1, {}))
+        )
         cell.look(Decision((OffsetCommitted("g", "t", 0, None),), None))
         assert cell.wrong == expected
 
