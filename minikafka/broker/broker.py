@@ -58,6 +58,7 @@ from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 if TYPE_CHECKING:
     from minikafka.broker.client_telemetry import ClientTelemetry
     from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
+    from minikafka.broker.fetch.idle_partitions import IdlePartitions
     from minikafka.broker.replicas.log_flusher import LogFlusher
     from minikafka.broker.replicas.log_repair import LogRepair
     from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher
@@ -279,6 +280,7 @@ class Broker:
             self._log_memory.on_damage = self._on_damage
         self._publisher = MetadataPublisher(self.replicas.apply, self._broker_epoch)
         self.cleaner = LogCleaner(self.services, self.replicas)
+        self.idle_partitions: dict[int, IdlePartitions] = {}  # by connection id
         self.fetch_sessions = FetchSessionCache(
             self.config.max_incremental_fetch_session_cache_slots,
             self.replicas,
@@ -374,6 +376,8 @@ class Broker:
         """Forget the client of a closed connection, and release its share records."""
         self.groups.connected.on_disconnect(connection_id)
         self.clients.on_disconnect(connection_id)
+        if connection_id in self.idle_partitions:
+            self.idle_partitions.pop(connection_id).clear()
         if "telemetry" in vars(self):
             self.telemetry.on_disconnect(connection_id)
         if "shares" in vars(self):
@@ -508,6 +512,8 @@ class Broker:
         self._isr_changes.close()
         self._fetchers.close()
         self.fetch_sessions.close()
+        for idle in self.idle_partitions.values():
+            idle.clear()
         self.services.channels.close()
         self.purgatory.close()
         if clean:

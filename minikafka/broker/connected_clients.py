@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image import MetadataImage
-
-if TYPE_CHECKING:
-    from minikafka.broker.fetch.idle_partitions import IdlePartitions
 
 PARTITIONS_MAX = 100_000
 """A connection can outlive its topics, so its fetches are forgotten at this number."""
@@ -22,14 +19,12 @@ class ConnectedClients:
     Attributes:
         software: the name and version of the client's library (KIP-511).
         transactional_ids: the id that the connection has used last.
-        idle_partitions: of a consumer without a fetch session.
     """
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self.software: dict[int, tuple[str, str]] = {}
         self.transactional_ids: dict[int, str] = {}
-        self.idle_partitions: dict[int, IdlePartitions] = {}
         self._fetches: dict[int, tuple[str, dict[Any, int]]] = {}
 
     def note_fetch(
@@ -52,5 +47,3 @@ class ConnectedClients:
         """Forget the client of a closed connection."""
         for table in (self.software, self.transactional_ids, self._fetches):
             table.pop(connection_id, None)
-        if connection_id in self.idle_partitions:
-            self.idle_partitions.pop(connection_id).clear()

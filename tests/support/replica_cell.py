@@ -65,6 +65,7 @@ class Member:
         self.image = MetadataImage.empty(self.config)
         self.applied = 0
         self.clients = ConnectedClients(loop.clock)
+        self.idle_partitions: dict[int, Any] = {}
         self.requests: list[Any] = []
         self.wishes: list[Partition] = []
         self.on_isr_wanted: Callable[[Partition], None] = self.wishes.append

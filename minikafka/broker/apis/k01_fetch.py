@@ -190,10 +190,10 @@ def _idle_partitions(request: FetchRequest, context: RequestContext) -> IdlePart
         return None
     if context.authorizer is not None or (request.rack_id and broker.replicas.selector):
         return None
-    idle = broker.clients.idle_partitions.get(context.connection_id)
+    idle = broker.idle_partitions.get(context.connection_id)
     if idle is None:
         idle = IdlePartitions(broker.replicas)
-        broker.clients.idle_partitions[context.connection_id] = idle
+        broker.idle_partitions[context.connection_id] = idle
     idle.begin(
         context.api_version,
         any_replica=context.api_version >= RACK_VERSION,

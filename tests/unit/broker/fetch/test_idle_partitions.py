@@ -27,7 +27,7 @@ def fetch(cell: Cell, request: FetchRequest, connection_id: int = 1) -> Deferred
 
 
 def test_only_the_partition_with_a_record_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The response still lists all partitions, and a closed connection watches none."""
+    """The response still lists all partitions, and `clear` leaves no watcher."""
     reads: list[int] = []
     monkeypatch.setattr(fetch_operation, "read_target", watch_reads(reads.append))
     with closing(Cell()) as cell:
@@ -38,7 +38,7 @@ def test_only_the_partition_with_a_record_is_read(monkeypatch: pytest.MonkeyPatc
         (topic,) = response.result().topics
         assert [partition.index for partition in topic.partitions] == list(range(50))
         assert reads == [7]
-        cell[1].clients.on_disconnect(1)
+        cell[1].idle_partitions[1].clear()
         assert not any(replica.high_watermark_moved.watchers for replica in cell[1].replicas)
 
 
