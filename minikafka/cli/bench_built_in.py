@@ -95,7 +95,13 @@ def changes_of(settings: Sequence[str]) -> dict[str, Any]:
 
 
 def run_built_in(
-    seed: int, settings: Sequence[str], files: BenchFiles, name: str, flags: Mapping[str, Any]
+    seed: int,
+    settings: Sequence[str],
+    files: BenchFiles,
+    name: str,
+    flags: Mapping[str, Any],
+    *,
+    is_virtual: bool = False,
 ) -> int:
     """Run a built-in experiment with the values of its own flags; return the exit code."""
     command, file = f"minikafka bench {name}", built_in_files()[name]
@@ -108,7 +114,7 @@ def run_built_in(
         }
         # Later changes win: `--config` replaces a sweep of the same config.
         changes = {"seed": seed, **plain, **derived, **changes_of(settings)}
-    results = run_file(command, file, changes, files)
+    results = run_file(command, file, changes, files, is_virtual=is_virtual)
     is_failover = name in ("failover", "unclean")
     for row in results.rows:
         if is_failover:

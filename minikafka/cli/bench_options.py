@@ -51,6 +51,9 @@ Rate = Annotated[int, typer.Option(min=1, max=20_000, help="Records per second."
 Rounds = Annotated[int, typer.Option(min=1, max=100, help="Faults per combination.")]
 Unclean = Annotated[str, typer.Option(metavar="on,off", help="Allow unclean leader elections.")]
 Seed = Annotated[int, typer.Option(help="Determines what is random.")]
+Virtual = Annotated[
+    bool, typer.Option("--virtual", help="Run in the simulator; needs aiokafka as the client.")
+]
 JsonFile = Annotated[
     str | None, typer.Option("--json", metavar="FILE", help="Write the results to FILE.")
 ]
@@ -91,10 +94,7 @@ def _bench(context: typer.Context) -> None:
 @bench_app.command("run")
 def bench_run(
     file: Annotated[str, typer.Argument(metavar="FILE", help="The experiment, in TOML.")],
-    virtual: Annotated[
-        bool,
-        typer.Option("--virtual", help="Run in the simulator; needs aiokafka as the client."),
-    ] = False,
+    virtual: Virtual = False,
     settings: Settings = None,
     report: ReportFile = None,
     json_file: JsonFile = None,
@@ -145,6 +145,7 @@ def bench_show(
 
 def _built_in(
     seed: Seed = 0,
+    virtual: Virtual = False,
     settings: Settings = None,
     json_file: JsonFile = None,
     report: ReportFile = None,
@@ -154,7 +155,8 @@ def _built_in(
     from minikafka.cli.bench import BenchFiles
     from minikafka.cli.bench_built_in import run_built_in
 
-    return partial(run_built_in, seed, settings or (), BenchFiles(json_file, report, chart))
+    files = BenchFiles(json_file, report, chart)
+    return partial(run_built_in, seed, settings or (), files, is_virtual=virtual)
 
 
 @bench_app.command("failover")

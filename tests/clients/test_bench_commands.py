@@ -10,16 +10,9 @@ from xml.etree import ElementTree
 import pytest
 
 from minikafka.cli import main
-from tests.support.virtual_benchmarks import run_virtually
 
 pytest.importorskip("aiokafka", reason="aiokafka is not installed")
 pytestmark = [pytest.mark.client, pytest.mark.slow]
-
-
-@pytest.fixture
-def virtual(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Run the benchmarks of a test in virtual time."""
-    run_virtually(monkeypatch)
 
 
 def rows(tmp_path: Path, command: str, *options: str) -> list[dict[str, Any]]:
@@ -34,29 +27,30 @@ def rows(tmp_path: Path, command: str, *options: str) -> list[dict[str, Any]]:
     return found
 
 
-@pytest.mark.usefixtures("virtual")
 def test_slow_follower_delays_writes_with_acks_all(tmp_path: Path) -> None:
     """As long as it is in sync; a follower that is cut off leaves the ISR."""
     options = ("--acks=all", "--delay=150", "--seconds=0.5", "--rate=20")
-    slow, cut = rows(tmp_path, "slow-follower", *options)
+    slow, cut = rows(tmp_path, "slow-follower", "--virtual", *options)
     assert float(slow["figures"]["median write (ms)"]) > 150
     assert slow["figures"]["replicas in sync"] == "3"
     assert cut["figures"]["replicas in sync"] == "2"
     assert "Writes paused for" in cut["sentence"]
 
 
-@pytest.mark.usefixtures("virtual")
 def test_clean_restart_of_all_brokers_loses_nothing(tmp_path: Path) -> None:
     """Each hands its leadership over first."""
-    (row,) = rows(tmp_path, "rolling-restart", "--acks=all", "--how=shutdown", "--rate=20")
+    (row,) = rows(
+        tmp_path, "rolling-restart", "--virtual", "--acks=all", "--how=shutdown", "--rate=20"
+    )
     assert row["figures"]["lost"] == "0"
     assert [each["brokers"] for each in row["faults"]] == [[1], [2], [3]]
 
 
-@pytest.mark.usefixtures("virtual")
 def test_consumer_that_commits_each_record_waits_for_a_coordinator(tmp_path: Path) -> None:
     """Automatic commits do not hold up the records."""
-    (row,) = rows(tmp_path, "coordinator", "--commit=each", "--faults=1", "--rate=10")
+    (row,) = rows(
+        tmp_path, "coordinator", "--virtual", "--commit=each", "--faults=1", "--rate=10"
+    )
     assert float(row["figures"]["longest pause (s)"]) > 0.2
     assert row["figures"]["processed again"] in ("0", "1")
 
@@ -70,11 +64,12 @@ def test_protocol_decides_how_many_partitions_stand_still(tmp_path: Path) -> Non
     assert [row["figures"]["partitions that stood still"] for row in found] == ["6", "2"]
 
 
-@pytest.mark.usefixtures("virtual")
 def test_crash_repeats_what_lies_between_two_commits(tmp_path: Path) -> None:
     """The repeated records are those that the consumer had processed since its last commit."""
     small = ("--crashes=1", "--records=100", "--seconds=0.3", "--rate=20")
-    each, rare = rows(tmp_path, "commit-frequency", "--commit=each,every-40", *small)
+    each, rare = rows(
+        tmp_path, "commit-frequency", "--virtual", "--commit=each,every-40", *small
+    )
     assert each["figures"]["repeated at most"] == "0"
     (crash,) = (fault for fault in rare["faults"] if fault["do"] == "crash")
     processed = (crash["at_s"] - 0.8) * 20  # the producer starts 0.5 s after --seconds

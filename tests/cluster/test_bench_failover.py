@@ -6,7 +6,6 @@ from xml.etree import ElementTree
 import pytest
 
 from minikafka.cli import main
-from tests.support.virtual_benchmarks import run_virtually
 
 CLIENTS = {"aiokafka": "aiokafka", "confluent": "confluent_kafka", "kafka-python": "kafka"}
 TARGETS = ("leader", "controller", "both")
@@ -14,12 +13,12 @@ pytestmark = [pytest.mark.client, pytest.mark.slow]
 
 
 @pytest.fixture
-def failover(tmp_path, monkeypatch):
+def failover(tmp_path):
     """Return a function that runs one fault for each row, and returns the rows."""
 
     def rows(client, *options, virtual=False):
         if virtual:
-            run_virtually(monkeypatch)
+            options += ("--virtual",)
         pytest.importorskip(CLIENTS[client])
         file = tmp_path / "o.json"
         small = ("--faults=1", "--rate=50", f"--client={client}", f"--json={file}")
