@@ -10,6 +10,8 @@ from msgspec import defstruct, structs
 
 from minikafka.bench.experiment import ClusterPlan, FaultStep
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.core.base.config import config_text
+from minikafka.core.base.words import listed
 from minikafka.faults import Fault, Reassign, SetLink, cluster_faults
 
 _CALLS = {
@@ -37,6 +39,21 @@ class ClusterCall(Fault, frozen=True):
         return f"{_CALLS[self.name]} ({', '.join(given)})".removesuffix(" ()")
 
 
+class SetConfig(Fault, frozen=True):
+    """A change of dynamic configs, for either a topic or a broker."""
+
+    name = "set_config"
+    endpoints = ()  # reports do not show the broker as hit
+    config: dict[str, Any]
+    topic: str | None = None
+    broker: int | None = None
+
+    def __str__(self) -> str:
+        owner = f"broker {self.broker}" if self.topic is None else f"the topic {self.topic}"
+        values = (f"{name}={config_text(value)}" for name, value in self.config.items())
+        return f"{owner} got {listed(values)}"
+
+
 class _LinkByCommand(SetLink, frozen=True):
     """A change of a link by a user's command, which may have its own delay and its own units."""
 
@@ -56,7 +73,7 @@ def _call_kind(name: str) -> type[Fault]:
     return defstruct(name, fields, bases=(ClusterCall,), namespace=values, frozen=True)  # type: ignore[return-value]
 
 
-_KINDS: list[type[Fault]] = [*cluster_faults(), Reassign, *map(_call_kind, _CALLS)]
+_KINDS: list[type[Fault]] = [*cluster_faults(), Reassign, SetConfig, *map(_call_kind, _CALLS)]
 FAULT_KINDS = {kind.name: kind for kind in _KINDS}
 CLIENT_FAULTS = ("crash", "stop", "restart", "pause", "resume")
 SIDES = ("a", "b")

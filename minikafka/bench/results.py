@@ -83,6 +83,7 @@ class FaultSpan(Struct):
         lasts: it stayed in effect until `ended_s`, or until the end of the load.
         is_outage: its brokers could not serve while it lasted.
         drops_data: its brokers may have lost data that they had written.
+        cuts: the pairs of brokers whose link it cut.
     """
 
     do: str
@@ -98,6 +99,7 @@ class FaultSpan(Struct):
     lasts: bool = False
     is_outage: bool = False
     drops_data: bool = False
+    cuts: list[tuple[int, int]] = []
 
 
 class RoleChange(Struct):

@@ -6,7 +6,7 @@ from hypothesis import HealthCheck, Phase, assume, given, seed, settings
 pytest.importorskip("aiokafka")
 
 from minikafka.bench.experiment import ExperimentFailed
-from minikafka.bench.run import causes, log_reading
+from minikafka.bench.run import causes, log_reading, pauses
 from tests.support.experiment_files import experiment_files
 from tests.support.experiment_truth import Truth, experiment_of, failed_cures
 
@@ -106,6 +106,55 @@ def test_known_outcome_has_its_cause_and_a_cure_that_works(text, kinds):
     assert [*truth.differences(), *failed_cures(text, truth.row)] == []
     assert [each.kind for each in truth.row.causes] == kinds
     assert truth.row.acknowledged >= 10
+
+
+ALL_ACKS = LOAD.replace("acks = 1", 'acks = "all"')
+APART = """seconds = 20
+cluster = { brokers = 4, voters = 1, config."replica.lag.time.max.ms" = 8000 }
+topics.orders.brokers = [2, 3, 4]
+"""
+PAUSES = {
+    "quorum had no majority": f"""seconds = 12
+topics.orders = {{}}
+faults = [{{ at = 1, do = "crash", broker = [2, 3] }}]{ALL_ACKS}""",
+    "waited for its ISR to shrink": f"""{APART}
+faults = [{{ at = 1, do = "partition", a = 2, b = [3, 4] }}]{ALL_ACKS}""",
+    "no new leader had been elected": f"""{APART}
+faults = [{{ at = 1, do = "isolate", broker = 2, seconds = 7 }}]{ALL_ACKS}""",
+    "broker 2 had been replaced": f"""{APART}
+faults = [{{ at = 1, do = "partition", a = 1, b = 2 }}]{ALL_ACKS}""",
+    "backlog of producer-1": f"""{APART}
+faults = [{{ at = 1, do = "set_link", a = 2, b = 3, latency = 0.9 }}]
+{ALL_ACKS.replace("rate = 5", "rate = 2")}config."max.batch.size" = 200""",
+    "smaller than min.insync.replicas=3": f"""{APART}
+faults = [
+    {{ at = 1, do = "stop", broker = 4 }},
+    {{ at = 9, do = "set_config", topic = "orders", config.min.insync.replicas = 3 }},
+]{ALL_ACKS}""",
+}
+
+
+@pytest.mark.parametrize("state", PAUSES)
+def test_pause_is_explained_by_the_state_of_the_cluster(state):
+    truth = Truth(experiment_of(PAUSES[state]))
+    assert truth.differences() == []
+    causes = " ".join(stall.cause for stall in truth.row.stalls)
+    assert min((other for other in PAUSES if other in causes), key=causes.index) == state
+    assert ("built up a backlog" in truth.row.sentence) == ("backlog" in state)
+
+
+@pytest.mark.parametrize(
+    ("state", "wrong"),
+    [
+        ("waited for its ISR to shrink", "no new leader had been elected"),
+        ("waited for its ISR to shrink", "quorum had no majority"),
+        ("waited for its ISR to shrink", "broker 2 had been replaced"),
+        ("broker 2 had been replaced", "waited for its ISR to shrink"),
+    ],
+)
+def test_truth_notices_a_wrong_cause_of_a_pause(monkeypatch, state, wrong):
+    monkeypatch.setattr(pauses.PauseCauses, "_obstacle", lambda *_: wrong)
+    assert any(wrong in line for line in Truth(experiment_of(PAUSES[state])).differences())
 
 
 def test_truth_notices_a_count_before_the_logs_have_settled(monkeypatch):

@@ -79,6 +79,7 @@ def _fault(pick, has_group):
         {"do": pick(["isolate", "pause", "stop"]), "broker": pick(BROKERS[:5]), **lasting},
         {"do": "isolate", "broker": LEADER, **lasting},
         {"do": "partition", "a": LEADER, "b": "followers of orders-0"},
+        {"do": "partition", "a": "not controller", "b": "controller", **lasting},
         {
             "do": "set_link",
             "a": LEADER,

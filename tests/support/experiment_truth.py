@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 from collections import Counter, defaultdict
 from contextlib import ExitStack
-from itertools import pairwise
 from pathlib import Path
 from unittest import mock
 
@@ -23,11 +22,10 @@ from minikafka.bench.run.row_run import run_virtually
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.wire.versions import ApiKey
 from tests.support.experiment_group_truth import GroupTruth
+from tests.support.experiment_pause_truth import PauseTruth
 
 QUIET_S = 15
 """How long the cluster runs on after the count. A record that appears then was not lost."""
-POLLING_S = 1.5
-"""The run polls the roles, so it sees a change up to a second late."""
 
 
 def experiment_of(text, changes=None):
@@ -51,7 +49,9 @@ class Truth:
         self.processed = defaultdict(list)
         self.batches = {}
         self.elections = defaultdict(list)
-        self.states = defaultdict(list)
+        self.partition_states = {}
+        self.next_to_append = Counter()  # by topic, partition and producer
+        self.pauses = PauseTruth(self)
         self.power_losses = []
         self.generations = defaultdict(dict)
         self.ever_committed = set()
@@ -103,6 +103,7 @@ class Truth:
 
         def spied_begin(watch):
             self.zero_s = self.simulation.now
+            self.pauses.sample()
             begin(watch)
 
         for owner, name, spy in (
@@ -124,6 +125,7 @@ class Truth:
         simulation.on_fault.append(self._on_fault)
 
         async def look_and_end():
+            self.pauses.stop()
             self._progress("counting the records")
             self.commits = {
                 (group.name, *place): each.committed
@@ -153,7 +155,11 @@ class Truth:
                 for segment in event.log.segments[-2:]
                 for b in segment.batches[-len(event.entries) :]
             ):
-                self.batches.setdefault((place, batch.base_offset, batch.leader_epoch), batch)
+                if (key := (place, batch.base_offset, batch.leader_epoch)) not in self.batches:
+                    self.batches[key] = batch
+                    for _, (*_, name) in self._records(key):
+                        producer, _, number = name.rpartition("-")
+                        self.next_to_append[*place, int(producer)] = int(number) + 1
 
     def _on_watermark(self, event):
         place = tuple(event.log.partition)
@@ -172,9 +178,7 @@ class Truth:
         for place in event.delta.partitions_changed if event.newest else ():
             if place.topic in self.experiment.topics:
                 state = event.image.topics[place.topic].partitions[place.partition]
-                self.states[str(place)].append(
-                    (self.simulation.now, state.leader, len(state.isr))
-                )
+                self.partition_states[place] = state
 
     def _on_answer(self, answer):
         if answer.api_key == ApiKey.SYNC_GROUP and not answer.response["error_code"]:
@@ -219,7 +223,7 @@ class Truth:
             found += min(
                 (list(self._of_group(plan, starts)) for starts in self.starts), key=len
             )
-        return [*found, *self._of_losses(), *self._of_pauses()]
+        return [*found, *self._of_losses(), *self.pauses.differences()]
 
     def _of_producer(self, index, plan):
         def own(records):
@@ -337,23 +341,6 @@ class Truth:
             "failover": key not in self.ever_committed,
         }
         return {kind for kind, is_true in facts.items() if is_true}
-
-    def _of_pauses(self):
-        for stall in self.row.stalls:
-            from_s, to_s = self.zero_s + stall.from_s, self.zero_s + stall.to_s
-            states = [*self.states[stall.partition], (float("inf"), 0, 0)]
-            spans = [(min(b[0], to_s) - max(a[0], from_s), *a[1:]) for a, b in pairwise(states)]
-            for sentence in stall.cause.split("For ")[1:]:
-                claimed_s, true_s = float(sentence.split()[0]), to_s - from_s
-                if "had no leader" in sentence:
-                    true_s = sum(s for s, leader, _ in spans if s > 0 and leader < 0)
-                elif "was available" in sentence:
-                    true_s = sum(s for s, leader, _ in spans if s > 0 and leader >= 0)
-                elif "ISR was smaller" in sentence:
-                    least = int(sentence.rpartition("=")[2].strip(". "))
-                    true_s = sum(s for s, _, size in spans if s > 0 and size < least)
-                if claimed_s > true_s + POLLING_S:
-                    yield f"{stall.partition}: {sentence!r} was true for only {true_s:.1f} s"
 
 
 def _unequal(name, figures, counts):

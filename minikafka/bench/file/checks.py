@@ -14,22 +14,15 @@ from minikafka.bench.clients.client_configs import (
 )
 from minikafka.bench.experiment import (
     ClientPlan,
-    ClusterPlan,
     ConsumerPlan,
     Experiment,
     ProducerPlan,
 )
 from minikafka.bench.figures import bounds_of, check_figure
+from minikafka.bench.file.config_checks import check_broker_configs, check_topic_configs
 from minikafka.bench.file.fault_checks import check_faults
 from minikafka.bench.file.tables import BadValue, KeyPath, mistakes_at, nearest
 from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
-from minikafka.core.base.config import BrokerConfig, LogConfig, config_text
-from minikafka.core.base.config_names import (
-    is_broker_config,
-    nearest_broker_config,
-    nearest_topic_config,
-)
-from minikafka.core.base.config_topics import TOPIC_KEYS
 from minikafka.core.base.placeholders import check_placeholders
 
 CLIENTS_MAX = 200
@@ -38,12 +31,16 @@ _NOT_VIRTUAL = ("security", "schema_registry", "processes", "bootstrap_servers")
 _NOT_PROCESSES = ("racks", "voters", "version", "defaults", "security", "schema_registry")
 
 
+class NeedsAiokafka(BadValue):
+    """A client cannot run in virtual time. The fix depends on the other rows of the sweep."""
+
+
 def check_experiment(
     experiment: Experiment, aliases: Mapping[str, Any], *, is_virtual: bool
 ) -> None:
     """Raise `BadValue` if the experiment cannot run, or if a value would have no effect."""
     _check_cluster(experiment, is_virtual)
-    _check_broker_configs(experiment.cluster)
+    check_broker_configs(experiment.cluster)
     _check_topics(experiment)
     if not experiment.producers and not experiment.consumers:
         raise BadValue((), "the experiment has no load: add [[producers]] or [[consumers]]")
@@ -90,20 +87,6 @@ def _check_cluster(experiment: Experiment, is_virtual: bool) -> None:
         )
 
 
-def _check_broker_configs(cluster: ClusterPlan) -> None:
-    for name in cluster.config:
-        if not is_broker_config(name):
-            hint = _hint(nearest_broker_config(name))
-            raise BadValue(
-                ("cluster", "config", name), f"a broker has no config {name!r}{hint}"
-            )
-    try:
-        BrokerConfig.parse(1, cluster.config)
-    except ValueError as error:
-        named = [name for name in cluster.config if name in str(error)]
-        raise BadValue(("cluster", "config", *named[:1]), str(error)) from None
-
-
 def _check_topics(experiment: Experiment) -> None:
     cluster = experiment.cluster
     for topic, plan in experiment.topics.items():
@@ -113,12 +96,7 @@ def _check_topics(experiment: Experiment) -> None:
                 f"replication_factor must be at most {cluster.brokers}, the number of brokers"
             )
             raise BadValue(("topics", topic, "replication_factor"), message)
-        for name, value in plan.config.items():
-            with mistakes_at(("topics", topic, "config", name)):
-                if name not in TOPIC_KEYS:
-                    hint = _hint(nearest_topic_config(name))
-                    raise ValueError(f"a topic has no config {name!r}{hint}")
-                LogConfig.resolve(BrokerConfig.parse(1, {}), {name: config_text(value)})
+        check_topic_configs(plan.config, ("topics", topic, "config"))
 
 
 def _check_client(
@@ -136,8 +114,7 @@ def _check_client(
     if is_virtual and plan.command:
         raise BadValue((*path, "command"), "a command needs sockets: run without --virtual")
     if is_virtual and plan.client != "aiokafka":
-        fix = f"add --set {path[0]}.client=aiokafka"
-        raise BadValue((*path, "client"), f"only aiokafka runs in virtual time: {fix}")
+        raise NeedsAiokafka((*path, "client"), "only aiokafka runs in virtual time")
     _check_program(experiment, plan, path)
 
 
@@ -208,7 +185,3 @@ def _add_names(names: list[str], more: list[str], path: KeyPath) -> None:
         names.append(name)
     if len(names) > CLIENTS_MAX:
         raise BadValue(path, f"an experiment can have at most {CLIENTS_MAX} clients")
-
-
-def _hint(name: str | None) -> str:
-    return "" if name is None else f"; did you mean {name}?"

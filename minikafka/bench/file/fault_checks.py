@@ -21,14 +21,24 @@ from minikafka.bench.fault_kinds import (
     kind_on,
     repair_of,
 )
-from minikafka.bench.file.tables import BadValue, KeyPath, mistakes_at, nearest, plain, value_of
+from minikafka.bench.file.config_checks import check_config_change
+from minikafka.bench.file.tables import (
+    BadValue,
+    KeyPath,
+    flat,
+    mistakes_at,
+    nearest,
+    plain,
+    table_at,
+    value_of,
+)
 from minikafka.cluster.cluster_config import first_id
 from minikafka.core.base.placeholders import check_placeholders
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CLIENTS
 
 _OWN_KEYS = [name for name in FaultStep.__struct_fields__ if name != "arguments"]
-_BY_PROTOCOL = ("wait", "join", "move_leader", "move_coordinator", "reassign")
+_BY_PROTOCOL = ("wait", "join", "move_leader", "move_coordinator", "reassign", "set_config")
 """The steps that work on every cluster."""
 _SYNONYMS = {"kill": "crash", "shutdown": "stop", "freeze": "pause", "cut": "isolate"}
 _NEEDS = {"rotate_certificate": "security"}
@@ -93,6 +103,8 @@ class _Checks:
         step.arguments = self._arguments(step, path)
         if step.do in ("fail_next", "lose_response"):
             self._rule(step, path)
+        if step.do == "set_config":
+            check_config_change(self._experiment, step.arguments, path)
         self._times(step, path)
         if step.do in FAULT_KINDS and not is_of_client(step):
             with mistakes_at((*path, "do")):
@@ -119,6 +131,11 @@ class _Checks:
                 raise BadValue(at, f"{step.do} has no argument {key!r}{hint}")
             if name in BROKER_ARGUMENTS:
                 found[name] = self.brokers(value, at)
+            elif (step.do, name) == ("set_config", "config"):
+                found[name] = {
+                    config: value_of(given, bool | int | float | str, (*at, config))
+                    for config, given in flat(table_at(value, at)).items()
+                }
             else:
                 found[name] = value_of(value, types[name], at)
                 if name == "client" and step.do in CLIENT_FAULTS:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import tomllib
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from copy import deepcopy
 from itertools import product
 from pathlib import Path
@@ -14,7 +14,7 @@ from typing import Any, TypeAlias
 from msgspec import Struct
 
 from minikafka.bench.experiment import Experiment, TopicPlan
-from minikafka.bench.file.checks import check_experiment
+from minikafka.bench.file.checks import NeedsAiokafka, check_experiment
 from minikafka.bench.file.tables import (
     FLAT_TABLES,
     BadValue,
@@ -89,9 +89,29 @@ def read_sweep(
             experiment = experiment_of(row.data)
             experiment.folder = str(file.absolute().parent)
             aliases = table_at(row.data.get("aliases", {}), ("aliases",))
-            check_experiment(experiment, aliases, is_virtual=is_virtual)
+            try:
+                check_experiment(experiment, aliases, is_virtual=is_virtual)
+            except NeedsAiokafka as mistake:
+                fix = _advise_on_client(text, file, changes, experiment)
+                raise BadValue(mistake.path, f"{mistake}: {fix}") from None
         rows.append(SweepRow(settings, experiment))
     return rows
+
+
+def _advise_on_client(
+    text: str, file: Path, changes: Mapping[str, Any], experiment: Experiment
+) -> str:
+    """Return the options that switch a file to aiokafka, but only if all its rows accept them."""
+    switch = {
+        f"{kind}.client": "aiokafka"
+        for kind in ("producers", "consumers")
+        if any(plan.client != "aiokafka" for plan in getattr(experiment, kind))
+    }
+    if not switch.items() <= changes.items():
+        with suppress(ValueError):
+            read_sweep(text, file, {**changes, **switch}, is_virtual=True)
+            return "add " + " ".join(f"--set {key}=aiokafka" for key in switch)
+    return "run without --virtual, because this experiment does not work with aiokafka"
 
 
 class _Tables:

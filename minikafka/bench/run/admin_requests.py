@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 
 from minikafka.bench.experiment import ExperimentFailed, TopicPlan
+from minikafka.bench.fault_kinds import SetConfig
 from minikafka.bench.run.cluster_watch import ClusterWatch
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.client.remote_cluster import RemoteCluster, RemotePartition
@@ -16,6 +17,8 @@ from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import config_text
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition, java_hash
+from minikafka.core.metadata.controller_commands import OpType
+from minikafka.core.metadata.image_parts import BROKER_RESOURCE, TOPIC_RESOURCE
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import listed
@@ -162,6 +165,34 @@ async def reassign(
         return True
 
     await watch.attempt(ask, f"the reassignment of {place}")
+
+
+async def set_config(watch: ClusterWatch, change: SetConfig) -> None:
+    """Change configs of a topic or of one broker."""
+    texts = {name: config_text(value) for name, value in change.config.items()}
+    resource = {
+        "resource_type": BROKER_RESOURCE if change.topic is None else TOPIC_RESOURCE,
+        "resource_name": change.topic or str(change.broker),
+        "configs": [
+            {"name": name, "config_operation": OpType.SET, "value": text}
+            for name, text in texts.items()
+        ],
+    }
+
+    async def ask(client: RemoteCluster, informant: int) -> bool:
+        # A broker validates the changes of its own configs.
+        broker = informant if change.broker is None else change.broker
+        shape: Shape = {"resources": [resource], "validate_only": False}
+        answer = await client.request(broker, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape)
+        check(answer.responses[0].error_code, answer.responses[0].error_message)
+        return True
+
+    if change.broker in watch.down:
+        raise RuntimeError(f"broker {change.broker} is not running")
+    await watch.attempt(ask, f"the change of {', '.join(texts)}")
+    if change.topic is not None:
+        history = watch.topic_configs[change.topic]
+        history.append((watch.now_s(), history[-1][1] | texts))
 
 
 async def elect_preferred(

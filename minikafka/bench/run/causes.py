@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import math
 from bisect import bisect_right
-from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any, Literal, NamedTuple
@@ -18,11 +17,10 @@ from minikafka.bench.clients.client_configs import (
     acks_of,
     is_idempotent,
     is_transactional,
-    reads_committed,
     starts_at_end,
 )
 from minikafka.bench.experiment import Experiment
-from minikafka.bench.results import FaultSpan, OutcomeCause, RoleChange, Stall
+from minikafka.bench.results import FaultSpan, OutcomeCause, RoleChange
 from minikafka.bench.run.ledger import Ledger, SkippedRange, StreamKey
 from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.core.base.ids import TopicPartition
@@ -78,15 +76,6 @@ _REPEATS = {
         "Lower max.poll.records, or raise max.poll.interval.ms.",
     ),
 }
-_IDLE = {
-    "crash": "its member had been killed, and no other member had the partition yet",
-    "stop": "its member had shut down, and no other member had the partition yet",
-    "pause": "its member was paused",
-    "rewind": "its member joined the group again after a failed write",
-}
-_UNEXPLAINED = "the cause is unknown"
-_PHASE_SHARE_MIN = 0.1
-"""A part of a pause is named if it has this share of the pause. Roles are polled, so not exact."""
 
 
 class LeaderChange(NamedTuple):
@@ -108,11 +97,8 @@ class Observations:
     """The events of one run, and the causes that follow from them.
 
     Args:
-        configs: the effective configs of each topic.
+        configs: for each topic, its effective configs and the times from which they applied.
         has_elr: the cluster has eligible leader replicas (KIP-966).
-
-    Attributes:
-        coordinators: as in `ClusterWatch`.
     """
 
     def __init__(
@@ -121,13 +107,12 @@ class Observations:
         ledger: Ledger,
         roles: Sequence[RoleChange],
         faults: Sequence[FaultSpan],
-        configs: Mapping[str, Mapping[str, str]],
+        configs: Mapping[str, Sequence[tuple[float, Mapping[str, str]]]],
         *,
         has_elr: bool,
     ) -> None:
         self._experiment, self._ledger, self._faults = experiment, ledger, faults
         self._configs, self._has_elr = configs, has_elr
-        self.coordinators: Mapping[str, Sequence[tuple[float, int | None]]] = {}
         self._places = {str(place): place for place in ledger.ends}
         self._roles: dict[TopicPartition, list[RoleChange]] = {
             place: [] for place in ledger.ends
@@ -135,6 +120,9 @@ class Observations:
         for change in roles:
             if change.of in self._places:
                 self._roles[self._places[change.of]].append(change)
+        self._largest_isr = {
+            place: max(len(role.isr) for role in roles) for place, roles in self._roles.items()
+        }
         self._elections = {place: list(self._find_elections(place)) for place in ledger.ends}
 
     def role_at(self, place: TopicPartition, at_s: float) -> RoleChange:
@@ -146,17 +134,30 @@ class Observations:
         """Return True if a partition may have lost committed records."""
         return any(each.kind != "failover" for each in self._elections[place])
 
+    def _values(
+        self, topic: str, name: str, default: str, until_s: float = math.inf
+    ) -> list[str]:
+        """Return the values that a config of a topic had until a time, oldest first."""
+        return [
+            configs.get(name, default).lower()
+            for from_s, configs in self._configs[topic]
+            if from_s <= max(0.0, until_s)
+        ]
+
     def _is_unclean(self, place: TopicPartition) -> bool:
-        return self._configs[place.topic].get(UNCLEAN, "").lower() == "true"
+        return "true" in self._values(place.topic, UNCLEAN, "false")
 
     def _replicas(self, place: TopicPartition) -> int:
-        return max(len(each.isr) for each in self._roles[place])
+        return self._largest_isr[place]
 
-    def _min_isr(self, place: TopicPartition) -> int:
-        return min(int(self._configs[place.topic].get(MIN_ISR, 1)), self._replicas(place))
+    def min_isr_at(self, place: TopicPartition, at_s: float) -> int:
+        """Return the effective `min.insync.replicas` of a partition at a time."""
+        return min(
+            int(self._values(place.topic, MIN_ISR, "1", at_s)[-1]), self._replicas(place)
+        )
 
     def _find_elections(self, place: TopicPartition) -> Iterator[LeaderChange]:
-        roles, min_isr = self._roles[place], self._min_isr(place)
+        roles = self._roles[place]
         drops = sorted((f.at_s, b) for f in self._faults if f.drops_data for b in f.brokers)
         leader, dropped = roles[0].leader, dict[int, float]()
         # The high watermark stands still below the minimum, so a replica that leaves the ISR then
@@ -185,9 +186,8 @@ class Observations:
                     complete = set()  # the log of this leader is the new truth
             for broker in set(new.isr) - set(old.isr) if new.leader is not None else ():
                 dropped.pop(broker, None)  # it has caught up
+            min_isr = self.min_isr_at(place, new.at_s)
             complete = set(new.isr) if len(new.isr) >= min_isr else complete | set(new.isr)
-
-    # --- records ---------------------------------------------------------------------------------
 
     def of_loss(self, key: StreamKey, number: int, offset: int) -> OutcomeCause:
         """Return why a record is missing that was acknowledged at an offset, or without one (-1).
@@ -239,13 +239,14 @@ class Observations:
             needed = 1 + len({broker for each in crashes for broker in each.brokers})
             if any(each.drops_data for each in crashes):
                 if needed > self._replicas(place):
-                    return (
-                        "Every replica crashed. Keep more replicas than can fail together.",
-                        {},
-                    )
+                    cure = "Every replica crashed. Keep more replicas than can fail together."
+                    if all(crash.do == "crash" for crash in crashes):
+                        cure += " With flush.messages=1, a replica keeps its records through a power loss."
+                    return cure, {}
                 if not self._has_elr:
                     return "", {}
-                settings |= {MIN_ISR: needed} if needed > self._min_isr(place) else {}
+                lowest = min(map(int, self._values(place.topic, MIN_ISR, "1")))
+                settings |= {MIN_ISR: needed} if needed > lowest else {}
         names = listed(f"{name}={value}" for name, value in settings.items())
         return f"Set {names}." if settings else "", settings
 
@@ -300,107 +301,6 @@ class Observations:
             elif kind != "copy" and kinds and any(fault.drops_data for fault in self._faults):
                 kinds["lost-commit"] = _REPEATS["lost-commit"]
             yield _only_cause("repeated", group, kinds)
-
-    # --- pauses ----------------------------------------------------------------------------------
-
-    def of_pause(self, stall: Stall, writes: Sequence[Stall]) -> str:
-        """Return the states in which a partition spent a pause, in the order of time.
-
-        Args:
-            writes: the pauses of writes.
-        """
-        place = self._places[stall.partition]
-        spans: list[tuple[float, float, str]] = []
-        if stall.group is not None:
-            for of, from_s, to_s, why in self._ledger.groups[stall.group].owners.idle_spans:
-                if of == place:
-                    spans.append((from_s, to_s, _IDLE.get(why, "the group was rebalancing")))
-            if sum(each.topic == place.topic for each in self._experiment.producers) == 1:
-                own = (each for each in writes if each.partition == stall.partition)
-                spans += [(each.from_s, each.to_s, "writes paused, too") for each in own]
-            spans[:0] = [
-                *self._without_coordinator(stall.group),
-                *self._open_transactions(stall.group, place),
-            ]
-        times = [each.at_s for each in self._roles[place]]
-        times += [t for span in spans for t in span[:2]]
-        times += [
-            t for each in self._faults for t in (each.at_s, each.ended_s) if t is not None
-        ]
-        edges = sorted(
-            {stall.from_s, stall.to_s, *(t for t in times if stall.from_s < t < stall.to_s)}
-        )
-        phases: Counter[str] = Counter()
-        for from_s, to_s in pairwise(edges):
-            at_s = (from_s + to_s) / 2
-            texts = (text for first, last, text in spans if first <= at_s < last)
-            text = next(texts, None) or self._obstacle(place, at_s, stall.group)
-            if text is None and phases.keys() - {_UNEXPLAINED}:
-                waits = (
-                    "no write had succeeded yet (a client retries after its timeout or backoff)"
-                )
-                text = f"the partition was available, but {'no member read it' if stall.group else waits}"
-            phases[text or _UNEXPLAINED] += to_s - from_s  # type: ignore[assignment]
-        least_s = _PHASE_SHARE_MIN * (stall.to_s - stall.from_s)
-        named = [f"For {s:.1f} s, {text}." for text, s in phases.items() if s >= least_s]
-        return " ".join(named) if phases.keys() - {_UNEXPLAINED} else "Its cause is unknown."
-
-    def _without_coordinator(self, group: str) -> Iterator[tuple[float, float, str]]:
-        changes = [*self.coordinators.get(group, ()), (math.inf, None)]
-        for (from_s, broker), (to_s, _) in pairwise(changes):
-            if broker is None:
-                text = "the group had no coordinator, because its offsets were offline"
-                yield from_s, to_s, text
-            for fault in (f for f in self._faults if f.is_outage and broker in f.brokers):
-                text = f"the group had no new coordinator since {fault.text}"
-                yield max(from_s, fault.at_s), min(to_s, fault.ended_s or math.inf), text
-
-    def _open_transactions(
-        self, group: str, place: TopicPartition
-    ) -> Iterator[tuple[float, float, str]]:
-        """Yield the times in which a producer was down with records of an unfinished transaction."""
-        ledger, experiment = self._ledger, self._experiment
-        if not any(reads_committed(p) for p in experiment.consumers if p.group == group):
-            return
-        for index, producer in enumerate(experiment.producers):
-            acked = sum(len(s.acked) for key, s in ledger.streams.items() if key[0] == index)
-            is_transacting = producer.transaction_records and producer.topic == place.topic
-            if is_transacting and acked < len(ledger.sent[index]):
-                text = f"a transaction of {producer.name} was unfinished, which read_committed waits for"
-                own = (
-                    each for each in self._faults if each.client == producer.name and each.lasts
-                )
-                yield from ((each.at_s, each.ended_s or math.inf, text) for each in own)
-
-    def _obstacle(self, place: TopicPartition, at_s: float, group: str | None) -> str | None:
-        """Return what kept a partition from serving at a time, or else a fault that lasted."""
-        role = self.role_at(place, at_s)
-        lasting = [f for f in self._faults if f.at_s <= at_s < (f.ended_s or math.inf)]
-        # A broker that is started again serves only after the controller has noticed its crash.
-        lasting += [
-            f
-            for f in self._faults
-            if f.do == "crash" and role.at_s <= f.at_s <= at_s and f.brokers
-        ]
-        outages = {
-            broker: each.text for each in lasting if each.is_outage for broker in each.brokers
-        }
-        plans = [each for each in self._experiment.producers if each.topic == place.topic]
-        needs_isr = group is not None or any(p.command or acks_of(p) == -1 for p in plans)
-        if role.leader is None:
-            return "the partition had no leader"
-        if role.leader in outages:
-            return f"no new leader had been elected since {outages[role.leader]}"
-        if needs_isr and len(role.isr) < self._min_isr(place):
-            return f"the ISR was smaller than {MIN_ISR}={self._min_isr(place)}"
-        if needs_isr and (behind := [broker for broker in role.isr if broker in outages]):
-            return f"the ISR had not shrunk since {outages[behind[0]]}"
-        clients = (None, *(plan.name for plan in plans))  # a member cannot delay writes
-        others = [
-            f.text for f in lasting if f.lasts and not f.is_outage and f.client in clients
-        ]
-        these = "this fault" if len(others) == 1 else "these faults"
-        return f"the pause overlapped with {these}: {'; '.join(others)}" if others else None
 
 
 def _only_cause(

@@ -1,19 +1,21 @@
 """Follows leaders, ISRs and the controller of any Kafka cluster by its protocol.
 
-It asks one broker that has no fault. It asks often after a fault, and seldom at other times.
+It asks the controller, or else a broker that has no fault: often after a fault, and seldom at other
+times. It also asks the brokers behind a cut link, which may not know that they have been replaced.
 """
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.results import RoleChange
+from minikafka.bench.run.connectivity import Connectivity
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.client.remote_cluster import (
     RemoteBroker,
@@ -46,6 +48,11 @@ class ClusterWatch:
         brokers: all that the metadata has ever named.
         struck: the brokers that have a fault now.
         down: those of them that do not run.
+        links: what the present faults leave of the links between brokers.
+        voters: of the controller quorum.
+        replaced_leaders: by partition, broker and leader epoch, the first and the last time at
+            which the broker named itself as the leader although the partition had a later epoch.
+        topic_configs: for each topic, its effective configs and the times from which they applied.
         zero_s: the start of the load, on the clock of the event loop.
         changes: of leaders, ISRs and the controller.
         coordinators: for each group, the times from which a broker, or None, was its coordinator.
@@ -58,6 +65,10 @@ class ClusterWatch:
         self.controller: int | None = None
         self.struck: set[int] = set()
         self.down: set[int] = set()
+        self.links = Connectivity()
+        self.voters: list[int] = []
+        self.replaced_leaders: dict[tuple[TopicPartition, int, int], tuple[float, float]] = {}
+        self.topic_configs: dict[str, list[tuple[float, dict[str, str]]]] = {}
         self.topics: list[str] = []
         self.changes: list[RoleChange] = []
         self.coordinators: dict[str, list[tuple[float, int | None]]] = {}
@@ -101,7 +112,11 @@ class ClusterWatch:
         """Begin again to ask: at the start, and after a change of `struck`."""
         self._eager_until_s = self._time() + _EAGER_S
         steps = (self._ask_metadata, self._ask_quorum, self._ask_coordinators)
-        await self._replace([asyncio.create_task(self._repeat(step)) for step in steps])
+        polls = [
+            *map(self._repeat, steps),
+            *map(self._follow_own_view, self.links.behind_cuts()),
+        ]
+        await self._replace([asyncio.create_task(poll) for poll in polls])
 
     async def close(self) -> None:
         """Stop asking."""
@@ -157,23 +172,12 @@ class ClusterWatch:
         self, client: RemoteCluster, broker: int, topics: Sequence[str] | None
     ) -> dict[TopicPartition, RemotePartition]:
         """Return the partitions of some topics, or of all, as one broker reports them."""
-        wanted = None if topics is None else [{"name": n, "topic_id": None} for n in topics]
-        shape: Shape = {"topics": wanted, "allow_auto_topic_creation": False}
-        answer = await client.request(broker, ApiKey.METADATA, shape)
+        answer = await client.request(broker, ApiKey.METADATA, _metadata_request(topics))
         for each in answer.brokers:
             self.brokers[int(each.node_id)] = RemoteBroker(
                 each.node_id, each.host, each.port, each.rack
             )
-        found = {}
-        for topic in answer.topics:
-            for each in sorted(topic.partitions, key=lambda each: each.partition_index):
-                replicas = tuple(map(int, each.replica_nodes))
-                isr = tuple(sorted(map(int, each.isr_nodes)))
-                number, leader = int(each.partition_index), int(each.leader_id)
-                found[TopicPartition(topic.name, number)] = RemotePartition(
-                    number, leader, int(each.leader_epoch), replicas, isr, ()
-                )
-        return found
+        return _partitions_in(answer)
 
     @staticmethod
     def are_in_sync(partitions: Mapping[TopicPartition, RemotePartition]) -> bool:
@@ -241,6 +245,10 @@ class ClusterWatch:
     def _informant(self, failures: int) -> int:
         """Return the controller, which has the newest metadata, or after failures another."""
         sound = self.sound() or [*self.brokers, -1]
+        # A cut link does not depose a controller that still reaches a majority.
+        for voter in self.links.possible_controllers(self.voters):
+            if voter == self.controller and voter in self.struck:
+                sound.append(voter)
         sound.sort(key=lambda each: (each != self.controller, each < 0, each))
         return sound[failures % len(sound)]
 
@@ -270,6 +278,26 @@ class ClusterWatch:
                 if old is None or replace(old, replicas=new.replicas) != new:
                     self._changed(self._role(place, self.now_s()))
 
+    async def _follow_own_view(self, broker: int) -> None:
+        """Note for how long a broker acts as the leader of partitions that it has lost."""
+        async with self.client() as client:
+            while True:
+                with suppress(KafkaError, OSError):
+                    answer = await client.request(
+                        broker, ApiKey.METADATA, _metadata_request(self.topics)
+                    )
+                    for partition, own in _partitions_in(answer).items():
+                        newest = self.partitions.get(partition, own)
+                        if (
+                            own.leader == broker != newest.leader
+                            and own.leader_epoch < newest.leader_epoch
+                        ):
+                            key = (partition, broker, own.leader_epoch)
+                            now_s = self.now_s()
+                            first_s, _ = self.replaced_leaders.get(key, (now_s, now_s))
+                            self.replaced_leaders[key] = (first_s, now_s)
+                await asyncio.sleep(_SELDOM_S / 4)
+
     async def _ask_quorum(self, client: RemoteCluster, broker: int) -> None:
         """Metadata names any broker as the controller; DescribeQuorum names the real one."""
         asked = {"topic_name": CLUSTER_METADATA_TOPIC, "partitions": [{"partition_index": 0}]}
@@ -277,6 +305,7 @@ class ClusterWatch:
         check(answer.error_code)
         found = answer.topics[0].partitions[0]
         check(found.error_code)
+        self.voters = [int(voter.replica_id) for voter in found.current_voters]
         if found.leader_id >= 0 and found.leader_epoch > self._controller_epoch:
             self._controller_epoch, self.controller = found.leader_epoch, int(found.leader_id)
             self._changed(RoleChange(round(self.now_s(), 3), "controller", self.controller))
@@ -293,3 +322,21 @@ class ClusterWatch:
             self.changes.append(change)
         for listener in self.on_change:
             listener()
+
+
+def _metadata_request(topics: Sequence[str] | None) -> Shape:
+    wanted = None if topics is None else [{"name": name, "topic_id": None} for name in topics]
+    return {"topics": wanted, "allow_auto_topic_creation": False}
+
+
+def _partitions_in(metadata: Any) -> dict[TopicPartition, RemotePartition]:
+    partitions = {}
+    for topic in metadata.topics:
+        for state in sorted(topic.partitions, key=lambda state: state.partition_index):
+            index = int(state.partition_index)
+            replicas = tuple(map(int, state.replica_nodes))
+            isr = tuple(sorted(map(int, state.isr_nodes)))
+            partitions[TopicPartition(topic.name, index)] = RemotePartition(
+                index, int(state.leader_id), int(state.leader_epoch), replicas, isr, ()
+            )
+    return partitions

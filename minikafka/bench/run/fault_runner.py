@@ -5,9 +5,9 @@ from __future__ import annotations
 import asyncio
 import math
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from itertools import count
+from itertools import count, product
 from typing import Any
 
 from msgspec import structs
@@ -18,15 +18,22 @@ from minikafka.bench.fault_kinds import (
     FAULT_KINDS,
     SIDES,
     UNDO,
+    SetConfig,
     is_of_client,
     kind_on,
     repair_of,
 )
 from minikafka.bench.results import FaultSpan
-from minikafka.bench.run.admin_requests import group_partition, move_leader, reassign
+from minikafka.bench.run.admin_requests import (
+    group_partition,
+    move_leader,
+    reassign,
+    set_config,
+)
 from minikafka.bench.run.broker_choice import chosen_endpoints
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
 from minikafka.bench.run.clusters import BenchCluster
+from minikafka.bench.run.connectivity import Connectivity
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import Load
 from minikafka.bench.run.undo_log import UndoLog
@@ -63,11 +70,13 @@ class _Strike:
         led: the partitions that they led.
         waiting: the partitions without an acknowledgement since the failover.
         rule: what the fault's method returned: for a fault of requests, its `ActiveFault`.
+        repaired_s: the time of its repair, even if that came after the load.
     """
 
     span: FaultSpan
     step: FaultStep
     rule: Any = None
+    repaired_s: float | None = None
     fault: Fault | None = None
     struck: frozenset[int] = frozenset()
     led: list[TopicPartition] = field(default_factory=list)
@@ -125,6 +134,13 @@ class FaultRunner:
         while self._active:
             strikes = [each for each in self._active if each.step is self._active[-1].step]
             await self._shielded(*(self._repair(each, is_shown=False) for each in strikes))
+
+    def spans_until_repair(self) -> list[FaultSpan]:
+        """Return `spans` with the repairs that followed the load, which a pause can outlast."""
+        return [
+            structs.replace(strike.span, ended_s=strike.span.ended_s or strike.repaired_s)
+            for strike in self._strikes
+        ]
 
     def in_transit_s(self) -> float:
         """Return for how long a request may still be on a link of a producer, after all repairs."""
@@ -280,6 +296,7 @@ class FaultRunner:
             e for e in fault.endpoints if isinstance(e, int)
         ]
         span.is_outage = bool(strike.struck)
+        span.cuts = _links_cut_by(fault, watch.brokers)
         # The user's command for a crash may do anything, such as replacing a container.
         is_hard = getattr(fault, "mode", None) == "power" or self._cluster.is_kept
         span.drops_data = span.do == "replace_disk" or (span.do == "crash" and is_hard)
@@ -294,6 +311,7 @@ class FaultRunner:
             self._failing_over.append(strike)
             self._last = strike
             watch.struck |= strike.struck
+            watch.links = Connectivity(other.span for other in (*self._active, strike))
             await watch.refresh()
         # This comes first, because a command that fails may have had its effect.
         if fault.repair is not None:
@@ -322,6 +340,7 @@ class FaultRunner:
         down = [each for each in self._active if repair_of(each.span.do) == "restart"]
         self._watch.struck = {broker for each in self._active for broker in each.struck}
         self._watch.down = {broker for each in down for broker in each.struck}
+        self._watch.links = Connectivity(strike.span for strike in self._active)
 
     def _forget(self, strike: _Strike) -> None:
         self._active.remove(strike)
@@ -332,7 +351,8 @@ class FaultRunner:
     async def _repair(self, strike: _Strike, *, is_shown: bool) -> None:
         do = repair_of(strike.span.do)
         assert do is not None
-        strike.span.ended_s = round(self._watch.now_s(), 3) if is_shown else None
+        strike.repaired_s = round(self._watch.now_s(), 3)
+        strike.span.ended_s = strike.repaired_s if is_shown else None
         self._forget(strike)
         if strike.span.client is not None:
             await self._load.cause(do, strike.span.client)
@@ -358,6 +378,8 @@ class FaultRunner:
                 await reassign(
                     watch, TopicPartition(fault.topic, fault.partition), fault.replicas
                 )
+            elif isinstance(fault, SetConfig):
+                await set_config(watch, fault)
             elif isinstance(fault, MoveCoordinator) and fault.group is not None:
                 place = await group_partition(watch, fault.group)
                 self._undo.will_move(place)
@@ -442,6 +464,16 @@ def _repair_for(strike: _Strike) -> Fault:
         return structs.replace(fault, **dict.fromkeys(rates))
     kind = FAULT_KINDS[str(fault.repair)]
     return kind(*strike.span.brokers) if issubclass(kind, BrokerFault) else kind()
+
+
+def _links_cut_by(fault: Fault, brokers: Iterable[int]) -> list[tuple[int, int]]:
+    if isinstance(fault, NetworkPartition):
+        links = product(fault.a, fault.b)
+    elif fault.name == "isolate":
+        links = product(fault.endpoints, brokers)
+    else:
+        return []
+    return [(a, b) for a, b in links if isinstance(a, int) and isinstance(b, int) and a != b]
 
 
 def _struck_by(fault: Fault) -> frozenset[int]:

@@ -24,6 +24,7 @@ from minikafka.bench.run.fault_runner import FaultRunner
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
+from minikafka.bench.run.pauses import PauseCauses
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.bench.run.row_figures import row_of
 from minikafka.bench.run.stories import (
@@ -131,7 +132,6 @@ class _Run:
         self._faults = FaultRunner(experiment, cluster, watch, ledger, self._load, self._undo)
         self._reader = LogReader(experiment, watch, ledger)
         self._notes: list[str] = []
-        self._configs: dict[str, dict[str, str]] = {}
         self._conditions: list[str] = []
         self._late_s = self._cpu_s = 0.0
 
@@ -165,8 +165,9 @@ class _Run:
         roles, spans, end_s = list(self._watch.changes), self._faults.spans, self._load.end_s
         is_old = str(plan.version).startswith(("2.", "3.", "4.0")) or plan.version == 4
         has_elr = not (self._cluster.is_kept or is_old)
-        seen = Observations(experiment, ledger, roles, spans, self._configs, has_elr=has_elr)
-        seen.coordinators = self._watch.coordinators
+        seen = Observations(
+            experiment, ledger, roles, spans, self._watch.topic_configs, has_elr=has_elr
+        )
         await self._reader.read_rest(seen.is_rewritten)
         ledger.close_stalls(end_s)
         states = RecordStates(experiment, ledger, end_s)
@@ -180,6 +181,12 @@ class _Run:
             *self._notes,
             *unused_keys(experiment),
         ]
+        pauses = PauseCauses(
+            experiment, ledger, self._faults.spans_until_repair(), self._watch, seen
+        )
+        writes = [stall for stall in row.stalls if stall.group is None]
+        for stall in row.stalls:
+            stall.cause = pauses.explain(stall, writes)
         explain(row, experiment, ledger, states, seen)
         return row
 
@@ -199,17 +206,17 @@ class _Run:
         for group in self._ledger.groups:
             await watch.coordinator(group)
         await watch.wait_in_sync(sorted(watch.brokers))
+        configs = {}
         for name, topic in experiment.topics.items():
             await fill_topic(watch, name, topic)
             given = experiment.cluster.config | topic.config
-            self._configs[name] = {key: config_text(value) for key, value in given.items()}
-            self._configs[name] |= await watch.configs(name)
+            configs[name] = {key: config_text(value) for key, value in given.items()}
+            configs[name] |= await watch.configs(name)
+            watch.topic_configs[name] = [(0.0, configs[name])]
             for number in range(topic.partitions):
                 end = len(range(number, topic.records, topic.partitions))
                 self._ledger.ended_at(TopicPartition(name, number), end, None)
-        self._conditions = list(
-            conditions_of(experiment, await watch.configs(None), self._configs)
-        )
+        self._conditions = list(conditions_of(experiment, await watch.configs(None), configs))
         await self._load.prepare()
 
     def _limit_retention(self) -> None:
@@ -232,7 +239,10 @@ class _Run:
                 self._notes.append(f"To bound the memory, {name} had retention.bytes={kept}.")
 
     def _expires(self, topic: str) -> bool:
-        names = (*self._experiment.topics[topic].config, *self._experiment.cluster.config)
+        names = [*self._experiment.topics[topic].config, *self._experiment.cluster.config]
+        for step in self._experiment.faults:
+            if step.do == "set_config" and step.arguments.get("topic") == topic:
+                names += step.arguments["config"]
         return any(name.removeprefix("log.") in _RETENTION for name in names)
 
     async def _measure(self) -> None:

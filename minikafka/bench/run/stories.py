@@ -18,6 +18,7 @@ from minikafka.bench.results import (
     RowStory,
     WriteFigures,
 )
+from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.causes import MIN_ISR, Observations
 from minikafka.bench.run.ledger import STALL_S, Ledger, StallList, StreamKey
 from minikafka.bench.run.load import LoadClient
@@ -34,6 +35,7 @@ _KAFKA_TIMEOUTS_MS = {
     "controller.quorum.fetch.timeout.ms": 2_000,
 }
 """The defaults that decide how long a failover takes."""
+_NEVER = 2**63 - 1
 _STEPS_MAX = 12
 _AROUND_S = 1.0
 
@@ -67,14 +69,13 @@ def explain(
         skips = (seen.of_skips(name, key, own["skipped"]) for key, own in streams.items())
         row.causes += chain(*skips, seen.of_repeats(name))
     row.causes = list({repr(cause): cause for cause in row.causes}.values())
-    for stall in row.stalls:
-        stall.cause = seen.of_pause(stall, [each for each in row.stalls if each.group is None])
     row.story = (
         _lost(row, experiment, ledger, losses[0])
         if losses
         else _duplicated(row, experiment, ledger) or _of_group(row, experiment, ledger, states)
     )
     parts = list(_of_writes(row, ledger)) if experiment.producers else []
+    parts += _of_backlogs(experiment, ledger)
     for name in row.groups:
         parts += [*_of_reads(row, name), *_of_delays(row, name, experiment, ledger)]
     for move in (each for each in row.faults if each.do == "reassign"):
@@ -173,6 +174,17 @@ def _of_writes(row: ExperimentRow, ledger: Ledger) -> Iterator[str]:
         yield f"The log has {counted(row.duplicated, 'duplicate')}{_why(row, 'duplicated')}"
     if row.reordered:
         yield f"{_were(row.reordered)} stored out of order{_why(row, 'reordered')}"
+
+
+def _of_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[str]:
+    for index, plan in enumerate(experiment.producers):
+        streams = (stream for (of, _), stream in ledger.streams.items() if of == index)
+        if backlogs := [backlog for stream in streams for backlog in find_backlogs(stream)]:
+            worst = max(backlogs, key=lambda backlog: backlog.latency_s)
+            yield (
+                f"From {worst.from_s:.1f} s, {plan.name} built up a backlog: its records were "
+                f"acknowledged more slowly than they were due, and took up to {worst.latency_s:.1f} s."
+            )
 
 
 def _of_reads(row: ExperimentRow, name: str) -> Iterator[str]:
@@ -350,6 +362,11 @@ def conditions_of(
         least = int(topics[name].get(MIN_ISR, 1))
         if least > (replicas := topic.replication_factor or 3):
             yield f"{name} has {replicas} replicas, so {MIN_ISR}={least} counts as {replicas}."
+        is_in_memory = not (
+            experiment.cluster.processes or experiment.cluster.bootstrap_servers
+        )
+        if is_in_memory and int(topics[name].get("flush.messages", _NEVER)) < _NEVER:
+            yield f"{name} has flush.messages, but a flush takes no time here, unlike on a disk."
 
 
 def limits_of(

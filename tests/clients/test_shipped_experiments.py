@@ -1,0 +1,65 @@
+"""Every experiment file that we ship runs without a change."""
+
+import json
+
+import pytest
+
+from minikafka.cli import main
+from minikafka.cli.bench_built_in import built_in_files
+from tests.house.tree import ROOT
+
+pytest.importorskip("aiokafka")
+pytest.importorskip("confluent_kafka")
+pytestmark = [pytest.mark.client, pytest.mark.long]
+
+EXAMPLES = ROOT / "examples" / "experiments"
+FILES = built_in_files() | {file.stem: file for file in sorted(EXAMPLES.glob("*.toml"))}
+ON_SOCKETS = {
+    "batching",
+    "rebalance",
+    "rebalance-storm",
+    "retry-order",
+    "rolling-deployment",
+    "total-outage",
+}
+"""These use confluent-kafka."""
+TAKE_MINUTES = {"consumer-lag", "leadership-churn", "rebalance-storm", "rolling-deployment"}
+
+
+def run(tmp_path, *arguments):
+    """Run `minikafka bench`, and return its rows."""
+    results = tmp_path / "results.json"
+    assert main(["bench", *map(str, arguments), f"--json={results}"]) == 0
+    return json.loads(results.read_text("utf-8"))["rows"]
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param(name, marks=[pytest.mark.nightly] if name in TAKE_MINUTES else [])
+        for name in FILES
+    ],
+)
+def test_file_runs_all_its_rows_and_faults(tmp_path, name):
+    rows = run(tmp_path, "run", FILES[name], *([] if name in ON_SOCKETS else ["--virtual"]))
+    assert len(rows) > 1
+    assert [row["not_covered"] for row in rows] == [{}] * len(rows)
+    assert all(row["stored"] for row in rows)
+
+
+def test_throttle_determines_how_long_a_move_takes(tmp_path):
+    """The log has 6.5 MB, and the first fetches of 1 MiB pass before the throttle takes effect."""
+    rows = run(tmp_path, "run", FILES["throttled-move"], "--virtual")
+    slow_s, fast_s = (row["faults"][-1]["ended_s"] - row["faults"][-1]["at_s"] for row in rows)
+    assert 20 < slow_s < 40
+    assert fast_s < 3
+
+
+@pytest.mark.parametrize("name", sorted(built_in_files().keys() - ON_SOCKETS))
+def test_built_in_command_runs_in_virtual_time(tmp_path, name):
+    assert len(run(tmp_path, name, "--virtual", "--rate=10")) > 1
+
+
+def test_rebalance_is_refused_in_virtual_time_with_a_way_out(capsys):
+    assert main(["bench", "rebalance", "--virtual"]) == 2
+    assert "run without --virtual" in capsys.readouterr().err

@@ -1,0 +1,98 @@
+"""The states that the brokers of a virtual experiment were really in, to judge its pauses.
+
+They are read from the brokers' own objects, whereas the run has only requests and its list of faults.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+
+from minikafka.bench.clients.schedule import SendSchedule
+from minikafka.cluster.internals import brokers_of
+from minikafka.core.base.ids import TopicPartition
+
+SAMPLE_S = 0.1
+POLLING_S = 1.5
+"""The run polls the roles, so it sees a change up to a second late."""
+
+CLAIMS = re.compile(
+    r"had no leader|was available|quorum had no majority|no new leader had been elected"
+    r"|waited for its ISR to shrink|broker \d+ had been replaced"
+    r"|smaller than min.insync.replicas=\d+|backlog of [\w-]+"
+)
+"""The parts of an explanation that `PauseTruth` can judge."""
+
+
+class PauseTruth:
+    """Samples which of the `CLAIMS` are true of each partition."""
+
+    def __init__(self, truth):
+        self._truth = truth
+        self._times = defaultdict(list)  # by partition and claim
+
+    def sample(self):
+        """Note the claims that are true now, and do so again after `SAMPLE_S`."""
+        simulation = self._truth.simulation
+        self._timer = simulation.loop.call_later(SAMPLE_S, self.sample)
+        view = brokers_of(simulation.cluster).view
+        if view.nodes:
+            self._voters = set(view.voter_set().ids)
+        controller = view.controller()
+        reached = [] if controller is None else view.connected_to(controller)
+        if 2 * len(self._voters.intersection(reached)) <= len(self._voters):
+            reached = []
+        for partition, state in self._truth.partition_states.items():
+            claims = [
+                *_of_replicas(view, partition, state, reached),
+                *self._backlogs(partition),
+            ]
+            for claim in claims:
+                self._times[str(partition), claim].append(simulation.now - self._truth.zero_s)
+
+    def stop(self):
+        """Take no more samples."""
+        self._timer.cancel()
+
+    def _backlogs(self, partition: TopicPartition):
+        """Yield a claim for each producer with a record that is due, but that no broker has."""
+        truth = self._truth
+        for index, plan in enumerate(truth.experiment.producers):
+            if plan.topic == partition.topic and partition.partition in plan.partitions:
+                number = truth.next_to_append[*partition, index]
+                due_s = SendSchedule(plan).planned_s(partition.partition, number)
+                if truth.zero_s + due_s < truth.simulation.now:
+                    yield f"backlog of {plan.name}"
+
+    def differences(self):
+        """Yield a line for each state that a pause had for a shorter time than the row says."""
+        for stall in self._truth.row.stalls:
+            for sentence in stall.cause.split("For ")[1:]:
+                true_s = stall.to_s - stall.from_s
+                if claim := CLAIMS.search(sentence):
+                    times = self._times[stall.partition, claim[0]]
+                    true_s = SAMPLE_S * sum(stall.from_s <= t <= stall.to_s for t in times)
+                if float(sentence.split()[0]) > true_s + POLLING_S:
+                    yield f"{stall.partition}: {sentence!r} was true for only {true_s:.1f} s"
+
+
+def _of_replicas(view, partition, state, reached):
+    """Yield the true claims, given the brokers that a controller with a majority reaches."""
+    replicas = {
+        broker: replica
+        for broker, node in view.nodes.items()
+        if (replica := node.broker.replicas.partition(partition))
+    }
+    leading = [broker for broker, replica in replicas.items() if replica.leader]
+    yield "had no leader" if state.leader < 0 else "was available"
+    yield from (f"smaller than min.insync.replicas={n}" for n in range(len(state.isr) + 1, 6))
+    yield from (f"broker {b} had been replaced" for b in leading if b != state.leader)
+    if not reached:
+        yield "quorum had no majority"
+    if state.leader not in leading or state.leader not in reached:
+        yield "no new leader had been elected"
+    if state.leader in leading:
+        connected = view.connected_to(state.leader)
+        following = {b for b in connected if b in replicas and replicas[b].follower}
+        if set(state.isr) - following - {state.leader}:
+            yield "waited for its ISR to shrink"
