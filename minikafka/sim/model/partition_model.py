@@ -409,6 +409,8 @@ class ClusterModel:
 
     def disk_replaced(self, broker: BrokerId) -> None:
         """Store that a stopped broker now has an empty disk."""
+        if broker not in self.disks:
+            return  # the run checks no invariants, or the disk is still empty
         self.replaced[self.disks.pop(broker)] = self.metadata_log(broker).durable_end_offset
         self.quorum_epochs.pop(broker, None)
         self.user_files.pop(broker, None)
