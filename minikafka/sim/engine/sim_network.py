@@ -29,7 +29,7 @@ from minikafka.sim.engine.chance import SeededRandom
 from minikafka.sim.engine.hosts import FOREVER_NS, HOST, NS, Host, Incarnation
 from minikafka.sim.engine.servers import Address, SimServer
 from minikafka.sim.engine.sim_errors import SimError
-from minikafka.sim.engine.transports import RTO_S, Pipe, SimTransport
+from minikafka.sim.engine.transports import RTO_MAX_S, RTO_S, Pipe, SimTransport
 
 if TYPE_CHECKING:
     from minikafka.sim.engine.loop import SimLoop
@@ -67,6 +67,7 @@ class SimNetwork:
         hosts: by name, in the order of their creation.
         cuts: pairs (source, target) whose link is cut.
         default: the link between two hosts for which `set_link` was not called.
+        retransmission_max_s: the longest pause between two attempts to send over a cut link.
         forwarded: the address that a connection reaches in place of another one.
         balanced: the same, as a function for each connection; None refuses the connection.
         noted: addresses that unconnected sockets will connect to.
@@ -80,6 +81,7 @@ class SimNetwork:
         self.loop = loop
         self.hosts: dict[str, Host] = {}
         self.default = Link()
+        self.retransmission_max_s = RTO_MAX_S
         self.drop_idle_ns = 0
         self.forwarded: dict[tuple[str, int], tuple[str, int]] = {}
         self.balanced: dict[Address, Callable[[], Address | None]] = {}
@@ -446,12 +448,17 @@ class _Attempt:
             error = TimeoutError(errno.ETIMEDOUT, "Connection timed out")
             self._settle(self._fail, error)
             return
-        loop, here, there = self.network.loop, self._source.host.name, self._target.name
+        here, there = self._source.host.name, self._target.name
         if self._lost(here, there) or self._lost(there, here) or not self._target.powered:
-            loop.at_ns(loop.now_ns + 2**self._tries * NS, self.send)
-            self._tries += 1
+            self._retry_later()
         else:
             self.network.after_delay(here, there, self._arrive)
+
+    def _retry_later(self) -> None:
+        loop = self.network.loop
+        pause_s = min(2**self._tries, self.network.retransmission_max_s)
+        loop.at_ns(loop.now_ns + int(pause_s * NS), self.send)
+        self._tries += 1
 
     def _lost(self, source: str, target: str) -> bool:
         return (source, target) in self.network.cuts
@@ -460,8 +467,7 @@ class _Attempt:
         network, here, there = self.network, self._source.host, self._target
         is_dropped = there.incarnation.drops_connects and isinstance(here.endpoint, str)
         if is_dropped or self._lost(here.name, there.name) or not there.powered:
-            network.loop.at_ns(network.loop.now_ns + 2**self._tries * NS, self.send)
-            self._tries += 1
+            self._retry_later()
             return
         server = network.listener(there, self._port)
         if server is None:

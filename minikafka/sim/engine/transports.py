@@ -197,7 +197,7 @@ class Pipe:
             self._schedule()
 
     def _schedule(self) -> None:
-        delay_ns = int(min(RTO_MAX_S, RTO_S * 2**self._attempt) * NS)
+        delay_ns = int(min(self._network.retransmission_max_s, RTO_S * 2**self._attempt) * NS)
         loop = self._network.loop
         loop.at_ns(loop.now_ns + delay_ns, self._retransmit)
 
