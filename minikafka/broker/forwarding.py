@@ -25,6 +25,8 @@ async def forward(
     version: int,
     request: object,
     client: ForwardedClient | None = None,
+    *,
+    is_management: bool = False,
 ) -> Any:
     """Send a request to the active controller and return the response.
 
@@ -33,14 +35,18 @@ async def forward(
 
     Args:
         client: the client that has sent the request; None if the controller needs no user.
+        is_management: True for a method of the cluster. It waits only for request.timeout.ms, and
+            gets NOT_CONTROLLER if no controller has accepted the request.
 
     Raises:
         KafkaError: REQUEST_TIMED_OUT if no active controller responds within `RETRY_TIMEOUT_MS`.
             A controller may have carried the request out.
     """
     clock, config = services.clock, services.config
-    deadline_ms = clock.monotonic_ms() + RETRY_TIMEOUT_MS
-    problem = KafkaError(ErrorCode.REQUEST_TIMED_OUT)
+    timeout_ms = config.request_timeout_ms if is_management else RETRY_TIMEOUT_MS
+    deadline_ms = clock.monotonic_ms() + timeout_ms
+    unaccepted = ErrorCode.NOT_CONTROLLER if is_management else ErrorCode.REQUEST_TIMED_OUT
+    problem = KafkaError(unaccepted)
     while await services.metadata.wait_for_controller(deadline_ms):
         try:
             channel = services.channels.to_controller("forward")
@@ -53,6 +59,7 @@ async def forward(
         else:
             if not has_error(response, ErrorCode.NOT_CONTROLLER):
                 return response
+            problem = KafkaError(unaccepted)
         pause_ms = config.controller_quorum_retry_backoff_ms
         if clock.monotonic_ms() + pause_ms >= deadline_ms:
             break

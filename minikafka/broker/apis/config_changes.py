@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.broker.apis.permissions import config_refusal
 from minikafka.broker.context import RequestContext
 from minikafka.broker.forwarding import forward
@@ -108,7 +109,14 @@ async def _decided(
         }
     version = context.api_version
     request = build_request(api_key, version, _request(command))
-    answer = await forward(broker.services, api_key, version, request, context.forwarded_client)
+    answer = await forward(
+        broker.services,
+        api_key,
+        version,
+        request,
+        context.forwarded_client,
+        is_management=context.client_id == MANAGEMENT_CLIENT,
+    )
     return {
         (each.resource_type, each.resource_name): ConfigRefusal(
             ErrorCode(each.error_code), each.error_message

@@ -368,6 +368,7 @@ class Dispatcher:
                         context.api_version,
                         request,
                         context.forwarded_client,
+                        is_management=context.client_id == MANAGEMENT_CLIENT,
                     )
                 )
             result = registration.handler(request, context)
