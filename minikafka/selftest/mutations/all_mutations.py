@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 from unittest.mock import patch
 
-from minikafka.broker.net.connection import Slot
+from minikafka.broker.net.connection import Connection, Slot
 from minikafka.selftest.mutations import follower as follower_mutations
 from minikafka.selftest.mutations import leader as leader_mutations
 from minikafka.selftest.mutations import log as log_mutations
@@ -24,7 +24,7 @@ from minikafka.selftest.mutations.handler import HANDLER_MUTATIONS
 from minikafka.selftest.mutations.history import HISTORY_MUTATIONS
 from minikafka.selftest.mutations.interleaving import INTERLEAVING_MUTATIONS
 from minikafka.selftest.mutations.loss import LOSS_MUTATIONS
-from minikafka.selftest.mutations.mutation import Mutation, replacing
+from minikafka.selftest.mutations.mutation import Mutation, Patch
 from minikafka.selftest.mutations.producer import PRODUCER_MUTATIONS
 from minikafka.selftest.mutations.quorum import QUORUM_MUTATIONS
 from minikafka.selftest.mutations.reassignment import MOVING_MUTATIONS
@@ -39,8 +39,7 @@ from minikafka.selftest.mutations.voter import VOTER_MUTATIONS
 __all__ = ["MUTATIONS", "Mutation", "mutated", "planted_bug"]
 
 
-@replacing(Slot, "answer")
-def _answers_out_of_order(self: Any, buffers: Any) -> None:
+def _answer_at_once(self: Any, buffers: Any) -> None:
     connection = self._connection
     if connection.closed or self not in connection._slots:
         return
@@ -49,12 +48,18 @@ def _answers_out_of_order(self: Any, buffers: Any) -> None:
         connection._transport.writelines(buffers)
 
 
+def _answers_out_of_order() -> list[Patch]:
+    return [(Slot, "answer", _answer_at_once), (Connection, "mute", lambda self: None)]
+
+
 MUTATIONS: dict[str, Mutation] = {
     **follower_mutations.MUTATIONS,
     **log_mutations.MUTATIONS,
     **leader_mutations.MUTATIONS,
     "answers-out-of-order": Mutation(
-        "a broker sends each response as soon as it is ready", ("W1",), _answers_out_of_order
+        "a broker overlaps requests, and sends each response as soon as it is ready",
+        ("W1",),
+        _answers_out_of_order,
     ),
     **MOVING_MUTATIONS,
     **COMPACTION_MUTATIONS,
