@@ -31,7 +31,7 @@ from minikafka.core.metadata.controller_commands import (
     OpType,
     ResourceResult,
 )
-from minikafka.core.metadata.image import MetadataImage, TopicImage
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import (
     BROKER_LOGGER_RESOURCE,
     BROKER_RESOURCE,
@@ -39,7 +39,7 @@ from minikafka.core.metadata.image_parts import (
     GROUP_RESOURCE,
     TOPIC_RESOURCE,
 )
-from minikafka.core.metadata.leadership import change_in
+from minikafka.core.metadata.leadership import all_partitions, change_in, clear_elr
 from minikafka.core.metadata.metadata_records import (
     ConfigChanged,
     MetadataRecord,
@@ -48,6 +48,7 @@ from minikafka.core.metadata.metadata_records import (
 from minikafka.core.metadata.names import check_topic_name
 
 _MIN_ISR = "min.insync.replicas"
+_UNCLEAN = "unclean.leader.election.enable"
 _KINDS = (TOPIC_RESOURCE, BROKER_RESOURCE, CLIENT_METRICS_RESOURCE, GROUP_RESOURCE)
 # As in Kafka, the items of a list can be appended and subtracted in these resources only.
 _LISTS = {TOPIC_RESOURCE: TOPIC_KEYS, BROKER_RESOURCE: BROKER_KEYS}
@@ -302,45 +303,41 @@ def _check_form(
             raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
 
 
-_WITH_EFFECTS = ("min.insync.replicas", "unclean.leader.election.enable")
-
-
 def config_effects(
     image: MetadataImage, records: Sequence[MetadataRecord]
 ) -> list[PartitionChanged]:
-    """Return the partition changes that follow from config changes.
+    """Return the partition changes that belong to the batch of some config changes.
 
-    If min.insync.replicas decreases so that an ISR is large enough, the eligible leader replicas
-    are cleared. If unclean.leader.election.enable becomes true, partitions without a leader get
-    one. These records belong to the batch of the config change. Counterpart:
-    ReplicationControlManager.getPartitionElrUpdatesForConfigChanges; KIP-966.
+    Replicas are eligible because the high watermark stood still below min.insync.replicas. Any
+    change of that config therefore clears the ELR: of its topic, or for a default of all topics.
+    Counterpart: ClearElrRecord; KIP-966.
 
+    If unclean.leader.election.enable becomes true, partitions without a leader get one.
     DIVERGENCE(unclean-election-at-once): Kafka elects at the next run of a timer of 5 minutes.
 
     Args:
         image: the state before `records`.
         records: of one decision; only `ConfigChanged` has effects here.
     """
-    if not any(
-        isinstance(each, ConfigChanged) and each.name in _WITH_EFFECTS for each in records
-    ):
+    configs = [record for record in records if isinstance(record, ConfigChanged)]
+    if not any(config.name in (_MIN_ISR, _UNCLEAN) for config in configs):
         return []
+    cleared = {(c.resource_type, c.resource_name) for c in configs if c.name == _MIN_ISR}
     after, _ = image.apply(records, image.offset + len(records))
     changes = []
-    for name, topic in sorted(after.topics.items()):
-        if name in image.topics and after.topic_config(name) != image.topic_config(name):
-            changes += _topic_effects(after, topic)
+    for topic, number, partition in all_partitions(after):
+        change = None
+        if not partition.has_leader and _became_unclean(image, after, topic.name):
+            change = change_in(after, topic, number, unclean=True)
+        if change is None and cleared & {(TOPIC_RESOURCE, topic.name), (BROKER_RESOURCE, "")}:
+            change = clear_elr(topic, number)
+        if change is not None:
+            changes.append(change)
     return changes
 
 
-def _topic_effects(image: MetadataImage, topic: TopicImage) -> list[PartitionChanged]:
-    changes = []
-    allowed = image.topic_config(topic.name).unclean_leader_election_enable
-    for number, partition in enumerate(topic.partitions):
-        unclean = allowed and not partition.has_leader
-        if not partition.elr and not unclean:
-            continue
-        record = change_in(image, topic, number, unclean=unclean)
-        if record is not None:
-            changes.append(record)
-    return changes
+def _became_unclean(before: MetadataImage, after: MetadataImage, topic: str) -> bool:
+    return (
+        after.topic_config(topic).unclean_leader_election_enable
+        and not before.topic_config(topic).unclean_leader_election_enable
+    )

@@ -61,6 +61,7 @@ def eligible_leader_replicas(
         return partition.elr
     if len(isr) >= min_isr:
         return ()
+    # DIVERGENCE(removed-replica-in-elr): Kafka also keeps a replica that a reassignment removes.
     candidates = dict.fromkeys((*partition.elr, *partition.isr))
     return tuple(
         replica
@@ -220,6 +221,16 @@ def _changed(
     )
 
 
+def clear_elr(topic: TopicImage, number: int) -> PartitionChanged | None:
+    """Return the record that removes a partition's ELR and last known leader, if it has any.
+
+    A partition with an empty ISR then needs an unclean election, as in Kafka.
+    """
+    partition = topic.partitions[number]
+    state = _State(partition.leader, partition.isr, (), partition.recovering, ())
+    return _changed(topic.topic_id, number, partition, partition, state)
+
+
 def is_unclean(old: PartitionImage | PartitionChanged, new_leader: BrokerId) -> bool:
     """Return True if the new leader is from outside ISR and ELR, so that records may be lost."""
     if new_leader in (NO_LEADER, old.leader):
@@ -319,7 +330,10 @@ def fence_changes(
 
 
 def unfence_changes(image: MetadataImage, back: BrokerId) -> list[PartitionChanged]:
-    """Return the records that elect leaders for partitions without one, now that `back` is alive."""
+    """Return the records that elect leaders for partitions without one, now that `back` is alive.
+
+    DIVERGENCE(empty-disk-elected): Kafka does not elect a broker with a new disk at this moment.
+    """
 
     def is_alive(broker_id: BrokerId) -> bool:
         return broker_id == back or image.is_active(broker_id)

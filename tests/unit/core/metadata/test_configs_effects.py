@@ -42,23 +42,26 @@ def shrunk() -> Cluster:
 
 
 @pytest.mark.parametrize("resource", [TOPIC, EVERY_BROKER])
-@pytest.mark.parametrize(("value", "elr"), [("1", ()), ("2", (2, 3))])
-def test_smaller_min_isr_ends_eligibility_where_the_isr_is_large_enough(
-    resource: tuple[int, str], value: str, elr: tuple[int, ...]
-) -> None:
-    """KIP-966: the ELR is empty while the ISR has min.insync.replicas members."""
+@pytest.mark.parametrize("value", ["1", "2"])
+def test_any_change_of_min_isr_clears_the_elr(resource: tuple[int, str], value: str) -> None:
     cluster = shrunk()
     alter(cluster, resource, MIN_ISR, value)
-    assert cluster.partition("t").elr == elr
+    assert cluster.partition("t").elr == ()
 
 
-def test_topic_with_its_own_min_isr_does_not_hear_of_the_cluster() -> None:
-    """Only topics whose value in force changes are looked at."""
+def test_min_isr_of_another_topic_leaves_the_elr() -> None:
     cluster = shrunk()
-    alter(cluster, TOPIC, MIN_ISR, "3")
-    count = len(cluster.records)
-    alter(cluster, EVERY_BROKER, MIN_ISR, "1")
-    assert (cluster.partition("t").elr, len(cluster.records)) == ((2, 3), count + 1)
+    cluster.create_assigned("other", (1,))
+    alter(cluster, (TOPIC_RESOURCE, "other"), MIN_ISR, "1")
+    assert cluster.partition("t").elr == (2, 3)
+
+
+def test_partition_stays_offline_if_min_isr_changed_while_its_isr_was_empty() -> None:
+    cluster = shrunk()
+    cluster.fence(1)
+    alter(cluster, TOPIC, MIN_ISR, "1")
+    cluster.heartbeat(1)
+    assert cluster.partition("t").leader == NO_LEADER
 
 
 @pytest.mark.parametrize("resource", [TOPIC, EVERY_BROKER])
