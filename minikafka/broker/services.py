@@ -124,6 +124,8 @@ class Channels:
     def to_controller(self, purpose: str, timeout_ms: int | None = None) -> Channel:
         """Return the channel to the active controller for `purpose`; see `to`.
 
+        DIVERGENCE(new-controller-at-once): Kafka keeps a former controller until a request fails.
+
         Raises:
             KafkaError: NOT_CONTROLLER if the active controller is unknown.
         """

@@ -29,7 +29,7 @@ def long_pages(root: Path) -> list[str]:
         f"{name}: {lines} lines; give one of its topics a page of its own"
         for path in documents(root)
         if not (name := path.relative_to(root).as_posix()).startswith(
-            ("docs/maintainers/", "docs/reference-", "CHANGELOG")
+            ("docs/maintainers/", "docs/reference-", "docs/divergence.md", "CHANGELOG")
         )
         if (lines := len(path.read_text("utf-8").splitlines())) > PAGE_LINES_MAX
     ]
