@@ -32,6 +32,16 @@ FAULTS = (
     ("pause", "resume"),
     ("crash?mode=power", "restart"),
 )
+SHORT_WAITS = (
+    "replica.fetch.backoff.ms=20",
+    "broker.heartbeat.interval.ms=50",
+    "broker.session.timeout.ms=400",
+    "controller.quorum.election.timeout.ms=100",
+    "controller.quorum.election.backoff.max.ms=50",
+    "controller.quorum.fetch.timeout.ms=300",
+    "controller.quorum.request.timeout.ms=200",
+)
+"""With `--faults`, so that the cluster recovers from each fault within a second."""
 
 
 class Load:
@@ -137,6 +147,8 @@ def main() -> None:
     parser.add_argument("options", nargs="*")
     arguments = parser.parse_args()
     command = [sys.executable, "-m", "minikafka", "up", "--port", "0", "--http-port", "0"]
+    if arguments.faults:
+        command += [word for config in SHORT_WAITS for word in ("--config", config)]
     command += ["--topic", "orders:3", "--topic", "invoices:3", *arguments.options]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as up:
         assert up.stdout is not None
