@@ -305,3 +305,19 @@ def test_empty_voter_goes_on_when_the_missing_one_starts_empty():
         return len(s.cluster.records("t"))
 
     assert outcome(scenario, topics={"t": 1}) == 1
+
+
+def test_damaged_epoch_does_not_make_a_log_the_best_copy():
+    """After a kill, no file contradicts the epoch of the last batch."""
+
+    async def scenario(s):
+        await s.cluster.produce("t", b"a")
+        await stop_all(s, "kill")
+        s.broker(2).disk.rot(f"t-0/{0:020}.log", 13, 0)
+        for broker in s.brokers:
+            broker.restart()
+        await s.sleep(10)
+        await s.cluster.produce("t", b"b")
+        return [record.value for record in s.cluster.records("t")], s.cluster.isr("t", 0)
+
+    assert outcome(scenario, topics={"t": 1}) == ([b"a", b"b"], {1, 2, 3})

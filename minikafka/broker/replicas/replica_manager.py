@@ -479,6 +479,8 @@ class ReplicaManager:
             partition.is_last_resort = (
                 self.node_id in state.isr + state.elr + state.last_known_elr
             )
+            if not is_vouched_for(state, self.node_id, has_elr=image.has_elr):
+                log.remove_impossible_end(state.leader_epoch)
         return partition
 
     def _is_marked(self, partition: Partition) -> bool:

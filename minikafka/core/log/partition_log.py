@@ -369,6 +369,17 @@ class PartitionLog(ReadableLog):
         if self._observer is not None:
             self._observer.truncated(self, old_end)
 
+    def remove_impossible_end(self, leader_epoch: LeaderEpoch) -> None:
+        """Remove the last batch if it alone has an epoch that the partition has not reached.
+
+        No checksum covers the epoch, and this damage would make the log the best copy.
+        """
+        last = self._segments.last_header
+        if last is None or last.leader_epoch <= leader_epoch:
+            return
+        if self.epochs.epoch_of(last.base_offset - 1) <= leader_epoch:
+            self.truncate_to(last.base_offset)
+
     def truncate_fully(self, new_start: Offset) -> None:
         """Remove everything; the empty log continues at `new_start`."""
         old_end = self.log_end_offset
