@@ -15,7 +15,7 @@ pytestmark = pytest.mark.client
 
 @pytest.mark.kafka(topics=["orders"])
 def test_next_batch_is_not_appended_while_one_waits_for_a_follower(kafka: Cluster) -> None:
-    """So a producer's backlog stays out of the log, where a retry would duplicate it."""
+    """A producer's backlog stays out of the log, where a retry would duplicate it."""
     kafka.move_leader("orders", 0, 2)
     producer = confluent.Producer({"bootstrap.servers": kafka.bootstrap_servers})
     producer.produce("orders", b"first")
