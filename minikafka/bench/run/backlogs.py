@@ -16,7 +16,7 @@ _STEP_SHARE_MAX = 0.5
 """A latency that has grown mostly in one step shows a pause, not a backlog."""
 
 
-class Backlog(NamedTuple):
+class ProducerBacklog(NamedTuple):
     """A time in which acknowledgements kept arriving, but later and later.
 
     Attributes:
@@ -28,7 +28,7 @@ class Backlog(NamedTuple):
     latency_s: float
 
 
-def find_backlogs(stream: RecordStream) -> Iterator[Backlog]:
+def find_backlogs(stream: RecordStream) -> Iterator[ProducerBacklog]:
     """Yield the backlogs of one producer in one partition."""
     latencies = {
         run.at_s: run.at_s - stream.planned_s(run.first + run.count - 1)
@@ -47,7 +47,7 @@ def find_backlogs(stream: RecordStream) -> Iterator[Backlog]:
     yield from _as_backlog(rising)
 
 
-def _as_backlog(rising: Sequence[tuple[float, float]]) -> Iterator[Backlog]:
+def _as_backlog(rising: Sequence[tuple[float, float]]) -> Iterator[ProducerBacklog]:
     steps = [after - before for (_, before), (_, after) in pairwise(rising)]
     growth_s = sum(steps)
     if len(rising) < _ACKNOWLEDGEMENTS_MIN or growth_s < _GROWTH_MIN_S:
@@ -56,4 +56,4 @@ def _as_backlog(rising: Sequence[tuple[float, float]]) -> Iterator[Backlog]:
         # Small variations can precede the backlog by a long time.
         floor_s = rising[0][1] + _NOISE * _GROWTH_MIN_S
         from_s = next(at_s for at_s, latency_s in rising if latency_s > floor_s)
-        yield Backlog(from_s, *rising[-1])
+        yield ProducerBacklog(from_s, *rising[-1])
