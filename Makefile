@@ -13,7 +13,7 @@ PYTHON ?= $(shell for p in python3 python3.14 python3.13 python3.12 python3.11 p
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && { echo $$p; break; }; done)
 
 .PHONY: all up quick check test long lint types types-win32 types-darwin imports docs-current house-tests quick-tests
-.PHONY: nightly line-coverage conformance kafka bench judge clients incidents coverage installed browser pictures schemathesis windows versions fix goldens docs setup clean
+.PHONY: nightly line-coverage conformance histories kafka bench judge clients incidents coverage installed browser pictures schemathesis windows versions fix goldens docs setup clean
 
 all: check test long
 
@@ -71,6 +71,9 @@ line-coverage: $(VENV)/.installed-dev build/node/.installed
 
 conformance: $(VENV)/.installed-test
 	$(PY) -m pytest $(or $(T),tests/conformance) -m conformance -o faulthandler_timeout=0 $(ARGS)
+
+histories: $(VENV)/.installed-test
+	$(PY) -m tests.histories $(or $(ARGS),record)
 
 kafka: $(VENV)/.installed-test
 	@exec $(PY) -m tests.conformance.kafka $(ARGS)

@@ -117,13 +117,18 @@ def fetch_jars(version: str = KAFKA_VERSION, artifact: str = SERVER) -> Path:
     return libs
 
 
-def _fast_folder() -> str | None:
+def ends_with_parent() -> list[str]:
+    """Return the prefix of a command that must not outlive a killed test run; empty without Linux."""
+    return ["setpriv", "--pdeathsig", "KILL"] if shutil.which("setpriv") else []
+
+
+def fast_folder() -> str | None:
     """Return a folder in memory, or None: a controller flushes each write to the disk."""
     memory = Path("/dev/shm")
     return str(memory) if os.access(memory, os.W_OK) else None
 
 
-def _kafka_uuid() -> str:
+def kafka_uuid() -> str:
     """Return a random id in Kafka's own spelling: 22 characters of URL-safe base64.
 
     Never one that begins with a dash, which Kafka's command line takes for an option.
@@ -198,13 +203,13 @@ class ApacheKafka:
     def start(self) -> None:
         """Format and start every node; returns when all brokers are in the cluster."""
         libs = fetch_jars(self.version)
-        self._dir = Path(tempfile.mkdtemp(prefix="apache-kafka-", dir=_fast_folder()))
+        self._dir = Path(tempfile.mkdtemp(prefix="apache-kafka-", dir=fast_folder()))
         ports = free_ports(2 * self.brokers)
         self._ports = {
             node: (ports[2 * at], ports[2 * at + 1]) for at, node in enumerate(self.node_ids)
         }
-        cluster_id = _kafka_uuid()
-        directories = {node: _kafka_uuid() for node in self.node_ids}
+        cluster_id = kafka_uuid()
+        directories = {node: kafka_uuid() for node in self.node_ids}
         voters = ",".join(
             f"{node}@127.0.0.1:{self._ports[node][1]}:{directories[node]}"
             for node in self.node_ids
@@ -284,9 +289,8 @@ class ApacheKafka:
 
     def _java(self, libs: Path, arguments: list[str]) -> list[str]:
         level = "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"
-        # A killed test run must not leave a broker behind, where the system can see to it.
-        guard = ["setpriv", "--pdeathsig", "KILL"] if shutil.which("setpriv") else []
-        return [*guard, "java", *self.java_options, level, "-cp", f"{libs}/*", *arguments]
+        java = [*ends_with_parent(), "java", *self.java_options]
+        return [*java, level, "-cp", f"{libs}/*", *arguments]
 
     def _run_tool(self, command: list[str]) -> None:
         outcome = subprocess.run(command, capture_output=True, text=True, check=False)

@@ -1,0 +1,88 @@
+"""Records fault histories on Apache Kafka, and compares minikafka with them."""
+
+from __future__ import annotations
+
+import argparse
+import logging
+import sys
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
+
+from minikafka.core.base.errors import KafkaError
+from tests.conformance.kafka import missing_tools
+from tests.histories.comparison import Difference, compare
+from tests.histories.generator import generate
+from tests.histories.history import (
+    kafka_runs,
+    path_of,
+    read_history,
+    recorded_seeds,
+    to_text,
+    with_runs,
+)
+from tests.histories.recording import prepare_java, record
+from tests.histories.replay import replay_in_virtual_time, replay_on_sockets
+
+
+def _record(seed: int, *, count: int, keep: bool) -> None:
+    history = read_history(seed) if path_of(seed).exists() else generate(seed)
+    runs = kafka_runs(history) if keep else []
+    runs += [record(history) for _ in range(count)]
+    path_of(seed).write_text(to_text(with_runs(history, runs)), "utf-8")
+    print(f"recorded {path_of(seed)}", flush=True)
+
+
+def _replay(seed: int) -> list[Difference]:
+    history = read_history(seed)
+    replay = replay_in_virtual_time if history.client == "aiokafka" else replay_on_sockets
+    try:
+        return list(compare(history, replay(history), kafka_runs(history)))
+    except (OSError, KafkaError) as error:
+        return [Difference("state", "the run", repr(error), ["completed"])]
+
+
+def _compare_kafka_with_itself(seed: int) -> list[Difference]:
+    history = read_history(seed)
+    first, second, *_ = kafka_runs(history)
+    return list(compare(history, second, [first]))
+
+
+def main() -> int:
+    """Return 1 if a comparison shows a difference."""
+    parser = argparse.ArgumentParser(prog="python -m tests.histories", description=__doc__)
+    parser.add_argument(
+        "action",
+        choices=("record", "replay", "spread"),
+        help="record runs Kafka, replay runs minikafka, and spread compares two runs of Kafka",
+    )
+    parser.add_argument("seeds", nargs="*", type=int, help="default: all recorded seeds")
+    parser.add_argument("--runs", type=int, default=2, help="runs of Kafka for each seed")
+    parser.add_argument("--keep", action="store_true", help="add to the recorded runs")
+    parser.add_argument("--jobs", type=int, default=1, help="histories at the same time")
+    options = parser.parse_intermixed_args()
+    seeds = options.seeds or recorded_seeds()
+    if options.action == "spread":
+        seeds = [seed for seed in seeds if len(kafka_runs(read_history(seed))) > 1]
+    elif tool := missing_tools():
+        parser.error(f"{tool} is not installed; Apache Kafka and its client need java and mvn")
+    else:
+        prepare_java()
+    # The clients would log each failed request.
+    with ProcessPoolExecutor(options.jobs, initializer=logging.disable) as pool:
+        if options.action == "record":
+            list(pool.map(partial(_record, count=options.runs, keep=options.keep), seeds))
+            return 0
+        job = _replay if options.action == "replay" else _compare_kafka_with_itself
+        kinds = []
+        for seed, differences in zip(seeds, pool.map(job, seeds), strict=True):
+            kinds.append({difference.kind for difference in differences})
+            for line in differences or ["agrees"]:
+                print(f"{seed}: {line}", flush=True)
+    for kind in ("state", "records", "timing"):
+        print(f"{kind}: {sum(kind not in own for own in kinds)} of {len(seeds)} agree")
+    print(f"everything: {kinds.count(set())} of {len(seeds)} agree")
+    return int(any(kinds))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

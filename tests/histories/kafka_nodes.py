@@ -1,0 +1,163 @@
+"""The nodes of Apache Kafka for one history, and their faults."""
+
+from __future__ import annotations
+
+import asyncio
+import shutil
+import signal
+import subprocess
+import tempfile
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from pathlib import Path
+
+from tests.conformance.kafka import fast_folder, kafka_uuid
+from tests.histories.history import BROKER_CONFIG, History
+from tests.histories.java import java_command
+from tests.histories.relay import HOST, Relay
+from tests.support.processes import free_ports
+
+_LISTENERS = ("CLIENT", "REPLICATION", "CONTROLLER")
+
+
+class KafkaNodes:
+    """One JVM for each node, behind a relay. See `player.Nodes` for the methods."""
+
+    def __init__(self, history: History, folder: Path) -> None:
+        is_combined = history.cluster == "combined"
+        self._voters = (1, 2, 3) if is_combined else (1,)
+        brokers = (1, 2, 3) if is_combined else (2, 3, 4)
+        self._ports = {
+            node: dict(zip(_LISTENERS, free_ports(3), strict=True))
+            for node in sorted({*self._voters, *brokers})
+        }
+        self.addresses = {node: (HOST, self._ports[node]["CLIENT"]) for node in brokers}
+        self._advertised = {node: dict(ports) for node, ports in self._ports.items()}
+        self._folder = folder
+        self._cluster_id = kafka_uuid()
+        self._relay = Relay()
+        self._processes: dict[int, subprocess.Popen[bytes]] = {}
+
+    async def start(self) -> None:
+        for node, ports in self._advertised.items():
+            for name in _LISTENERS[1:]:
+                ports[name] = await self._relay.listen(node, ports[name])
+        voters = ",".join(
+            f"{node}@{self._controller_address(node)}:{kafka_uuid()}" for node in self._voters
+        )
+        for node in self._ports:
+            self._launch(node, voters if node in self._voters else None)
+
+    def close(self) -> None:
+        for process in self._processes.values():
+            process.kill()
+            process.wait()
+        self._relay.close()
+
+    def log_tails(self) -> str:
+        logs = sorted(self._folder.glob("*.log"))
+        return "\n".join(
+            f"{log.name}: {log.read_text(errors='replace')[-1000:]}" for log in logs
+        )
+
+    async def kill(self, node: int) -> None:
+        self._processes[node].kill()
+        await self._wait_for_exit(node)
+
+    async def stop(self, node: int) -> None:
+        self._processes[node].terminate()
+        await self._wait_for_exit(node)
+
+    async def restart(self, node: int, boot_s: float) -> float:
+        began = asyncio.get_running_loop().time()
+        self._relay.first_heard.pop(node, None)
+        self._launch(node)
+        while node not in self._relay.first_heard:
+            await asyncio.sleep(0.1)
+        return round(self._relay.first_heard[node] - began, 1)
+
+    def replace_disk(self, node: int) -> None:
+        shutil.rmtree(self._folder / str(node))
+
+    def pause(self, node: int) -> None:
+        self._processes[node].send_signal(signal.SIGSTOP)
+
+    def resume(self, node: int) -> None:
+        self._processes[node].send_signal(signal.SIGCONT)
+
+    def cut(self, one: int, other: int) -> None:
+        self._relay.links[frozenset((one, other))].is_open.clear()
+
+    def slow(self, one: int, other: int, latency_s: float) -> None:
+        self._relay.links[frozenset((one, other))].latency_s = latency_s
+
+    def heal(self) -> None:
+        for link in self._relay.links.values():
+            link.repair()
+
+    async def _wait_for_exit(self, node: int) -> None:
+        while self._processes[node].poll() is None:
+            await asyncio.sleep(0.05)
+
+    def _controller_address(self, node: int) -> str:
+        return f"{HOST}:{self._advertised[node]['CONTROLLER']}"
+
+    def _launch(self, node: int, voters: str | None = None) -> None:
+        properties = self._folder / f"{node}.properties"
+        config = self._config(node)
+        properties.write_text("".join(f"{name}={value}\n" for name, value in config.items()))
+        command = [*java_command("KafkaNode"), properties]
+        if not (self._folder / str(node)).exists():
+            command += ["format", "-t", self._cluster_id, "-c", properties]
+            command += (
+                ["--initial-controllers", voters] if voters else ["--no-initial-controllers"]
+            )
+        with (self._folder / f"{node}.log").open("ab") as log:
+            self._processes[node] = subprocess.Popen(command, stdout=log, stderr=log)
+
+    def _config(self, node: int) -> dict[str, object]:
+        roles = []
+        names = []
+        if node in self.addresses:
+            roles.append("broker")
+            names += ["CLIENT", "REPLICATION"]
+        if node in self._voters:
+            roles.append("controller")
+            names.append("CONTROLLER")
+
+        def listeners(ports: dict[str, int]) -> str:
+            return ",".join(f"{name}://{HOST}:{ports[name]}" for name in names)
+
+        return {
+            "node.id": node,
+            "process.roles": ",".join(roles),
+            "listeners": listeners(self._ports[node]),
+            "advertised.listeners": listeners(self._advertised[node]),
+            "listener.security.protocol.map": ",".join(
+                f"{name}:PLAINTEXT" for name in _LISTENERS
+            ),
+            "inter.broker.listener.name": "REPLICATION",
+            "controller.listener.names": "CONTROLLER",
+            "controller.quorum.bootstrap.servers": ",".join(
+                map(self._controller_address, self._voters)
+            ),
+            "log.dirs": self._folder / str(node),
+            "log.cleaner.dedupe.buffer.size": 2
+            << 20,  # the default takes 128 MiB at each start
+            **BROKER_CONFIG,
+        }
+
+
+@asynccontextmanager
+async def kafka_nodes(history: History) -> AsyncIterator[KafkaNodes]:
+    """Run the nodes. An exception gets the end of each node's log as a note."""
+    with tempfile.TemporaryDirectory(prefix="apache-kafka-", dir=fast_folder()) as folder:
+        nodes = KafkaNodes(history, Path(folder))
+        try:
+            await nodes.start()
+            yield nodes
+        except Exception as error:
+            error.add_note(nodes.log_tails())
+            raise
+        finally:
+            nodes.close()

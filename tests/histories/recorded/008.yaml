@@ -1,0 +1,67 @@
+seed: 8
+cluster: combined
+client: java
+transactions: true
+replicas: ABC
+coordinators: CBA
+topic_config:
+  min.insync.replicas: '2'
+  unclean.leader.election.enable: 'false'
+steps:
+- do: start
+  seconds: 2
+  acknowledged: [20, 100]
+  changes:
+    result: started
+    serving: ABC
+    orders-0: leader=A epoch=0 replicas=ABC isr=ABC
+    orders-1: leader=C epoch=0 replicas=CBA isr=ABC
+    quiet-0: leader=A epoch=0 replicas=ABC isr=ABC
+    __consumer_offsets-0: leader=C epoch=0 replicas=CBA isr=ABC
+    __transaction_state-0: leader=C epoch=0 replicas=CBA isr=ABC
+    Produce orders-0: NONE at A; NOT_LEADER_OR_FOLLOWER at BC
+    Fetch quiet-0: '3'
+    ListOffsets quiet-0: 3 at A; NOT_LEADER_OR_FOLLOWER at BC
+    OffsetFetch: NOT_COORDINATOR at AB; NONE at C
+- do: kill leader
+  seconds: 10
+  acknowledged: [500, 320]
+  changes:
+    result: killed A
+    serving: BC
+    orders-0: leader=B epoch=1 replicas=ABC isr=BC
+    orders-1: leader=C epoch=0 replicas=CBA isr=BC
+    quiet-0: leader=B epoch=1 replicas=ABC isr=BC
+    __consumer_offsets-0: leader=C epoch=0 replicas=CBA isr=BC
+    __transaction_state-0: leader=C epoch=0 replicas=CBA isr=BC
+    Produce orders-0: NONE at B; NOT_LEADER_OR_FOLLOWER at C
+    ListOffsets quiet-0: 3 at B; NOT_LEADER_OR_FOLLOWER at C
+    OffsetFetch: NOT_COORDINATOR at B; NONE at C
+- do: config unclean.leader.election.enable=true
+  seconds: 2
+  acknowledged: [160, 220]
+  changes:
+    result: NONE for unclean.leader.election.enable=true
+- do: wipe last
+  seconds: 10
+  boot_s: [2.9, 4.1]
+  acknowledged: [440, 480]
+  changes:
+    result: restarted A with an empty disk
+    serving: ABC
+    orders-0: leader=B epoch=1 replicas=ABC isr=ABC
+    orders-1: leader=C epoch=0 replicas=CBA isr=ABC
+    quiet-0: leader=B epoch=1 replicas=ABC isr=ABC
+    __consumer_offsets-0: leader=C epoch=0 replicas=CBA isr=ABC
+    __transaction_state-0: leader=C epoch=0 replicas=CBA isr=ABC
+    Produce orders-0: NOT_LEADER_OR_FOLLOWER at AC; NONE at B
+    ListOffsets quiet-0: NOT_LEADER_OR_FOLLOWER at AC; 3 at B
+    OffsetFetch: NOT_COORDINATOR at AB; NONE at C
+totals:
+  acknowledged: [1120, 1120]
+  lost: [0, 0]
+  duplicated: [0, 0]
+  reordered: [0, 0]
+  unread: [0, 0]
+  write_pause_s: [6.3, 6.8]
+  read_pause_s: [7.1, 7.0]

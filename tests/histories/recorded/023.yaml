@@ -1,0 +1,70 @@
+seed: 23
+cluster: separate
+client: java
+transactions: true
+replicas: CA
+coordinators: ACB
+topic_config:
+  min.insync.replicas: '2'
+  unclean.leader.election.enable: 'true'
+steps:
+- do: start
+  seconds: 2
+  acknowledged: [100]
+  changes:
+    result: started
+    serving: ABC
+    orders-0: leader=C epoch=0 replicas=CA isr=AC
+    orders-1: leader=A epoch=0 replicas=AC isr=AC
+    quiet-0: leader=C epoch=0 replicas=CA isr=AC
+    __consumer_offsets-0: leader=A epoch=0 replicas=ACB isr=ABC
+    __transaction_state-0: leader=A epoch=0 replicas=ACB isr=ABC
+    Produce orders-0: NOT_LEADER_OR_FOLLOWER at AB; NONE at C
+    Fetch quiet-0: 3 at AC; NOT_LEADER_OR_FOLLOWER at B
+    ListOffsets quiet-0: NOT_LEADER_OR_FOLLOWER at AB; 3 at C
+    OffsetFetch: NONE at A; NOT_COORDINATOR at BC
+- do: reassign to-all
+  seconds: 4
+  acknowledged: [220]
+  changes:
+    result: NONE for a move to BAC
+    orders-0: leader=C epoch=0 replicas=BAC isr=ABC
+    quiet-0: leader=C epoch=0 replicas=BAC isr=ABC
+    Fetch quiet-0: '3'
+- do: stop coordinator
+  seconds: 5
+  acknowledged: [0]
+  changes:
+    result: stopped A
+    serving: BC
+    orders-0: leader=C epoch=0 replicas=BAC isr=BC
+    orders-1: leader=C epoch=1 replicas=AC isr=C elr=A
+    quiet-0: leader=C epoch=0 replicas=BAC isr=BC
+    __consumer_offsets-0: leader=C epoch=1 replicas=ACB isr=BC
+    __transaction_state-0: leader=C epoch=1 replicas=ACB isr=BC
+    Produce orders-0: NOT_LEADER_OR_FOLLOWER at B; NONE at C
+    ListOffsets quiet-0: NOT_LEADER_OR_FOLLOWER at B; 3 at C
+    OffsetFetch: NOT_COORDINATOR at B; NONE at C
+- do: restart first
+  seconds: 9
+  boot_s: [2.6]
+  acknowledged: [560]
+  changes:
+    result: restarted A
+    serving: ABC
+    orders-0: leader=C epoch=0 replicas=BAC isr=ABC
+    orders-1: leader=C epoch=1 replicas=AC isr=AC
+    quiet-0: leader=C epoch=0 replicas=BAC isr=ABC
+    __consumer_offsets-0: leader=C epoch=1 replicas=ACB isr=ABC
+    __transaction_state-0: leader=C epoch=1 replicas=ACB isr=ABC
+    Produce orders-0: NOT_LEADER_OR_FOLLOWER at AB; NONE at C
+    ListOffsets quiet-0: NOT_LEADER_OR_FOLLOWER at AB; 3 at C
+    OffsetFetch: NOT_COORDINATOR at AB; NONE at C
+totals:
+  acknowledged: [960]
+  lost: [0]
+  duplicated: [0]
+  reordered: [0]
+  unread: [0]
+  write_pause_s: [13.1]
+  read_pause_s: [12.9]

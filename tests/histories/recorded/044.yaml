@@ -1,0 +1,73 @@
+seed: 44
+cluster: combined
+client: java
+transactions: false
+replicas: AB
+coordinators: ACB
+topic_config:
+  min.insync.replicas: '2'
+  unclean.leader.election.enable: 'false'
+steps:
+- do: start
+  seconds: 2
+  acknowledged: [84]
+  changes:
+    result: started
+    serving: ABC
+    orders-0: leader=A epoch=0 replicas=AB isr=AB
+    orders-1: leader=B epoch=0 replicas=BA isr=AB
+    quiet-0: leader=A epoch=0 replicas=AB isr=AB
+    __consumer_offsets-0: leader=A epoch=0 replicas=ACB isr=ABC
+    __transaction_state-0: leader=A epoch=0 replicas=ACB isr=ABC
+    Produce orders-0: NONE at A; NOT_LEADER_OR_FOLLOWER at BC
+    Fetch quiet-0: 3 at AB; NOT_LEADER_OR_FOLLOWER at C
+    ListOffsets quiet-0: 3 at A; NOT_LEADER_OR_FOLLOWER at BC
+    OffsetFetch: NONE at A; NOT_COORDINATOR at BC
+- do: stop leader
+  seconds: 5
+  acknowledged: [17]
+  changes:
+    result: stopped A
+    serving: BC
+    orders-0: leader=B epoch=1 replicas=AB isr=B elr=A
+    orders-1: leader=B epoch=0 replicas=BA isr=B elr=A
+    quiet-0: leader=B epoch=1 replicas=AB isr=B elr=A
+    __consumer_offsets-0: leader=C epoch=1 replicas=ACB isr=BC
+    __transaction_state-0: leader=C epoch=1 replicas=ACB isr=BC
+    Produce orders-0: NOT_ENOUGH_REPLICAS at B; NOT_LEADER_OR_FOLLOWER at C
+    Fetch quiet-0: 3 at B; NOT_LEADER_OR_FOLLOWER at C
+    ListOffsets quiet-0: 3 at B; NOT_LEADER_OR_FOLLOWER at C
+    OffsetFetch: NOT_COORDINATOR at B; NONE at C
+- do: config min.insync.replicas=1
+  seconds: 2
+  acknowledged: [0]
+  changes:
+    result: NONE for min.insync.replicas=1
+    orders-0: leader=B epoch=1 replicas=AB isr=B
+    orders-1: leader=B epoch=0 replicas=BA isr=B
+    quiet-0: leader=B epoch=1 replicas=AB isr=B
+    Produce orders-0: NONE at B; NOT_LEADER_OR_FOLLOWER at C
+- do: restart last
+  seconds: 9
+  boot_s: [2.6]
+  acknowledged: [776]
+  changes:
+    result: restarted A
+    serving: ABC
+    orders-0: leader=B epoch=1 replicas=AB isr=AB
+    orders-1: leader=B epoch=0 replicas=BA isr=AB
+    quiet-0: leader=B epoch=1 replicas=AB isr=AB
+    __consumer_offsets-0: leader=C epoch=1 replicas=ACB isr=ABC
+    __transaction_state-0: leader=C epoch=1 replicas=ACB isr=ABC
+    Produce orders-0: NOT_LEADER_OR_FOLLOWER at AC; NONE at B
+    Fetch quiet-0: 3 at AB; NOT_LEADER_OR_FOLLOWER at C
+    ListOffsets quiet-0: NOT_LEADER_OR_FOLLOWER at AC; 3 at B
+    OffsetFetch: NOT_COORDINATOR at AB; NONE at C
+totals:
+  acknowledged: [880]
+  lost: [0]
+  duplicated: [0]
+  reordered: [0]
+  unread: [0]
+  write_pause_s: [14.2]
+  read_pause_s: [14.2]

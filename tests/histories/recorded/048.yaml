@@ -1,0 +1,84 @@
+seed: 48
+cluster: combined
+client: aiokafka
+transactions: true
+replicas: CA
+coordinators: CBA
+topic_config:
+  min.insync.replicas: '2'
+  unclean.leader.election.enable: 'false'
+steps:
+- do: start
+  seconds: 2
+  acknowledged: [120]
+  changes:
+    result: started
+    serving: ABC
+    orders-0: leader=C epoch=0 replicas=CA isr=AC
+    orders-1: leader=A epoch=0 replicas=AC isr=AC
+    quiet-0: leader=C epoch=0 replicas=CA isr=AC
+    __consumer_offsets-0: leader=C epoch=0 replicas=CBA isr=ABC
+    __transaction_state-0: leader=C epoch=0 replicas=CBA isr=ABC
+    Produce orders-0: NOT_LEADER_OR_FOLLOWER at AB; NONE at C
+    Fetch quiet-0: 3 at AC; NOT_LEADER_OR_FOLLOWER at B
+    ListOffsets quiet-0: NOT_LEADER_OR_FOLLOWER at AB; 3 at C
+    OffsetFetch: NOT_COORDINATOR at AB; NONE at C
+- do: kill leader
+  seconds: 10
+  acknowledged: [0]
+  changes:
+    result: killed C
+    serving: AB
+    orders-0: leader=A epoch=1 replicas=CA isr=A elr=C
+    orders-1: leader=A epoch=0 replicas=AC isr=A elr=C
+    quiet-0: leader=A epoch=1 replicas=CA isr=A elr=C
+    __consumer_offsets-0: leader=B epoch=1 replicas=CBA isr=AB
+    __transaction_state-0: leader=B epoch=1 replicas=CBA isr=AB
+    Produce orders-0: NOT_ENOUGH_REPLICAS at A; NOT_LEADER_OR_FOLLOWER at B
+    Fetch quiet-0: 3 at A; NOT_LEADER_OR_FOLLOWER at B
+    ListOffsets quiet-0: 3 at A; NOT_LEADER_OR_FOLLOWER at B
+    OffsetFetch: NOT_COORDINATOR at A; NONE at B
+- do: write quiet
+  seconds: 4
+  acknowledged: [0]
+  changes:
+    result: NOT_ENOUGH_REPLICAS at A
+- do: reassign without-leader
+  seconds: 4
+  acknowledged: [0]
+  changes:
+    result: NONE for a move to CB
+    orders-0: leader=B epoch=2 replicas=CB isr=B elr=AC
+    quiet-0: leader=B epoch=2 replicas=CB isr=B elr=AC
+    Produce orders-0: NOT_LEADER_OR_FOLLOWER at A; NOT_ENOUGH_REPLICAS at B
+    Fetch quiet-0: NOT_LEADER_OR_FOLLOWER at A; 3 at B
+    ListOffsets quiet-0: NOT_LEADER_OR_FOLLOWER at A; 3 at B
+- do: write quiet
+  seconds: 4
+  acknowledged: [0]
+  changes:
+    result: NOT_ENOUGH_REPLICAS at B
+- do: restart last
+  seconds: 9
+  boot_s: [2.5]
+  acknowledged: [660]
+  changes:
+    result: restarted C
+    serving: ABC
+    orders-0: leader=B epoch=2 replicas=CB isr=BC
+    orders-1: leader=A epoch=0 replicas=AC isr=AC
+    quiet-0: leader=B epoch=2 replicas=CB isr=BC
+    __consumer_offsets-0: leader=B epoch=1 replicas=CBA isr=ABC
+    __transaction_state-0: leader=B epoch=1 replicas=CBA isr=ABC
+    Produce orders-0: NOT_LEADER_OR_FOLLOWER at AC; NONE at B
+    Fetch quiet-0: NOT_LEADER_OR_FOLLOWER at A; 3 at BC
+    ListOffsets quiet-0: NOT_LEADER_OR_FOLLOWER at AC; 3 at B
+    OffsetFetch: NOT_COORDINATOR at AC; NONE at B
+totals:
+  acknowledged: [1560]
+  lost: [0]
+  duplicated: [0]
+  reordered: [0]
+  unread: [0]
+  write_pause_s: [31.3]
+  read_pause_s: [31.3]

@@ -1,0 +1,40 @@
+"""Runs a history on Apache Kafka."""
+
+from __future__ import annotations
+
+import asyncio
+
+from tests.histories.generator import generate
+from tests.histories.history import History, Run, Step
+from tests.histories.java import class_archive, compile_programs
+from tests.histories.kafka_nodes import kafka_nodes
+from tests.histories.load import run_load
+from tests.histories.player import Player
+
+
+def prepare_java() -> None:
+    """Compile the programs, and let a node that has done some work write the class archive."""
+    compile_programs()
+    if class_archive().exists():
+        return
+    history = generate(0)
+    history.cluster = "combined"
+    history.transactions = True
+    history.steps = [Step("start", 2)]
+
+    async def warm_up() -> None:
+        async with kafka_nodes(history) as nodes:
+            await Player(history, nodes).play(run_load)
+            await nodes.stop(1)
+
+    asyncio.run(warm_up())
+
+
+def record(history: History) -> Run:
+    """Play a history on a new cluster of Apache Kafka."""
+
+    async def play() -> Run:
+        async with kafka_nodes(history) as nodes:
+            return await Player(history, nodes).play(run_load)
+
+    return asyncio.run(play())

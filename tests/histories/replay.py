@@ -1,0 +1,67 @@
+"""Runs a history on minikafka, on sockets or in virtual time."""
+
+from __future__ import annotations
+
+import asyncio
+
+from minikafka import AsyncCluster, sim
+from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
+from tests.histories.history import BROKER_CONFIG, BROKERS, History, Run
+from tests.histories.load import run_like_java, run_load
+from tests.histories.player import Player
+
+
+class OwnNodes:
+    """The faults of an `AsyncCluster`. See `player.Nodes` for the methods."""
+
+    def __init__(self, cluster: AsyncCluster) -> None:
+        addresses = parse_bootstrap_servers(cluster.bootstrap_servers)
+        self.addresses = dict(list(enumerate(addresses, 1))[-len(BROKERS) :])
+        self._cluster = cluster
+        self.kill = cluster.crash
+        self.stop = cluster.stop
+        self.replace_disk = cluster.replace_disk
+        self.pause = cluster.pause
+        self.resume = cluster.resume
+        self.cut = cluster.network.partition
+        self.heal = cluster.network.heal
+
+    async def restart(self, node: int, boot_s: float) -> float:
+        await asyncio.sleep(boot_s)
+        await self._cluster.restart(node)
+        return boot_s
+
+    def slow(self, one: int, other: int, latency_s: float) -> None:
+        self._cluster.network.set_link(one, other, latency=latency_s)
+
+
+def _cluster_options(history: History) -> dict:
+    # minikafka has no node that is only a controller, so broker 1 votes and gets no replicas.
+    size = {"brokers": 3} if history.cluster == "combined" else {"brokers": 4, "voters": 1}
+    return {"config": BROKER_CONFIG, "defaults": "kafka", **size}
+
+
+def replay_on_sockets(history: History) -> Run:
+    """Play a history in real time, with its own client."""
+
+    async def play() -> Run:
+        async with AsyncCluster(**_cluster_options(history)) as cluster:
+            return await Player(history, OwnNodes(cluster)).play(run_load)
+
+    return asyncio.run(play())
+
+
+def replay_in_virtual_time(history: History, seed: int = 0) -> Run:
+    """Play a history in the simulator, where aiokafka stands in for the other clients."""
+    load = run_load if history.client == "aiokafka" else run_like_java
+
+    async def scenario(simulation: sim.Simulation) -> Run:
+        # Kafka's relay delivers as soon as a cut ends, without TCP's growing pauses.
+        simulation.network.retransmission_max_s = 0.2
+        return await Player(history, OwnNodes(simulation.cluster)).play(load)
+
+    options = _cluster_options(history)
+    result = sim.run(scenario, seed=seed, keep_trace=False, check_invariants=False, **options)
+    if result.error is not None:
+        raise result.error
+    return result.value
