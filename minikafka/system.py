@@ -539,6 +539,14 @@ def raise_descriptor_limit(wanted: int) -> None:
             resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
 
 
+def expand_home(path: str | os.PathLike[str]) -> str:
+    """Replace a leading `~` with the home directory, unless the path exists as it is written.
+
+    Releases up to 0.4.0 stored data in a folder named `~`, and that data must still open.
+    """
+    return os.fspath(path) if os.path.exists(path) else os.path.expanduser(path)
+
+
 def open_file(path: Path | str, flags: int = os.O_CREAT) -> int:
     """Open a file to read and to write. Windows would translate line ends by default."""
     return os.open(path, os.O_RDWR | getattr(os, "O_BINARY", 0) | flags, 0o644)

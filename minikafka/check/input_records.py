@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 import binascii
 import json
-import os
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -149,7 +148,7 @@ def input_sources(options: CheckOptions) -> list[InputSource]:
         if not rest.startswith("@"):
             found.append(InputSource(topic, rest))
             continue
-        path = options.path(os.path.expanduser(rest[1:]))
+        path = options.path(rest[1:])
         values = _values(read_text(path, "--input"), path)
         if not values:
             raise CheckImpossible(f"--input: {path} has no records: write one value a line")

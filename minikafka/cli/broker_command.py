@@ -46,6 +46,7 @@ from minikafka.core.base.config_own import REGISTERS
 from minikafka.core.base.errors import QuorumDataLost
 from minikafka.core.log.fail_stop import is_storage_error
 from minikafka.core.wire.releases import release_name
+from minikafka.system import expand_home
 
 COMMAND = "minikafka broker"
 HOST, PORT = "127.0.0.1", 9092
@@ -112,12 +113,12 @@ def _options(typed: BrokerArguments) -> StandaloneOptions:
         broker_listen=configured
         if broker_listen is None
         else parse_address("--broker-listen", broker_listen),
-        data=Path(os.path.expanduser(data)) if data else None,
+        data=Path(expand_home(data)) if data else None,
         cluster_id=typed.cluster_id or (image.cluster_id if image else None),
         config={name: text for name, text in config.items() if name not in _OF_THIS_NODE},
         listeners=_listeners(typed, config),
         release=NEWEST_RELEASE if typed.version is None else release_name(typed.version),
-        import_from=tuple(Path(os.path.expanduser(each)) for each in typed.import_from),
+        import_from=tuple(Path(expand_home(each)) for each in typed.import_from),
         users=users or (image.users if image else None) or None,
     )
 

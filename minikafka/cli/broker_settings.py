@@ -19,6 +19,7 @@ from minikafka.core.base.config_names import unknown_configs
 from minikafka.core.base.config_unused import unused_configs
 from minikafka.core.base.properties import parse_properties
 from minikafka.core.base.words import printable
+from minikafka.system import expand_home
 
 if TYPE_CHECKING:
     from minikafka.cli.image_variables import ImageSettings
@@ -35,7 +36,7 @@ def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
         ValueError: the file cannot be read, or is no properties file.
     """
     try:
-        data = Path(os.path.expanduser(path)).read_bytes()
+        data = Path(expand_home(path)).read_bytes()
     except OSError as error:
         raise ValueError(f"cannot read {option} {path}: {error.strerror}") from error
     try:

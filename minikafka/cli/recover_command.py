@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -17,11 +16,12 @@ from minikafka.core.base.words import counted, printable
 from minikafka.core.log.damage.damage_scan import valid_batches
 from minikafka.core.log.damage.own_files import is_own_file
 from minikafka.core.log.set_aside import set_aside_ms
+from minikafka.system import expand_home
 
 
 def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
     """Print the records as JSON, and a line about each file; with `only_list`, only those lines."""
-    directory = Path(os.path.expanduser(directory))
+    directory = Path(expand_home(directory))
     listing, total = sys.stdout if only_list else sys.stderr, 0
     with failures_of("minikafka recover"):
         if not any(directory.rglob("meta.properties")):

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Mapping
 
 from minikafka.core.base.config import BROKER_KEYS, ConfigError, config_text
 from minikafka.core.base.config_keys import ConfigInput, ConfigWarning
+from minikafka.system import expand_home
 
 _OF_ONE_BROKER = ("node.id", "broker.id")
 
@@ -44,7 +45,7 @@ def data_folder(data: str | os.PathLike[str] | None, *, is_simulated: bool) -> s
         raise ValueError("data must not be empty; leave it out to keep the logs in memory")
     if data is not None and is_simulated:
         raise ValueError("a simulated cluster has simulated disks: leave out data")
-    return None if data is None else os.path.abspath(os.path.expanduser(data))
+    return None if data is None else os.path.abspath(expand_home(data))
 
 
 def shared_config(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:

@@ -32,7 +32,7 @@ from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.fail_stop import is_storage_error
 from minikafka.faults import Restart, named
-from minikafka.system import close_locked, fsync_directory, open_locked
+from minikafka.system import close_locked, expand_home, fsync_directory, open_locked
 
 logger = logging.getLogger(__name__)
 
@@ -67,7 +67,7 @@ def stored_cluster(folder: str | Path) -> StoredCluster | None:
     Raises:
         DataDirectoryRefused: the folder has other files, or `cluster.json` cannot be read.
     """
-    path = Path(os.path.expanduser(folder))
+    path = Path(expand_home(folder))
     file = path / CLUSTER_FILE
     with _refusals(path):
         names = sorted(os.listdir(path)) if path.exists() else []

@@ -199,6 +199,15 @@ def test_notes_after_ten_days_say_how_to_keep_records_and_offsets(
     assert not caplog.messages
 
 
+def test_existing_data_in_a_folder_named_tilde_still_opens(tmp_path, monkeypatch):
+    for name in ("HOME", "USERPROFILE"):
+        monkeypatch.setenv(name, str(tmp_path / "home"))
+    monkeypatch.chdir(tmp_path)
+    filled(tmp_path / "~" / "data", 1)
+    with Cluster(1, data="~/data") as cluster:
+        assert len(cluster.records("orders")) == 1
+
+
 def test_tilde_is_the_home_directory(tmp_path, monkeypatch):
     """No shell expands it in a program."""
     for name in ("HOME", "USERPROFILE"):

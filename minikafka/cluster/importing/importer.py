@@ -21,6 +21,7 @@ from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.seeds import random_id
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.metadata.image_parts import BrokerImage
+from minikafka.system import expand_home
 
 ImportSource: TypeAlias = str | os.PathLike[str] | Sequence[str | os.PathLike[str]]
 
@@ -49,9 +50,7 @@ class Importer:
                 f"import_from must be a directory or a list of them, not {source!r}"
             )
         with reading_files():
-            self._imported = find_partitions(
-                [Path(os.path.expanduser(each)) for each in several]
-            )
+            self._imported = find_partitions([Path(expand_home(each)) for each in several])
 
     def fill_disks(self, cluster: Brokers, *, has_default_factor: bool) -> None:
         """Fill the disks of the brokers, before they start.
