@@ -11,7 +11,7 @@ from minikafka.sim.scenario import run
 
 
 @pytest.mark.parametrize("restores", [False, True])
-def test_removed_records_are_freed_without_the_collector(restores):
+def test_removed_records_are_freed_without_the_garbage_collector(restores):
     """Of 40 MB in deleted topics or restored states, less than a quarter stays."""
     with Cluster() as cluster:
         snapshot = cluster.snapshot()

@@ -79,7 +79,7 @@ def test_voter_that_was_down_and_old_backup_do_not_outvote_the_best_copy(tmp_pat
     assert values(data) == [b"a"]
 
 
-def test_injected_faults_lose_what_kafka_loses(tmp_path):
+def test_injected_faults_skip_the_replica_comparison_and_lose_records(tmp_path):
     """The last in-sync replica leads with its new disk, also in a cluster that began from files."""
     filled(tmp_path, voters=1)
     with Cluster(data=tmp_path) as cluster:
@@ -145,7 +145,7 @@ def test_unusable_link_is_refused_until_it_is_removed(tmp_path, target):
     assert values(tmp_path) == [b"a"]
 
 
-def test_options_without_effect_get_a_note(tmp_path, caplog):
+def test_later_start_warns_about_options_that_stored_data_overrides(tmp_path, caplog):
     """The note about a config ends when the stored value is changed as it says."""
     filled(tmp_path)
     config = {"min.insync.replicas": 2}
@@ -272,7 +272,7 @@ for day in (1, 2):
     assert (done.stdout, done.stderr) == ("100\n200\n", "")
 
 
-def test_marker_uses_a_folder_again(pytester):
+def test_pytest_marker_reuses_a_data_folder(pytester):
     """It refuses a stored topic with other settings, and a folder for the session's cluster."""
     pytester.makepyfile("""
         import pytest

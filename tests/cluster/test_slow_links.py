@@ -8,7 +8,7 @@ from minikafka import AsyncCluster
 
 
 @pytest.mark.parametrize("distant", [1, 2], ids=["controller", "other"])
-async def test_distant_broker_stays_in_the_cluster_and_rejoins(distant: int) -> None:
+async def test_broker_behind_a_slow_link_stays_unfenced_and_rejoins(distant: int) -> None:
     """The slow links cause no metadata record at all, so no election and no fencing."""
     async with AsyncCluster() as cluster:
         await cluster.create_topic("orders")

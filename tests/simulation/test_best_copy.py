@@ -266,7 +266,7 @@ def test_empty_voter_does_not_elect_one_that_lacks_a_topic(order, options):
 
 
 @pytest.mark.parametrize("compares", [True, False])
-def test_doubt_outlasts_a_clean_restart_unless_the_comparison_is_off(compares):
+def test_unverified_log_still_waits_after_a_clean_restart_unless_comparison_is_off(compares):
     """The empty broker is elected and stopped before the other replica returns."""
 
     async def scenario(s):
@@ -307,7 +307,7 @@ def test_empty_voter_goes_on_when_the_missing_one_starts_empty():
     assert outcome(scenario, topics={"t": 1}) == 1
 
 
-def test_damaged_epoch_does_not_make_a_log_the_best_copy():
+def test_corrupt_leader_epoch_does_not_make_a_replica_look_newest():
     """After a kill, no file contradicts the epoch of the last batch."""
 
     async def scenario(s):

@@ -53,6 +53,8 @@ def test_sole_replica_below_min_isr_serves_what_was_committed(config, is_damaged
         ([(3, 0), (4, 5)], 7, 0),
     ],
 )
-def test_stored_watermark_commits_no_record_of_a_later_leader(epochs, log_end, expected):
+def test_checkpointed_high_watermark_does_not_cover_records_of_a_later_epoch(
+    epochs, log_end, expected
+):
     """An unclean election can replace records between the checkpoint and the crash."""
     assert StoredWatermark(UUID(int=7), 10, 3).within(EpochCache(epochs), log_end) == expected

@@ -386,7 +386,7 @@ class SerialPeer(Peer):
         self.loop.turns.soon(connection.unmute)
 
 
-def test_backlog_of_serial_requests_shares_its_writes() -> None:
+def test_responses_to_pipelined_requests_share_socket_writes() -> None:
     """The backlog is larger than the buffer, and has a large frame in its middle."""
     bodies = [b"%0100d" % number for number in range(3_000)]
     bodies[1_500] = bytes(SCRATCH_BYTES)
@@ -412,7 +412,7 @@ def test_response_is_written_before_the_next_request_closes_the_connection() -> 
     assert (peer.transport.writes, peer.connection.closed) == ([b"valid"], True)
 
 
-def test_backlog_waits_while_the_broker_is_paused() -> None:
+def test_pipelined_requests_wait_while_the_broker_is_paused() -> None:
     """The end of a mute does not let a paused broker work."""
     peer = Peer()
     peer.connection.mute()

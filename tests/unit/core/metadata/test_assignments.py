@@ -64,7 +64,9 @@ def test_repeated_move_is_the_same_one() -> None:
         ((), False),
     ],
 )
-def test_move_ends_when_the_added_replica_is_in_sync(isr: tuple[int, ...], ends: bool) -> None:
+def test_reassignment_completes_when_the_added_replica_is_in_sync(
+    isr: tuple[int, ...], ends: bool
+) -> None:
     """A replica that the move does not change can be out of sync."""
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
     target, left = settled(moving, None, isr)
@@ -76,7 +78,7 @@ def test_move_ends_when_the_added_replica_is_in_sync(isr: tuple[int, ...], ends:
 
 
 @pytest.mark.parametrize(("isr", "ends"), [((1, 2, 3, 4), True), ((2, 3, 4), False)])
-def test_move_to_fewer_replicas_waits_for_every_target(
+def test_reassignment_to_fewer_replicas_waits_for_every_target(
     isr: tuple[int, ...], ends: bool
 ) -> None:
     """Otherwise it would trade two in-sync replicas for one (KAFKA-15665)."""

@@ -49,7 +49,7 @@ def test_any_change_of_min_isr_clears_the_elr(resource: tuple[int, str], value: 
     assert cluster.partition("t").elr == ()
 
 
-def test_min_isr_of_another_topic_leaves_the_elr() -> None:
+def test_changing_min_isr_of_another_topic_does_not_clear_the_elr() -> None:
     cluster = shrunk()
     cluster.create_assigned("other", (1,))
     alter(cluster, (TOPIC_RESOURCE, "other"), MIN_ISR, "1")

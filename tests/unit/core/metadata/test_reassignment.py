@@ -90,7 +90,7 @@ def test_leader_that_is_removed_hands_over_in_the_same_record() -> None:
     assert (state.leader, state.leader_epoch) == (4, 1)
 
 
-def test_move_ends_although_an_unchanged_replica_is_out_of_sync() -> None:
+def test_reassignment_completes_although_an_unchanged_replica_is_out_of_sync() -> None:
     """Only the added replica is awaited, because the replication factor stays the same."""
     cluster = _cluster()
     _move(cluster, (1, 2, 4))
