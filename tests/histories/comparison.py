@@ -27,6 +27,7 @@ class Difference(NamedTuple):
     subject: str
     own: object
     kafka: list
+    step: int | None = None
 
     def __str__(self) -> str:
         return f"{self.subject}: {self.own}, but on Kafka {' or '.join(map(str, self.kafka))}"
@@ -39,14 +40,14 @@ def compare(history: History, run: Run, references: Sequence[Run]) -> Iterator[D
             allowed = list(dict.fromkeys(kafka.facts[index][name] for kafka in references))
             if value not in allowed:
                 yield Difference(
-                    "state", f"{name} after step {index} ({step.do})", value, allowed
+                    "state", f"{name} after step {index} ({step.do})", value, allowed, index
                 )
         own, *others = (
             sum(any_run.acknowledged[: index + 1]) for any_run in (run, *references)
         )
         if not _is_near(own, others, _PROGRESS_TOLERANCE):
             yield Difference(
-                "timing", f"acknowledged after step {index} ({step.do})", own, others
+                "timing", f"acknowledged after step {index} ({step.do})", own, others, index
             )
     for name, own in run.totals.items():
         if (
