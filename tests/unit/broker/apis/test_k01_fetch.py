@@ -39,6 +39,7 @@ class FetchStub(BrokerStub):
 
     def __init__(self) -> None:
         super().__init__()
+        self.idle_partitions = {}
         self.fetch_sessions = FetchSessionCache(
             10, self.replicas, random.Random(1), asyncio.get_running_loop().call_soon
         )
