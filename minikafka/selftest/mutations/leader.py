@@ -186,7 +186,7 @@ MUTATIONS: dict[str, Mutation] = {
         _forgets_to_ask_again,
         ("lost_wish",),
         ancestor="KAFKA-12751",
-        patience_s=25.0,
+        patience_s=45.0,  # a lost fetch takes replica.socket.timeout.ms, even without the bug
         config={"replica.lag.time.max.ms": 2_000, "broker.session.timeout.ms": 9_000},
     ),
     "M34": Mutation(
