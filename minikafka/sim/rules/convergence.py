@@ -114,7 +114,9 @@ def _partition(
         return "L3", where
     targets = [broker for broker in state.replicas if broker not in state.removing]
     awaited = targets if len(state.adding) < len(state.removing) else state.adding
-    if (state.adding or state.removing) and all(broker in well for broker in awaited):
+    # After a change of the target, Kafka can wait for a replica that it also removes.
+    can_end = all(broker in well and broker in targets for broker in awaited)
+    if (state.adding or state.removing) and can_end:
         return "L8", f"{where}, adding {state.adding}, removing {state.removing}"
     wanted = [broker for broker in state.replicas if broker in well]
     if sorted(wanted) != sorted(broker for broker in state.isr if broker in well):

@@ -47,6 +47,13 @@ def test_second_move_starts_from_all_that_hold_the_partition() -> None:
     assert reassigned(moving, (1, 2, 5)) == Assignment((1, 2, 5, 3, 4), (5,), (3, 4))
 
 
+def test_reassignment_stays_open_if_a_new_target_drops_an_adding_replica() -> None:
+    """Kafka 4.4 does the same, even when all replicas are in sync."""
+    moving = _partition((1, 2, 3), (1, 3), adding=(2, 3))
+    target, _ = settled(moving, reassigned(moving, (1, 3)), (1, 2, 3))
+    assert Assignment.of(target) == Assignment((1, 3, 2), (2, 3), (2,))
+
+
 def test_repeated_move_is_the_same_one() -> None:
     """The target that is under way already adds nothing, and the adding goes on."""
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
