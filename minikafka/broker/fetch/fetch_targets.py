@@ -205,6 +205,11 @@ def note_follower(
         known, end = log.epochs.end_offset_for(epoch, log.log_end_offset)
         if known != epoch or end < offset:
             return False
+        is_joining = leader is not None and target.replica_id not in leader.isr
+        if is_joining and 0 <= target.log_start_offset < offset == log.log_start_offset:
+            # DIVERGENCE(uncompared-tail): this log has none of the follower's offsets, so their
+            # records may differ. The follower deletes them when it gets the response.
+            return False
     if leader is not None and target.replica_id in leader.progress:
         leader.progress[target.replica_id].session = target.activity
     return replicas.on_follower_fetch(
