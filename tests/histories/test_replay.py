@@ -18,7 +18,7 @@ DIFFERING_STEPS = {
     "removed-replica-in-elr": {48: {3, 4}, 63: {2, 3, 4}, 64: {2}, 70: {4, 5}, 79: {3, 4}},
     "unclean-election-at-once": {902: {4}},
     "a JVM was still starting": {51: {2}, 60: {6}},
-    "unexplained": {29: {2}, 41: {5, 6}},
+    "timing-under-faults": {29: {2}, 41: {5, 6}},
 }
 """The steps after which the state differs from Kafka's, by cause and seed."""
 
