@@ -108,6 +108,18 @@ def test_known_outcome_has_its_cause_and_a_cure_that_works(text, kinds):
     assert truth.row.acknowledged >= 10
 
 
+def test_new_leader_keeps_a_transaction_whose_first_batches_have_expired():
+    text = f"""seconds = 8
+cluster.config = {{ "log.retention.check.interval.ms" = 300, "log.initial.task.delay.ms" = 0 }}
+topics.orders.config = {{ "retention.ms" = 2000, "segment.ms" = 300 }}
+faults = [{{ at = 5.5, do = "stop", broker = "leader of orders-0" }}]
+[[producers]]
+topic = "orders"
+rate = 1
+transaction_records = 8{LOAD}"""
+    assert Truth(experiment_of(text)).differences() == []
+
+
 ALL_ACKS = LOAD.replace("acks = 1", 'acks = "all"')
 APART = """seconds = 20
 cluster = { brokers = 4, voters = 1, config."replica.lag.time.max.ms" = 8000 }

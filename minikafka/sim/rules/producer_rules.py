@@ -34,6 +34,7 @@ class _Producer:
     opened: Offset | None = None
     batches: list[tuple[int, int, Offset, Offset, int]] = field(default_factory=list)
     last_offset: Offset = -1
+    marker_offset: Offset = field(default=-1, repr=False)
 
     def take(self, batch: Batch) -> None:
         """Apply one batch."""
@@ -45,6 +46,7 @@ class _Producer:
         self.last_offset = batch.last_offset
         if marker is not None:
             self.coordinator_epoch, self.opened = marker.coordinator_epoch, None
+            self.marker_offset = batch.base_offset
             return
         first, last = batch.base_sequence, _last_sequence(batch)
         kept = (first, last, batch.base_offset, batch.last_offset, batch.max_timestamp_ms)
@@ -190,6 +192,9 @@ def _wrong_producers(
         )
         if max(have.last_offset, logged.last_offset) < start:
             continue
+        is_first_transaction = logged.opened is not None and logged.marker_offset < start
+        if is_first_transaction and have.opened is not None and have.opened < start:
+            logged.opened = have.opened  # retention has deleted the start of the transaction
         marked = logged.coordinator_epoch in (-1, have.coordinator_epoch)
         if have.since(start) != logged.since(start) or not marked:
             return (
