@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+
+from minikafka.harness.user_files import InvalidInput, read_text
 
 OWN_INPUT = (
     "give it records in its own format with --input, --schema or --feed, "
@@ -34,6 +37,18 @@ class SharedState(CheckImpossible):
 
 class TopicsMissing(Exception):
     """The program needs topics that it does not create. The argument has their names."""
+
+
+@contextmanager
+def refusing_invalid_input() -> Iterator[None]:
+    """Report an invalid file, record or schema as `CheckImpossible`."""
+    try:
+        yield
+    except InvalidInput as error:
+        raise CheckImpossible(str(error)) from error
+
+
+read_user_file = refusing_invalid_input()(read_text)
 
 
 def error_fix(output: Sequence[str]) -> str:

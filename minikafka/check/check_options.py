@@ -13,11 +13,11 @@ import msgspec
 from msgspec import Meta, Struct
 
 from minikafka.broker.requests.protocol_names import did_you_mean
-from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.user_files import read_text
+from minikafka.check.check_impossible import CheckImpossible, read_user_file
 from minikafka.core.base.config import config_text
 from minikafka.core.base.config_names import unknown_configs
 from minikafka.core.base.placeholders import PLACEHOLDERS, check_placeholders, names_in
+from minikafka.harness.input_sources import TOPIC
 from minikafka.report.passwords import password_mask
 from minikafka.system import command_line, split_command
 
@@ -58,7 +58,6 @@ RELEASE = "inter.broker.protocol.version"
 PARTITIONS = 3
 """Partitions of an input topic for which the user gives no number."""
 RECORDS_MAX = 10_000
-TOPIC = r"[A-Za-z0-9._-]{1,249}"
 PROJECT_FILE = "pyproject.toml"
 
 _Count = Annotated[int, Meta(ge=1)]
@@ -233,7 +232,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         return servers
 
     def _texts(self) -> list[str | None]:
-        files = (read_text(self.path(name), "--file") for name in self.file)
+        files = (read_user_file(self.path(name), "--file") for name in self.file)
         return [*self.program, *self.env, *(getattr(self, name) for name in _COMMANDS), *files]
 
     def uses(self, placeholder: str) -> bool:
@@ -310,7 +309,7 @@ def _named(name: str) -> dict[str, Any]:
     here = Path.cwd()
     for path in (folder / PROJECT_FILE for folder in (here, *here.parents)):
         try:
-            project = tomllib.loads(read_text(path, name)) if path.is_file() else {}
+            project = tomllib.loads(read_user_file(path, name)) if path.is_file() else {}
         except tomllib.TOMLDecodeError as error:
             raise CheckImpossible(f"{path} is not valid TOML: {error}") from error
         tables = project.get("tool", {}).get("minikafka", {}).get("check", {})
@@ -439,7 +438,7 @@ def _check_program(options: CheckOptions) -> None:
             raise CheckImpossible(f"--{name} is empty: give it a command")
         _check_placeholders(command or "", f"--{name}")
     for name in options.file:
-        _check_placeholders(read_text(options.path(name), "--file"), name, foreign=True)
+        _check_placeholders(read_user_file(options.path(name), "--file"), name, foreign=True)
     if options.receiver_port == 0 and not options.uses("http"):
         raise CheckImpossible(
             "--results http needs the placeholder {http}, for example --env URL={http}/orders; "

@@ -2,30 +2,31 @@
 
 from __future__ import annotations
 
-import json
 import re
-from collections.abc import Mapping
-from pathlib import Path
-from typing import Any
+from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
-from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_impossible import CheckImpossible, refusing_invalid_input
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.input_records import CheckInput, InputRecord, InputSchema, with_topic
-from minikafka.check.registry_client import RegistryClient, schema_id
-from minikafka.check.user_files import read_text
+from minikafka.check.input_records import CheckInput
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.harness.input_sources import with_topic
+from minikafka.harness.record_reader import InputRecord
+from minikafka.harness.registry_client import (
+    HEADER_BYTES,
+    InputSchema,
+    RegistryClient,
+    schema_id,
+)
+from minikafka.harness.schema_files import SchemaFiles
 from minikafka.schema_registry.record_encoding import (
     Encoder,
     Misfit,
     NoJson,
     add_schema_id,
-    encoder_of,
 )
-from minikafka.schema_registry.whole_schema import WELL_KNOWN
 
-_IMPORT = re.compile(r'^\s*import\s+(?:public\s+)?"([^"]+)"', re.MULTILINE)
 _MESSAGE = re.compile(r"(.+\.proto):([\w.]+)", re.IGNORECASE)
 _SHOWN_MAX = 80
 
@@ -38,7 +39,8 @@ async def encoded_input(options: CheckOptions, plain: CheckInput) -> CheckInput:
     """
     if not options.schema:
         return plain
-    given = dict(with_topic(text, plain.topics, "--schema") for text in options.schema)
+    with refusing_invalid_input():
+        given = dict(with_topic(text, plain.topics, "--schema") for text in options.schema)
     async with AsyncCluster(1, schema_registry=True) as cluster:
         schemas = SchemaFiles(RegistryClient(cluster.schema_registry_url))
         encoders = {}
@@ -48,7 +50,8 @@ async def encoded_input(options: CheckOptions, plain: CheckInput) -> CheckInput:
                 found = _MESSAGE.fullmatch(name.strip())
                 path = options.path(found[1] if found else name)
                 message = found[2] if found else None
-                encoders[topic] = await schemas.encoder(f"{topic}-value", path, message)
+                with refusing_invalid_input():
+                    encoders[topic] = await schemas.encoder(f"{topic}-value", path, message)
     return CheckInput(
         plain.topics,
         [_encoded(each, encoders) for each in plain.records],
@@ -79,61 +82,26 @@ def _encoded(record: InputRecord, encoders: Mapping[str, tuple[int, Encoder]]) -
         ) from error
 
 
-class SchemaFiles:
-    """Registers schema files, so that the registry finds their mistakes before the first run."""
+def with_schema_ids(record: InputRecord, ids: Mapping[int, int]) -> InputRecord:
+    """Return a record that refers to its schemas by the ids of another registry."""
 
-    def __init__(self, registry: RegistryClient, option: str = "--schema") -> None:
-        self._registry = registry
-        self._option = option
-        self._versions: dict[str, int] = {}
-        self.registered: list[InputSchema] = []
+    def changed(data: bytes | None) -> bytes | None:
+        number = ids.get(schema_id(data) or 0)
+        return (
+            data
+            if data is None or number is None
+            else add_schema_id(number, data[HEADER_BYTES:])
+        )
 
-    async def encoder(
-        self, subject: str, path: Path, message: str | None
-    ) -> tuple[int, Encoder]:
-        """Register the schema of a subject; return its id and its encoder."""
-        number = await self._add(subject, path)
-        schema = await self._registry.whole_schema(number)
-        assert schema is not None, "it is registered"
-        try:
-            return number, encoder_of(schema, message)
-        except ValueError as error:
-            raise CheckImpossible(f"{self._option}: {path}: {error}") from error
+    return replace(record, key=changed(record.key), value=changed(record.value))
 
-    async def _add(self, subject: str, path: Path) -> int:
-        if path.suffix.lower() == ".proto":
-            return await self._add_protobuf(subject, path, path.parent)
-        text = read_text(path, self._option)
-        try:
-            schema = json.loads(text)
-        except (ValueError, RecursionError) as error:
-            raise CheckImpossible(
-                f"{self._option}: {path} is no JSON ({error}): name an .avsc, .proto or JSON Schema file"
-            ) from error
-        is_record = isinstance(schema, dict) and schema.get("type") == "record"
-        is_avro = is_record or path.suffix.lower() == ".avsc"
-        body = {"schema": text, "schemaType": "AVRO" if is_avro else "JSON"}
-        return await self._register(subject, body)
 
-    async def _register(self, subject: str, body: dict[str, Any]) -> int:
-        number = await self._registry.register(subject, body, self._option)
-        self.registered.append(InputSchema(number, subject, body))
-        return number
-
-    async def _add_protobuf(self, subject: str, path: Path, root: Path) -> int:
-        """Register a file after the files that it imports, which are in its folder or above."""
-        text = read_text(path, self._option)
-        names = [name for name in _IMPORT.findall(text) if not name.startswith(WELL_KNOWN)]
-        for name in names:
-            if name not in self._versions:
-                self._versions[name] = 1  # the registry refuses a cycle
-                places = [folder / name for folder in (root, *root.parents)]
-                file = next((each for each in places if each.is_file()), places[0])
-                await self._add_protobuf(name, file, root)
-                body = self.registered[-1].body
-                self._versions[name] = await self._registry.version_of(name, body)
-        references = [
-            {"name": name, "subject": name, "version": self._versions[name]} for name in names
-        ]
-        body = {"schema": text, "schemaType": "PROTOBUF", "references": references}
-        return await self._register(subject, body)
+async def register_all(
+    registry: RegistryClient, schemas: Iterable[InputSchema]
+) -> dict[int, int]:
+    """Register the schemas of the input; return the new id for each of their ids."""
+    with refusing_invalid_input():
+        return {
+            schema.id: await registry.register(schema.subject, schema.body)
+            for schema in schemas
+        }

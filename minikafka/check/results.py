@@ -15,9 +15,9 @@ from typing import Any, Protocol
 from msgspec import Struct
 
 from minikafka.check.application_run import Position
-from minikafka.check.registry_client import RegistryClient
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.errors import KafkaError
+from minikafka.harness.registry_client import RegistryClient
 from minikafka.schema_registry.record_decoding import split_schema_id
 
 STDOUT = "standard output"

@@ -22,12 +22,12 @@ from minikafka.bench.figures import figure_columns, figure_of, figure_text, unme
 from minikafka.bench.file.sweep import SweepRow, read_sweep
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.bench.row_process import rows_on_dask, run_row
-from minikafka.check.user_files import read_text
 from minikafka.cli.failures import UsageFailed, failures_of
 from minikafka.cli.output import on_terminal, progress_bar, show_lines, show_note, show_table
 from minikafka.cli.parsing import check_target
 from minikafka.cli.running import interrupts
 from minikafka.core.base.words import printable
+from minikafka.harness.user_files import read_text
 from minikafka.report.passwords import masked_values, password_mask
 from minikafka.system import drop_output, is_closed_pipe
 

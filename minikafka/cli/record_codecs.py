@@ -8,12 +8,12 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.input_schemas import SchemaFiles
-from minikafka.check.registry_client import RegistryClient
 from minikafka.cli.output import show_note
 from minikafka.cluster.client.values import Outgoing
 from minikafka.cluster.partition_state import Record
+from minikafka.harness.registry_client import RegistryClient
+from minikafka.harness.schema_files import SchemaFiles
+from minikafka.harness.user_files import InvalidInput
 from minikafka.schema_registry.record_decoding import split_schema_id
 from minikafka.schema_registry.record_encoding import Encoder, Misfit, NoJson, encoder_of
 
@@ -55,7 +55,7 @@ class LineEncoder:
                 encoders[part] = await _encoder(
                     registry, f"{topic}-{part}", name.strip(), option
                 )
-            except CheckImpossible:
+            except InvalidInput:
                 raise  # its message names the option
             except ValueError as error:
                 raise ValueError(f"{option}: {error}") from error

@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.check_options import CheckOptions
-from minikafka.check.input_records import InputRecord, InputSource, input_of, input_sources
 from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import image_of
 from minikafka.cluster.partition_state import Record
+from minikafka.harness.input_sources import RECORDS, InputSource, RecordMaker, read_sources
+from minikafka.harness.record_reader import InputRecord
 
 BATCH_BYTES_MAX = 16_384
 """As `batch.size` of Java's producer."""
@@ -44,10 +42,7 @@ def read_input(texts: Sequence[str], specs: Sequence[TopicSpec], partitions: int
     Raises:
         ValueError: a file cannot be read, or an option has no topic.
     """
-    try:
-        sources = input_sources(CheckOptions(input=tuple(texts), records=sys.maxsize))
-    except CheckImpossible as error:
-        raise ValueError(str(error)) from error
+    sources = [source for text in texts for source in read_sources(text, {})]
     if any(each.topic is None for each in sources) and len(specs) != 1:
         raise ValueError("--input needs its topic: write TOPIC=@FILE or TOPIC=TEMPLATE")
     sources = [replace(each, topic=each.topic or specs[0].name) for each in sources]
@@ -76,7 +71,11 @@ async def write_input(cluster: AsyncCluster, source: InputSource) -> None:
     room = (
         min(BATCH_BYTES_MAX, image.topic_config(topic).max_message_bytes) - _BATCH_HEADER_BYTES
     )
-    made = input_of(CheckOptions(key=""), [source], {topic: partitions}).records
+    maker = RecordMaker({topic: partitions})
+    if source.template is None:
+        made = [maker.of_line(topic, line) for line in source.lines]
+    else:
+        made = [maker.of_template(topic, source.template) for _ in range(RECORDS)]
     batches: dict[int, list[Record]] = {}
     sizes: dict[int, int] = {}
     for each in made:

@@ -7,11 +7,11 @@ import sys
 import pytest
 
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.input_records import InputRecord
 from minikafka.check.process.program_feed import ProgramFeed, move_log_start
 from minikafka.check.process.program_input import input_topics
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.harness.record_reader import InputRecord
 
 
 @pytest.mark.parametrize(

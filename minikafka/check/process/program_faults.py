@@ -8,6 +8,7 @@ from contextlib import suppress
 
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import CheckInput
+from minikafka.check.input_schemas import register_all, with_schema_ids
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process import kafka_faults, process_faults, sink_faults
 from minikafka.check.process.calm_feed import feed_calmly
@@ -16,7 +17,6 @@ from minikafka.check.process.program_feed import move_log_start
 from minikafka.check.process.program_run import ProgramRun
 from minikafka.check.process.run_context import BROKERS, run_context
 from minikafka.check.process.run_plan import ProgramFault, RunPlan
-from minikafka.check.registry_client import with_schema_ids
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.client.remote_cluster import topic_creation
 from minikafka.cluster.cluster import AsyncCluster
@@ -71,7 +71,7 @@ async def run_program(options: CheckOptions, given: CheckInput, plan: RunPlan) -
         await _create_topics(context.cluster, given, plan, options.output)
         places = [(name, n) for name, count in given.topics.items() for n in range(count)]
         await asyncio.gather(*(move_log_start(context.cluster, *each) for each in places))
-        ids = await context.registry.register_all(given.schemas) if context.registry else {}
+        ids = await register_all(context.registry, given.schemas) if context.registry else {}
         records = list(given.records)
         if plan.feed != "paced":
             records.sort(key=lambda each: (each.topic, each.partition), reverse=True)

@@ -9,7 +9,6 @@ from contextlib import suppress
 
 from minikafka.check.application_run import Position
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.input_records import InputRecord
 from minikafka.check.process.aborted_input import write_aborted
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.client.errors import with_retries
@@ -18,6 +17,7 @@ from minikafka.cluster.partition_state import Record
 from minikafka.cluster.timing.seed_and_clock import wall_ms
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.records.record_parser import DecodedRecord
+from minikafka.harness.record_reader import InputRecord
 
 BAD_VALUE = b"\xff\xfe{this cannot be parsed"
 FIRST_OFFSETS = (95, 295, 0)

@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, CheckOptions
-from minikafka.check.input_records import RECORDS, CheckInput, InputRecord, record_name
+from minikafka.check.input_records import CheckInput
 from minikafka.check.process.broker_view import BrokerView, watch
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.result_sources import HttpReceiver
@@ -20,6 +20,8 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import image_of
 from minikafka.cluster.partition_state import Record
 from minikafka.core.base.errors import KafkaError
+from minikafka.harness.input_sources import RECORDS, record_name
+from minikafka.harness.record_reader import InputRecord
 
 POLL_S = 0.02
 MORE_S = 1.0

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 
 from minikafka.check.application_run import KafkaUsage, Position, RunStep
 from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
-from minikafka.check.input_records import CheckInput, InputRecord, record_names
+from minikafka.check.input_records import CheckInput, record_names
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process.broker_view import watch
 from minikafka.check.process.program_feed import ProgramFeed
@@ -32,6 +32,7 @@ from minikafka.check.results import (
     TopicResults,
     is_own_topic,
 )
+from minikafka.harness.record_reader import InputRecord
 
 POLL_S = 0.02
 QUIET_POLL_S = 0.06

@@ -7,12 +7,12 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 
 from minikafka.check.application_run import Position
-from minikafka.check.input_records import InputRecord
 from minikafka.check.process.program_engines import end_tasks
 from minikafka.check.process.program_feed import ProgramFeed
 from minikafka.check.process.run_context import RunContext
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.core.base.placeholders import expand
+from minikafka.harness.record_reader import InputRecord
 
 RETRY_S = 0.02
 

@@ -12,15 +12,14 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_impossible import CheckImpossible, read_user_file
 from minikafka.check.check_options import RELEASE, CheckOptions
 from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.relay import Relay
-from minikafka.check.registry_client import RegistryClient
-from minikafka.check.user_files import read_text
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.placeholders import address_values, expand
+from minikafka.harness.registry_client import RegistryClient
 from minikafka.system import POLL_S, shell_word
 
 ADDRESS = "KAFKA_BOOTSTRAP_SERVERS"
@@ -171,7 +170,7 @@ class RunContext:
     def _write_files(self, values: Mapping[str, str]) -> None:
         for name in self.options.file:
             path = self.options.path(name)
-            text = expand(read_text(path, "--file"), values, foreign=True)
+            text = expand(read_user_file(path, "--file"), values, foreign=True)
             Path(values["dir"], path.name).write_text(text, "utf-8")
 
     async def begin(self) -> None:

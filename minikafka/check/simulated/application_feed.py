@@ -8,8 +8,8 @@ from collections.abc import Callable, Sequence
 from aiokafka import AIOKafkaProducer
 
 from minikafka.check.application_run import Position
-from minikafka.check.input_records import InputRecord
 from minikafka.check.step_recorder import StepRecorder
+from minikafka.harness.record_reader import InputRecord
 from minikafka.sim.simulation import Simulation
 
 GAP_S_MAX = 0.2

@@ -24,8 +24,8 @@ from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.findings import RunOutcome
 from minikafka.check.input_records import CheckInput, record_names
+from minikafka.check.input_schemas import register_all, with_schema_ids
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.registry_client import RegistryClient, with_schema_ids
 from minikafka.check.results import (
     LOGS,
     AppResult,
@@ -55,6 +55,7 @@ from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.placeholders import address_values, expand
 from minikafka.core.wire.versions import ApiKey
+from minikafka.harness.registry_client import RegistryClient
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.rules.invariants import Answer
 from minikafka.sim.runner.job import Report
@@ -385,7 +386,7 @@ class _Trial:
         await simulation.host("registry").spawn(server.start())
         simulation.network.forwarded[host.ip, 8081] = simulation.host("registry").ip, 8081
         registry, given = RegistryClient(server.url), self._input
-        ids = await registry.register_all(given.schemas)
+        ids = await register_all(registry, given.schemas)
         self._decoder = ResultDecoder(registry)
         records, spare = (
             [with_schema_ids(e, ids) for e in each] for each in (given.records, given.spare)

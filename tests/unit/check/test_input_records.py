@@ -11,13 +11,9 @@ import pytest
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions, read_options
-from minikafka.check.input_records import (
-    InputRecord,
-    InputSource,
-    input_of,
-    input_sources,
-    record_names,
-)
+from minikafka.check.input_records import input_of, input_sources, record_names
+from minikafka.harness.input_sources import InputSource
+from minikafka.harness.record_reader import InputRecord
 
 
 def records(**given: Any) -> list[InputRecord]:

@@ -9,9 +9,9 @@ from uuid import UUID
 import pytest
 
 from minikafka.check.application_run import Position
-from minikafka.check.registry_client import RegistryClient
 from minikafka.check.results import LOGS, AppResult, LogResults, ResultDecoder
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.harness.registry_client import RegistryClient
 from minikafka.schema_registry.record_encoding import add_schema_id
 
 

@@ -8,10 +8,11 @@ import pytest
 from aiohttp import web
 
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.input_records import InputSource, input_of
+from minikafka.check.input_records import input_of
 from minikafka.check.process.request_feed import RequestFeed
 from minikafka.check.process.run_context import run_context
 from minikafka.check.step_recorder import StepRecorder
+from minikafka.harness.input_sources import InputSource
 
 
 @pytest.mark.realtime

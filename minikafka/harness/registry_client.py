@@ -3,43 +3,39 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import Any
 from urllib.parse import quote
 
-from msgspec.structs import replace
+from msgspec import Struct
 
-from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.input_records import InputRecord, InputSchema
+from minikafka.harness.user_files import InvalidInput
 from minikafka.schema_registry.record_decoding import Decoder, Marked, decoder_of
-from minikafka.schema_registry.record_encoding import add_schema_id
 from minikafka.schema_registry.schema_limits import counting_steps
 from minikafka.schema_registry.whole_schema import WholeSchema
 
-_HEADER_BYTES = 5
+HEADER_BYTES = 5
 _REFERENCES_MAX = 1_000
 _DECODERS_MAX = 1_000
 
 
 def schema_id(data: bytes | None) -> int | None:
     """Return the id of the schema, if the data may have the registry's wire format."""
-    if data is None or len(data) < _HEADER_BYTES or data[0] != 0:
+    if data is None or len(data) < HEADER_BYTES or data[0] != 0:
         return None
-    return int.from_bytes(data[1:_HEADER_BYTES], "big") or None
+    return int.from_bytes(data[1:HEADER_BYTES], "big") or None
 
 
-def with_schema_ids(record: InputRecord, ids: Mapping[int, int]) -> InputRecord:
-    """Return a record that refers to its schemas by the ids of another registry."""
+class InputSchema(Struct, frozen=True):
+    """A schema that each run registers, with the id by which input records refer to it.
 
-    def changed(data: bytes | None) -> bytes | None:
-        number = ids.get(schema_id(data) or 0)
-        return (
-            data
-            if data is None or number is None
-            else add_schema_id(number, data[_HEADER_BYTES:])
-        )
+    Args:
+        body: the request that registers it.
+    """
 
-    return replace(record, key=changed(record.key), value=changed(record.value))
+    id: int
+    subject: str
+    body: dict[str, Any]
 
 
 class RegistryClient:
@@ -82,22 +78,18 @@ class RegistryClient:
         """Register the schema that an option names; return its id.
 
         Raises:
-            CheckImpossible: the registry refuses the schema.
+            InvalidInput: the registry refuses the schema.
         """
         status, answer = await self._ask(f"/subjects/{quote(subject, safe='')}/versions", body)
         if status != 200:
             why = answer.get("message")
-            raise CheckImpossible(f"{option}: the registry refuses {subject}: {why}")
+            raise InvalidInput(f"{option}: the registry refuses {subject}: {why}")
         return int(answer["id"])
 
     async def version_of(self, subject: str, body: Mapping[str, Any]) -> int:
         """Return the version of a registered schema."""
         _, answer = await self._ask(f"/subjects/{quote(subject, safe='')}", body)
         return int(answer["version"])
-
-    async def register_all(self, schemas: Iterable[InputSchema]) -> dict[int, int]:
-        """Register the schemas of the input; return the new id for each of their ids."""
-        return {each.id: await self.register(each.subject, each.body) for each in schemas}
 
     async def whole_schema(self, name: int | str) -> WholeSchema | None:
         """Return the schema with an id or a GUID, and all that it refers to; or None."""
@@ -146,7 +138,7 @@ class RegistryClient:
         ]
 
     async def _ask(self, path: str, body: Mapping[str, Any] | None = None) -> tuple[int, Any]:
-        import aiohttp  # most checks have no registry
+        import aiohttp  # most commands have no registry
 
         method = "GET" if body is None else "POST"
         shown = re.sub(r"//.*@", "//", self._url)  # without the password

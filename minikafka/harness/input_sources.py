@@ -1,0 +1,161 @@
+"""The templates and files of `--input`, and the records that they stand for."""
+
+from __future__ import annotations
+
+import logging
+import os
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from minikafka.cluster.client.values import partition_for_key
+from minikafka.harness.record_reader import CSV_NOTE, InputRecord, has_csv_header, read_entries
+from minikafka.harness.template import from_template
+from minikafka.harness.user_files import InvalidInput, read_text
+
+RECORDS = 50
+"""The number of records from templates, if the user gives none."""
+TOPIC = r"[A-Za-z0-9._-]{1,249}"
+
+_FILE_NAME = re.compile(r"(?!\w+://)[^{}\s]+\.(jsonl?|ndjson|[ct]sv|txt)", re.IGNORECASE)
+
+logger = logging.getLogger(__name__)
+
+
+class InputSource(Struct, frozen=True):
+    """One `--input`: a template, or the records of a file.
+
+    Args:
+        topic: None for every input topic.
+        lines: the values of a file, or the records of a dump.
+    """
+
+    topic: str | None
+    template: str | None = None
+    lines: Sequence[str | InputRecord] = ()
+
+
+def record_name(topic: str, number: int) -> str:
+    """Return the id of a record. It is never the name of a partition, which programs log.
+
+    >>> record_name("orders", 37), record_name("audit", 38)
+    ('order-37', 'record-38')
+    """
+    prefix = topic.removesuffix("s")
+    return f"{prefix if prefix and prefix != topic else 'record'}-{number}"
+
+
+def with_topic(text: str, topics: Mapping[str, int], option: str) -> tuple[str | None, str]:
+    """Split `[TOPIC=]REST`. With `--topic`, other text before `=` belongs to a template."""
+    match = re.match(rf"({TOPIC})=(.*)", text, re.DOTALL)
+    if match is None:
+        return None, text
+    if not topics or match[1] in topics:
+        return match[1], match[2]
+    if option == "--schema" or match[2].startswith(("@", '{"')):
+        names = ", ".join(topics)
+        raise InvalidInput(
+            f"{option} names {match[1]}, which is no --topic; those are: {names}"
+        )
+    return None, text
+
+
+def read_sources(
+    text: str,
+    topics: Mapping[str, int],
+    folder: str | Path = "",
+    records_max: int | None = None,
+) -> list[InputSource]:
+    """Return the template of one `--input`, or the records of its file for each topic.
+
+    Args:
+        topics: the only topics that the option may name; any topic if this is empty.
+        folder: the base of a relative path.
+
+    Raises:
+        InvalidInput: the file cannot be read, is damaged, has no records, or lacks its `@`.
+    """
+    topic, rest = with_topic(text, topics, "--input")
+    path = Path(folder, os.path.expanduser(rest.removeprefix("@").strip()))
+    if not rest.startswith("@"):
+        if os.path.isfile(path) or _FILE_NAME.fullmatch(rest.strip()):
+            fixed = f"{text.removesuffix(rest)}@{rest}"
+            raise InvalidInput(f"--input needs an @ before a file name: write --input {fixed}")
+        return [InputSource(topic, rest)]
+    lines = read_entries(read_text(path, "--input"), str(path), "--input")
+    if not lines:
+        raise InvalidInput(f"--input: {path} has no records: write one value a line")
+    values = [line for line in lines[:2] if isinstance(line, str)]
+    if values and (path.suffix.lower() in (".csv", ".tsv") or has_csv_header(values)):
+        logger.warning("--input: %s %s", path, CSV_NOTE)
+    return list(_by_topic(topic, lines[:records_max], topics))
+
+
+def _by_topic(
+    topic: str | None, lines: Sequence[str | InputRecord], topics: Mapping[str, int]
+) -> Iterator[InputSource]:
+    """Yield the lines of a file by topic. Consumed records keep their topic if it may be read."""
+    records = [line for line in lines if isinstance(line, InputRecord)]
+    named = {record.topic for record in records if record.topic}
+    if topic is not None or not named or (topics and not named <= topics.keys()):
+        yield InputSource(topic, lines=lines)
+        return
+    for name in sorted(named):
+        own = [record for record in records if (record.topic or min(named)) == name]
+        yield InputSource(name, lines=own)
+
+
+class RecordMaker:
+    """Numbers records, and gives them their keys, headers and partitions.
+
+    Args:
+        topics: the number of partitions of each topic.
+        key: the template for the keys of plain values; empty for no key.
+        headers: the names and templates of their headers.
+    """
+
+    def __init__(
+        self, topics: Mapping[str, int], key: str = "", headers: Sequence[tuple[str, str]] = ()
+    ) -> None:
+        self._key = key
+        self._headers = headers
+        self._topics = topics
+        self._counts: Counter[str] = Counter()
+
+    def of_template(self, topic: str, template: str) -> InputRecord:
+        """Return the next record of a template."""
+        return self._record(topic, template, is_template=True)
+
+    def of_line(self, topic: str, line: str | InputRecord) -> InputRecord:
+        """Return the record of a line of a file."""
+        if isinstance(line, str):
+            return self._record(topic, line, is_template=False)
+        self._counts[topic] += 1
+        name = record_name(topic, self._counts.total())
+        if line.partition >= 0:
+            partition = line.partition % self._topics[topic]
+        elif line.key is not None:
+            partition = partition_for_key(line.key, self._topics[topic])
+        else:
+            partition = self._counts[topic] % self._topics[topic]
+        return replace(line, name=name, topic=topic, partition=partition)
+
+    def _record(self, topic: str, text: str, *, is_template: bool) -> InputRecord:
+        self._counts[topic] += 1
+        number, partitions = self._counts.total(), self._topics[topic]
+        name = record_name(topic, number)
+
+        def fill(template: str) -> bytes:
+            return from_template(template.encode(errors="surrogateescape"), number, name)
+
+        key = fill(self._key) or None
+        partition = self._counts[topic] % partitions
+        if key is not None and "{id}" not in self._key:
+            partition = partition_for_key(key, partitions)
+        headers = tuple((header, fill(value)) for header, value in self._headers)
+        value = fill(text) if is_template else text.encode()
+        return InputRecord(name, topic, partition, key, value, headers)

@@ -1,0 +1,75 @@
+"""Registers the Avro, Protobuf and JSON Schema files that options name."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+from typing import Any
+
+from minikafka.harness.registry_client import InputSchema, RegistryClient
+from minikafka.harness.user_files import InvalidInput, read_text
+from minikafka.schema_registry.record_encoding import Encoder, encoder_of
+from minikafka.schema_registry.whole_schema import WELL_KNOWN
+
+_IMPORT = re.compile(r'^\s*import\s+(?:public\s+)?"([^"]+)"', re.MULTILINE)
+
+
+class SchemaFiles:
+    """Registers schema files, so that the registry finds their mistakes before the first run."""
+
+    def __init__(self, registry: RegistryClient, option: str = "--schema") -> None:
+        self._registry = registry
+        self._option = option
+        self._versions: dict[str, int] = {}
+        self.registered: list[InputSchema] = []
+
+    async def encoder(
+        self, subject: str, path: Path, message: str | None
+    ) -> tuple[int, Encoder]:
+        """Register the schema of a subject; return its id and its encoder."""
+        number = await self._add(subject, path)
+        schema = await self._registry.whole_schema(number)
+        assert schema is not None, "it is registered"
+        try:
+            return number, encoder_of(schema, message)
+        except ValueError as error:
+            raise InvalidInput(f"{self._option}: {path}: {error}") from error
+
+    async def _add(self, subject: str, path: Path) -> int:
+        if path.suffix.lower() == ".proto":
+            return await self._add_protobuf(subject, path, path.parent)
+        text = read_text(path, self._option)
+        try:
+            schema = json.loads(text)
+        except (ValueError, RecursionError) as error:
+            raise InvalidInput(
+                f"{self._option}: {path} is no JSON ({error}): name an .avsc, .proto or JSON Schema file"
+            ) from error
+        is_record = isinstance(schema, dict) and schema.get("type") == "record"
+        is_avro = is_record or path.suffix.lower() == ".avsc"
+        body = {"schema": text, "schemaType": "AVRO" if is_avro else "JSON"}
+        return await self._register(subject, body)
+
+    async def _register(self, subject: str, body: dict[str, Any]) -> int:
+        number = await self._registry.register(subject, body, self._option)
+        self.registered.append(InputSchema(number, subject, body))
+        return number
+
+    async def _add_protobuf(self, subject: str, path: Path, root: Path) -> int:
+        """Register a file after the files that it imports, which are in its folder or above."""
+        text = read_text(path, self._option)
+        names = [name for name in _IMPORT.findall(text) if not name.startswith(WELL_KNOWN)]
+        for name in names:
+            if name not in self._versions:
+                self._versions[name] = 1  # the registry refuses a cycle
+                places = [folder / name for folder in (root, *root.parents)]
+                file = next((each for each in places if each.is_file()), places[0])
+                await self._add_protobuf(name, file, root)
+                body = self.registered[-1].body
+                self._versions[name] = await self._registry.version_of(name, body)
+        references = [
+            {"name": name, "subject": name, "version": self._versions[name]} for name in names
+        ]
+        body = {"schema": text, "schemaType": "PROTOBUF", "references": references}
+        return await self._register(subject, body)

@@ -1,0 +1,75 @@
+"""A file of `--input` is read as what it is, or is refused."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from minikafka.cluster.client.values import partition_for_key
+from minikafka.harness.input_sources import RecordMaker, read_sources
+from minikafka.harness.record_reader import read_entries
+from minikafka.harness.user_files import InvalidInput
+
+DUMPED = (
+    '{"topic": "t", "partition": 0, "offset": 0, "timestamp_ms": 5, "key": "k", "value": "v"}'
+)
+HAND_WRITTEN = '{"key": "k", "value": {"price": 1.10}, "headers": {"try": 3}}'
+
+
+def test_hand_written_record_goes_to_the_partition_of_its_key() -> None:
+    (entry,) = read_entries(HAND_WRITTEN, "in", "--input")
+    record = RecordMaker({"t": 50}).of_line("t", entry)
+    assert (record.key, record.value) == (b"k", b'{"price": 1.10}')
+    assert record.headers == (("try", b"3"),)
+    assert record.partition == partition_for_key(b"k", 50)
+
+
+def test_object_with_further_fields_is_a_plain_value() -> None:
+    line = '{"key": "k", "value": 1, "unit": "kg"}'
+    assert read_entries(line, "in", "--input") == [line]
+
+
+@pytest.mark.parametrize("good", [DUMPED, HAND_WRITTEN], ids=["dumped", "hand-written"])
+@pytest.mark.parametrize(
+    "damaged",
+    [
+        DUMPED + ",",
+        DUMPED[:30],
+        DUMPED.replace(', "value": "v"', ""),
+        "# a comment",
+        '{"kye": "k", "value": 1}',
+        '{"value": {"base64": "?"}}',
+        '{"value": 1, "partition": 1.5}',
+    ],
+)
+def test_damaged_record_is_refused_with_its_line_number(good: str, damaged: str) -> None:
+    with pytest.raises(InvalidInput, match="line 3 of in is not a record"):
+        read_entries(f"{good}\n\n{damaged}\n{good}\n", "in", "--input")
+    with pytest.raises(InvalidInput, match="line 1 of in is not a record"):
+        read_entries(f"{damaged}\n{good}\n", "in", "--input")
+
+
+@pytest.mark.parametrize("name", ["existing", "missing.jsonl"])
+def test_file_name_without_at_sign_is_refused(tmp_path: Path, name: str) -> None:
+    (tmp_path / "existing").write_text("tea")
+    with pytest.raises(InvalidInput, match=f"write --input orders=@{name}"):
+        read_sources(f"orders={name}", {}, tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "is_csv"),
+    [
+        ("a.CSV", "item\ntea", True),
+        ("a.txt", '"id";"item"\n1;tea', True),
+        ("a.txt", "hello, world\nbye, world", False),
+        ("a.txt", '{"a": 1, "b": 2}\n{"a": 1, "b": 2}', False),
+    ],
+)
+def test_csv_file_is_loaded_with_a_warning(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture, name: str, text: str, is_csv: bool
+) -> None:
+    (tmp_path / name).write_text(text)
+    (source,) = read_sources(f"@{name}", {}, tmp_path)
+    assert source.lines == text.splitlines()
+    assert ("looks like CSV" in caplog.text) == is_csv
