@@ -138,12 +138,14 @@ class Chain:
     Attributes:
         log: the log of the running broker, or of the last process if the broker is down.
         disk_losses: how often the disk had lost data when the log was opened.
+        earlier_watermark: the highest high watermark with which an earlier process ended.
     """
 
     __slots__ = (
         "_base_offsets",
         "_gone",
         "disk_losses",
+        "earlier_watermark",
         "entries",
         "log",
         "root",
@@ -155,6 +157,7 @@ class Chain:
     ) -> None:
         self.log = log
         self.disk_losses = disk_losses
+        self.earlier_watermark = 0
         self.root = root
         self.root_hash = root_hash
         self.entries: list[Entry] = []

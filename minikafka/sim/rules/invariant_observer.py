@@ -97,6 +97,8 @@ class InvariantObserver:
         root_hash = expected.root_hash(start, old)
         losses = self._model.disk_losses(self._id)
         chain = expected.chains[self._id] = Chain(log, start, root_hash, losses)
+        if old is not None:
+            chain.earlier_watermark = max(old.earlier_watermark, old.log.high_watermark)
         batches, damaged = readable_batches(log)
         self._note(log, expected, chain, batches, old)
         if damaged and old is not None:

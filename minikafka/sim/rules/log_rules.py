@@ -283,9 +283,18 @@ def _wrong_epochs(broker: BrokerId, log: PartitionLog, *, led: bool) -> str | No
 
 @check("R7", "opened")
 def _watermark_is_not_made_up(opened: OpenEvent) -> str | None:
-    """A restart does not raise the high watermark of a replica."""
+    """A restart does not raise the high watermark of a replica.
+
+    The checkpoint can be that of an earlier process, if the last one lost committed records and
+    copied them again.
+    """
     log = opened.log
     known = 0 if opened.old is None else opened.old.log.high_watermark
+    last = opened.expected.committed_below(
+        min(log.high_watermark, opened.chain.earlier_watermark)
+    )
+    if last is not None and opened.chain.holds(last):
+        known = max(known, last.next_offset)
     if log.high_watermark > max(known, log.log_start_offset):
         return (
             f"broker {opened.broker} starts {opened.expected.name} with high watermark "

@@ -305,6 +305,16 @@ def opened(world: World, broker: int, old: Chain | None = None) -> OpenEvent:
     return OpenEvent(broker, chain.log, world.expected, chain, old)
 
 
+def test_checkpoint_of_an_earlier_process_may_cover_only_committed_records() -> None:
+    world = World()
+    old = world.log(1, batch(0), batch(1))
+    new = world.log(1, batch(0), batch(1))
+    new.log.high_watermark = new.earlier_watermark = 2
+    assert wrong("opened", opened(world, 1, old)) == ["R7"]
+    world.expected.committed = list(new.entries)
+    assert wrong("opened", opened(world, 1, old)) == []
+
+
 def test_watermark_that_nobody_had_told_breaks_r7() -> None:
     """A start makes nothing committed."""
     world = World()
