@@ -129,6 +129,12 @@ def serving(
         raise CommandFailed(options.command, str(error)) from error
     except (ConfigError, ValueError, ImportError) as error:
         raise UsageFailed(options.command, str(error)) from error
+    if specs or given:
+        from minikafka.cli.up_topics import create_topics
+
+        brokers_of(cluster).before_clients = partial(
+            create_topics, cluster, specs, given, options.command
+        )
 
     async def serve() -> int:
         await _start(cluster, options, config.get("listeners"))
@@ -142,10 +148,6 @@ def serving(
                 from minikafka.cli.without_docker import published_ports
 
                 await stack.enter_async_context(published_ports(cluster, options.command))
-            if specs or given:
-                from minikafka.cli.up_topics import create_topics
-
-                await create_topics(cluster, specs, given, options.command)
             await _serve(cluster, server, options, work)
         return 0
 

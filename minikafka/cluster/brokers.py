@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -54,6 +54,7 @@ class Brokers:
         addresses: by name of the listener, comma separated; empty until the cluster has started.
         rotated_keys: the keys from `rotate_certificate`, by broker and name of the listener.
         new_node: the class of the nodes; its arguments are those of `Node`.
+        before_clients: a step of the start that runs before any client can connect.
     """
 
     listeners: ClusterListeners
@@ -79,6 +80,9 @@ class Brokers:
         self.cluster_id = short_id(random_id(seeds.generator("cluster_id")))
         self.nodes: dict[int, Node] = {}
         self.new_node: Callable[..., Node] = Node
+        self.before_clients: Callable[[], Awaitable[None]] | None = None
+        # A simulation starts its clients after the cluster.
+        self._refuses_clients = not self.is_simulated
         self.view = ClusterView(self.nodes, self._are_connected)
         self.changes = Changes()
         self.starts: dict[int, int] = {}
@@ -191,6 +195,7 @@ class Brokers:
         self.starts[broker] = self.starts.get(broker, 0) + 1
         place = self.hosting.place(broker, self.listeners)
         node = former or self._make_node(broker, seeds, place)
+        node.refuses_clients = self._refuses_clients
         try:
             await node.within(
                 node.start_again(config, seeds, place) if former else node.start()
@@ -208,6 +213,13 @@ class Brokers:
             self.publish_addresses()
         node.broker.on_change(self.changes.note)
         return node
+
+    async def admit_clients(self) -> None:
+        """Let clients connect. This is the last step of the start."""
+        if self._refuses_clients:
+            self._refuses_clients = False
+            for node in list(self.nodes.values()):
+                await node.admit_clients()
 
     def publish_addresses(self) -> None:
         """Set `addresses` to the present ones of the brokers with which the cluster began."""

@@ -231,13 +231,21 @@ class AsyncCluster:
                 await stored_start.explain_stored_state(
                     brokers, self._waits, self._config_names
                 )
-            self._security.keep_authority()
-            await self._security.create_users()
-            brokers.publish_addresses()
-            await self._registry.open(self, brokers.hosting.publish)
+            await self._open_for_clients()
         except BaseException:
             await self.close()
             raise
+
+    async def _open_for_clients(self) -> None:
+        """Admit clients last, because an application may already be trying to connect."""
+        brokers = self._brokers
+        self._security.keep_authority()
+        await self._security.create_users()
+        brokers.publish_addresses()
+        if brokers.before_clients is not None:
+            await brokers.before_clients()
+        await self._registry.open(self, brokers.hosting.publish)
+        await brokers.admit_clients()
 
     def broker(self, broker: int) -> BrokerHandle:
         """Return a handle to stop, crash, pause and start one broker.

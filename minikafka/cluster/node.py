@@ -94,6 +94,7 @@ class Node:
         listeners: for clients; with the real ports after `start`.
         client_servers: the server of each of these listeners, with its connections.
         time: the clock and the timers of its network.
+        refuses_clients: if set before `start`, clients cannot connect until `admit_clients`.
     """
 
     def __init__(
@@ -112,6 +113,7 @@ class Node:
         self.config = config
         self.listeners = place.listeners
         self.time = place.network.time
+        self.refuses_clients = False
         self._place = place
         self._cluster_id = cluster_id
         self._voters = voters
@@ -372,7 +374,14 @@ class Node:
             continue
         await self._open()
 
+    async def admit_clients(self) -> None:
+        """End `refuses_clients`. Call it after `ready`."""
+        self.refuses_clients = False
+        await self._open()
+
     async def _open(self) -> None:
+        if self.refuses_clients:
+            return
         for server in self.client_servers:
             await server.open()
 

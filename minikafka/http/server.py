@@ -11,9 +11,9 @@ from collections.abc import Coroutine
 from importlib import import_module
 from typing import TYPE_CHECKING, Self
 
-from minikafka.broker.net.descriptors import keep_from_forks
 from minikafka.broker.net.http.guard import Admission, Limits, is_loopback
-from minikafka.broker.net.socket_server import accept_no_more, all_interfaces
+from minikafka.broker.net.listening import listen
+from minikafka.broker.net.socket_server import accept_no_more
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.loop_thread import LoopThread
 from minikafka.core.base.addresses import address_text, reachable_host
@@ -107,14 +107,8 @@ class HttpServer:
         await self._in_loop(self._start(port))
 
     async def _start(self, port: int | None = None) -> None:
-        loop = asyncio.get_running_loop()
         self._port = self._port if port is None else port
-        if self._host in ("", "::"):
-            listening = all_interfaces(self._port)
-            self._listener = await loop.create_server(self._protocol, sock=listening)
-        else:
-            self._listener = await loop.create_server(self._protocol, self._host, self._port)
-        keep_from_forks(self._listener)
+        self._listener = await listen(self._protocol, self._host, self._port)
         self._port = self._listener.sockets[0].getsockname()[1]
         if self._thread is not None:
             self._thread.before_close(self._close)

@@ -23,10 +23,10 @@ from typing import Self, TypeVar
 import msgspec
 from aiohttp import web
 
-from minikafka.broker.net.descriptors import keep_from_forks
 from minikafka.broker.net.http.connections import ConnectionFactory, read_body, report_error
 from minikafka.broker.net.http.errors import REQUEST_TIMEOUT, TOO_LARGE, HttpError
 from minikafka.broker.net.http.guard import Admission, Limits, negotiate_type
+from minikafka.broker.net.listening import listen
 from minikafka.broker.net.socket_server import accept_no_more
 from minikafka.core.base.addresses import address_text, reachable_host
 from minikafka.schema_registry.commands import RegistryCommands
@@ -205,9 +205,7 @@ class SchemaRegistryServer:
         admission = Admission(hosts=self._host_names())
         api = _Api(SchemaTopic(self._cluster), admission, self._token, self._users, self.faults)
         connections = ConnectionFactory(api.handle, _refusal, _LIMITS)
-        loop = asyncio.get_running_loop()
-        listener = await loop.create_server(connections.protocol, self._host, self._port)
-        keep_from_forks(listener)
+        listener = await listen(connections.protocol, self._host, self._port)
         self._running = listener, connections, api
         self._port = listener.sockets[0].getsockname()[1]
 

@@ -10,7 +10,8 @@ import socket
 from collections.abc import Callable
 
 from minikafka.broker.net.descriptors import keep_from_forks
-from minikafka.broker.net.socket_server import BACKLOG, Server, accept_no_more, all_interfaces
+from minikafka.broker.net.listening import BACKLOG, bind_sockets
+from minikafka.broker.net.socket_server import Server, accept_no_more
 
 
 class _NoServer(asyncio.Protocol):
@@ -33,15 +34,12 @@ class BalancedPort:
 
     def __init__(self, host: str, choose: Callable[[], Server | None], port: int = 0) -> None:
         loop = asyncio.get_running_loop()
-        if host in ("", "::"):
-            listener = all_interfaces(port)
+        listeners = bind_sockets(host, port)
+        for listener in listeners:
             listener.listen(BACKLOG)
-        else:
-            family = socket.AF_INET6 if ":" in host else socket.AF_INET
-            listener = socket.create_server((host, port), family=family, backlog=BACKLOG)
-        self.port: int = listener.getsockname()[1]
+        self.port: int = listeners[0].getsockname()[1]
         self._choose = choose
-        self._serving = loop.create_task(self._serve(listener))
+        self._serving = [loop.create_task(self._serve(listener)) for listener in listeners]
 
     async def _serve(self, listener: socket.socket) -> asyncio.Server:
         loop = asyncio.get_running_loop()
@@ -55,8 +53,10 @@ class BalancedPort:
 
     async def close(self) -> None:
         """Stop listening. Open connections stay with their servers."""
-        server = await self._serving
+        servers = await asyncio.gather(*self._serving)
         try:
-            await accept_no_more(server)
+            for server in servers:
+                await accept_no_more(server)
         finally:
-            server.close()
+            for server in servers:
+                server.close()

@@ -15,20 +15,17 @@ from asyncio.selector_events import BaseSelectorEventLoop
 from asyncio.tasks import sleep  # tests often replace `asyncio.sleep`
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
-from functools import partial
 from itertools import count
 from typing import Any, Protocol
 
 from minikafka.broker.net.connection import Connection, FrameHandler, OnRefused
-from minikafka.broker.net.descriptors import keep_from_forks, make_room
+from minikafka.broker.net.descriptors import make_room
+from minikafka.broker.net.listening import listen
 from minikafka.broker.net.turns import Turns
-from minikafka.system import IS_LINUX, IS_WINDOWS
+from minikafka.system import IS_LINUX
 
 _LOOPBACK = {"0.0.0.0": "127.0.0.1", "::": "::1"}
 _ACCEPT_TURNS = 2
-
-BACKLOG = 1024
-"""The number of connections that can wait until a listener accepts them."""
 
 _MISTAKES_MAX = 1000
 
@@ -161,14 +158,8 @@ class Server:
         Raises:
             OSError: the address cannot be bound.
         """
-        loop = asyncio.get_running_loop()
-        if host in ("", "::"):
-            create = partial(loop.create_server, self.accept, sock=all_interfaces(port))
-        else:
-            create = partial(loop.create_server, self.accept, host, port)
-        self._server = await create(backlog=BACKLOG, start_serving=accept_now)
+        self._server = await listen(self.accept, host, port, accept_now=accept_now)
         self.port = self._server.sockets[0].getsockname()[1]
-        keep_from_forks(self._server)
         make_room(self._server.sockets[0].fileno())
 
     @property
@@ -313,29 +304,6 @@ class Server:
 def _shut_down(listener: socket.socket) -> None:
     with listener, suppress(OSError):  # only Linux can shut a listener down
         listener.shutdown(socket.SHUT_RDWR)
-
-
-def all_interfaces(port: int) -> socket.socket:
-    """Return a socket that is bound to all interfaces, IPv4 and IPv6 if the machine has both.
-
-    asyncio would bind a socket for each family, with two different ports if `port` is 0.
-
-    Raises:
-        OSError: the port cannot be bound.
-    """
-    dual = socket.has_dualstack_ipv6()
-    bound = socket.socket(socket.AF_INET6 if dual else socket.AF_INET)
-    try:
-        if dual:
-            bound.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
-        if not IS_WINDOWS:
-            # As asyncio does, so that a restarted broker gets its port again.
-            bound.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        bound.bind(("::" if dual else "0.0.0.0", port))
-    except BaseException:
-        bound.close()
-        raise
-    return bound
 
 
 async def accept_no_more(server: asyncio.Server) -> None:

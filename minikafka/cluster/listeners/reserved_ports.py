@@ -13,7 +13,7 @@ import socket
 
 from msgspec.structs import replace
 
-from minikafka.broker.net.socket_server import all_interfaces
+from minikafka.broker.net.listening import bind_sockets
 from minikafka.core.base.addresses import ClientListener
 from minikafka.system import IS_LINUX
 
@@ -32,11 +32,11 @@ class ReservedPorts:
         return tuple(each if each.port else self._reserved(each) for each in listeners)
 
     def _reserved(self, listener: ClientListener) -> ClientListener:
-        bound = _bind(listener.host) if IS_LINUX else None
-        if bound is None:
+        sockets = _bind(listener.host) if IS_LINUX else []
+        if not sockets:
             return listener
-        self._sockets.append(bound)
-        return replace(listener, port=bound.getsockname()[1])
+        self._sockets += sockets
+        return replace(listener, port=sockets[0].getsockname()[1])
 
     def release(self) -> None:
         """Give up all ports."""
@@ -45,20 +45,11 @@ class ReservedPorts:
             bound.close()
 
 
-def _bind(host: str) -> socket.socket | None:
-    """Return a socket with a free port, or None if `host` is a name or cannot be bound."""
+def _bind(host: str) -> list[socket.socket]:
+    """Return sockets with a free port; none if `host` is a name or cannot be bound."""
     try:
-        if host in ("", "::"):
-            return all_interfaces(0)
-        family = socket.AF_INET6 if ":" in host else socket.AF_INET
-        socket.inet_pton(family, host)
+        if host:
+            socket.inet_pton(socket.AF_INET6 if ":" in host else socket.AF_INET, host)
+        return bind_sockets(host, 0)
     except (OSError, ValueError):
-        return None
-    bound = socket.socket(family)
-    bound.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    try:
-        bound.bind((host, 0))
-    except OSError:
-        bound.close()
-        return None
-    return bound
+        return []

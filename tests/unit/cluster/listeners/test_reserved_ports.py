@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.broker.net.socket_server import all_interfaces
+from minikafka.broker.net.listening import all_interfaces
 from minikafka.cluster.listeners.reserved_ports import ReservedPorts
 from minikafka.core.base.addresses import ClientListener
 
