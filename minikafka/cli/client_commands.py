@@ -91,7 +91,9 @@ class Target(Struct, frozen=True):
         return await RemoteCluster.connect(servers, self.timeout_s, security)
 
 
-def _run(command: str, target: Target, work: Callable[[RemoteCluster], Awaitable[None]]) -> int:
+def _run(
+    command: str, target: Target, work: Callable[[RemoteCluster], Awaitable[object]]
+) -> int:
     """Connect, do the work and disconnect; return the exit code."""
 
     async def connected() -> int:
@@ -143,7 +145,9 @@ def create_topic(
     return _run(
         command,
         target,
-        lambda cluster: cluster.create_topic(topic, partitions, replication_factor, pairs),
+        lambda cluster: cluster.admin.create_topic(
+            topic, partitions, replication_factor, pairs
+        ),
     )
 
 
@@ -152,7 +156,7 @@ def delete_topic(target: Target, topic: str) -> int:
     return _run(
         "minikafka topics delete",
         target,
-        lambda cluster: cluster.delete_topic(topic),
+        lambda cluster: cluster.admin.delete_topic(topic),
     )
 
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from minikafka.cluster.admin.controller import local_admin
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.embedded_registry import EmbeddedRegistry
 from minikafka.cluster.security_plan import SecurityPlan
@@ -27,3 +29,8 @@ def security_of(cluster: AsyncCluster) -> SecurityPlan:
 def registry_of(cluster: AsyncCluster) -> EmbeddedRegistry:
     """Return the part of a cluster that runs its schema registry."""
     return cluster._registry
+
+
+def admin_of(cluster: AsyncCluster, retry_s: float = 0.0) -> AdminClient:
+    """Return an admin client whose requests stay in this process."""
+    return local_admin(cluster._view, retry_s)

@@ -8,6 +8,7 @@ from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http import (
     actions,
+    admin_routes,
     fault_routes,
     partition_records,
     settings_routes,
@@ -16,7 +17,6 @@ from minikafka.http import (
 )
 from minikafka.http.broker_fault_routes import FAULT_ROUTES, get_broker_actions
 from minikafka.http.feed import Listener
-from minikafka.http.group_offsets import reset_offsets
 from minikafka.http.openapi import describe_api
 from minikafka.http.record_search import search_records
 from minikafka.http.routes import Call, Route
@@ -112,8 +112,17 @@ _DATA = (
           "Read or search the records of all partitions, one slice for each request.",
           search_records, structs.FoundBody, body=structs.SearchBody, errors=(404,)),
     Route("POST", "/v1/groups/reset-offsets", "reset_offsets",
-          "Reset the offsets of a group without members.", reset_offsets,
+          "Reset the offsets of a group without members.", admin_routes.reset_offsets,
           structs.MovedOffsetsBody, body=structs.OffsetResetBody, errors=(404, 409)),
+    Route("POST", "/v1/groups/delete", "delete_group",
+          "Delete a group without members, and its offsets.", admin_routes.delete_group,
+          structs.DoneBody, body=structs.GroupNameBody, errors=(404, 409)),
+    Route("DELETE", "/v1/topics/{topic}/records", "empty_topic",
+          "Delete all records of a topic, and keep the topic.", admin_routes.empty_topic,
+          structs.DoneBody, errors=(404, 504)),
+    Route("POST", "/v1/topics/{topic}/partitions", "add_partitions",
+          "Add partitions to a topic.", admin_routes.add_partitions, structs.DoneBody,
+          body=structs.PartitionCountBody, errors=(404, 504)),
     Route("GET", "/v1/groups/lag", "lag", "Show the lag of each group in the last ten minutes.",
           views.get_lag, structs.LagBody),
     *(

@@ -8,17 +8,16 @@ from typing import Any
 from msgspec import to_builtins
 
 from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError, unknown_broker
-from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.core.base.config import config_text
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.acl import PatternType, Permission
 from minikafka.core.security.authorization import Operation, ResourceType
+from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.coordinator_queries import ask_broker
 from minikafka.http.routes import Call
 
-_TOPIC, _BROKER = 2, 4
-_SET, _DELETE = 0, 1
 _APPLY_POLLS_MAX, _APPLY_POLL_S = 100, 0.02
 _SOURCES = {
     1: "DYNAMIC_TOPIC_CONFIG",
@@ -31,12 +30,7 @@ _SOURCES = {
 
 async def get_configs(call: Call) -> dict[str, Any]:
     """Return all configs of a topic or a broker, sorted by name."""
-    broker, resource = _resource(call)
-    shape = {"resources": [{**resource, "configuration_keys": None}], "include_synonyms": False}
-    (result,) = (
-        await ask_broker(call.cluster, broker, ApiKey.DESCRIBE_CONFIGS, 2, shape)
-    ).results
-    check(result.error_code, result.error_message)
+    admin, resource = _resource(call)
     return {
         "configs": [
             {
@@ -46,26 +40,20 @@ async def get_configs(call: Call) -> dict[str, Any]:
                 "read_only": each.read_only,
                 "sensitive": each.is_sensitive,
             }
-            for each in sorted(result.configs, key=lambda each: str(each.name))
+            for each in await admin.describe_configs(resource)
         ]
     }
 
 
 async def change_configs(call: Call) -> dict[str, Any]:
     """Set or remove configs of a topic or a broker; return all of its configs."""
-    broker, resource = _resource(call)
+    admin, resource = _resource(call)
     before = await get_configs(call)
-    changes = [
-        {
-            "name": name,
-            "config_operation": _DELETE if value is None else _SET,
-            "value": None if value is None else config_text(value),
-        }
+    changes = {
+        name: None if value is None else config_text(value)
         for name, value in call.body.config.items()
-    ]
-    shape = {"resources": [{**resource, "configs": changes}], "validate_only": False}
-    answer = await ask_broker(call.cluster, broker, ApiKey.INCREMENTAL_ALTER_CONFIGS, 1, shape)
-    check(answer.responses[0].error_code, answer.responses[0].error_message)
+    }
+    await admin.alter_configs(resource, changes)
     # The broker applies the change after the controller has answered. It may change nothing.
     for _ in range(_APPLY_POLLS_MAX):
         if (after := await get_configs(call)) != before:
@@ -127,18 +115,19 @@ async def get_schema(call: Call) -> dict[str, Any]:
     }
 
 
-def _resource(call: Call) -> tuple[int, dict[str, Any]]:
-    """Return the broker to ask, and the resource in the path."""
+def _resource(call: Call) -> tuple[AdminClient, str | int]:
+    """Return a client that asks only brokers that are up, and the topic or broker in the path."""
+
+    async def send(broker: int | None, key: ApiKey, shape: Shape, _: int | None) -> Any:
+        return await ask_broker(call.cluster, _any_broker(call, broker), key, key.max, shape)
+
     if "topic" in call.given:
         call.cluster.leader(call.given["topic"], 0)  # raises the error for an unknown topic
-        return _any_broker(call), {
-            "resource_type": _TOPIC,
-            "resource_name": call.given["topic"],
-        }
+        return AdminClient(send), call.given["topic"]
     broker = call.given["broker"]
     if broker not in call.cluster.brokers:
         raise unknown_broker(broker, call.cluster.brokers)
-    return _any_broker(call, broker), {"resource_type": _BROKER, "resource_name": str(broker)}
+    return AdminClient(send), broker
 
 
 def _any_broker(call: Call, only: int | None = None) -> int:

@@ -601,6 +601,18 @@ class SchemaBody(Fields):
 # --- groups ------------------------------------------------------------------------------
 
 
+class GroupNameBody(Fields):
+    """A group. Its name can be any text, such as `..`, so it is not a part of the path."""
+
+    group: _Given
+
+
+class PartitionCountBody(Fields):
+    """The number of partitions that a topic should have."""
+
+    partitions: Annotated[int, Meta(ge=1, le=PARTITIONS_MAX)]
+
+
 class OffsetResetBody(Fields):
     """New offsets for a group without members."""
 

@@ -4,14 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from minikafka.cluster.client.remote_cluster import topic_creation
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.cluster.internals import admin_of
 from minikafka.core.base.ids import BrokerId
-from minikafka.core.wire.shapes import build_request
-from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.simulation import Simulation
-
-_CREATE_TOPICS_VERSION = 7
 
 
 async def create_placed_topic(
@@ -24,16 +19,10 @@ async def create_placed_topic(
     """Create a topic, and wait until the first of its brokers leads all partitions.
 
     Raises:
-        KafkaError: the controller, the first broker, refused to create it.
+        KafkaError: the controller refused to create it.
     """
-    shape = topic_creation(name, -1, -1, configs, [brokers] * partitions)
-    request = build_request(ApiKey.CREATE_TOPICS, _CREATE_TOPICS_VERSION, shape)
-    answer = await simulation.cluster.client().call(
-        simulation.cluster.brokers[0], ApiKey.CREATE_TOPICS, _CREATE_TOPICS_VERSION, request
-    )
-    code = ErrorCode(answer.topics[0].error_code)
-    if code != ErrorCode.NONE:
-        raise KafkaError(code, answer.topics[0].error_message)
+    admin = admin_of(simulation.cluster)
+    await admin.create_topic(name, config=configs, replicas=[brokers] * partitions)
     leader = simulation.cluster.leader
     await simulation.wait_until(
         lambda: all(leader(name, number) == brokers[0] for number in range(partitions))

@@ -10,9 +10,9 @@ from typing import Any, NamedTuple
 
 from msgspec import structs
 
+from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import check
-from minikafka.cluster.client.remote_cluster import topic_creation
 from minikafka.cluster.fetched_records import (
     FETCH_VERSION,
     fetch_request,
@@ -94,8 +94,8 @@ class Probe:
     async def create_topic(self, name: str, layouts: list[str], config: dict[str, str]) -> None:
         """Create a topic with a partition for each list of replicas."""
         replicas = [[self.ids[broker] for broker in layout] for layout in layouts]
-        request = topic_creation(name, -1, -1, config, replicas)
-        check((await self._ask("A", ApiKey.CREATE_TOPICS, request)).topics[0].error_code)
+        admin = AdminClient(lambda _broker, key, shape, _highest: self._ask("A", key, shape))
+        await admin.create_topic(name, config=config, replicas=replicas)
 
     async def reassign(self, broker: str, replicas: str) -> str:
         """Move orders-0 and quiet-0, or without replicas cancel their move; return the error."""

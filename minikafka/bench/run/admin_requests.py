@@ -61,7 +61,7 @@ async def create_topic(
 
     async def create(client: RemoteCluster, _: int) -> bool:
         try:
-            await client.create_topic(name, plan.partitions, factor, configs, replicas)
+            await client.admin.create_topic(name, plan.partitions, factor, configs, replicas)
         except KafkaError as error:
             if error.code != ErrorCode.TOPIC_ALREADY_EXISTS:
                 raise
@@ -95,7 +95,7 @@ async def delete_topic(watch: ClusterWatch, name: str) -> None:
 
     async def delete(client: RemoteCluster, _: int) -> bool:
         try:
-            await client.delete_topic(name)
+            await client.admin.delete_topic(name)
         except KafkaError as error:
             if error.code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:  # after an earlier attempt
                 raise

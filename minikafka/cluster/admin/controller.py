@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from minikafka.cluster.calls import call_controller
+from minikafka.cluster.calls import call, call_controller
+from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -47,6 +48,22 @@ async def ask_controller(
             if result.error_code != ErrorCode.NONE:
                 raise KafkaError(ErrorCode(int(result.error_code)), result.error_message)
     return answer
+
+
+def local_admin(view: ClusterView, retry_s: float = 0.0) -> AdminClient:
+    """Return an admin client for the brokers of this process. Fault rules do not apply to it."""
+
+    async def send(broker: int | None, key: ApiKey, shape: Shape, highest: int | None) -> Any:
+        version = key.max if highest is None else highest
+        request = build_request(key, version, shape)
+        if broker is None:
+            return await call_controller(view, key, version, request)
+        if broker not in view.nodes:
+            # Unlike BROKER_NOT_AVAILABLE, this error is retried until another broker takes over.
+            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"broker {broker} is not running")
+        return await call(view, broker, key, version, request)
+
+    return AdminClient(send, retry_s=retry_s)
 
 
 async def until_applied(

@@ -5,7 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from uuid import UUID
 
-from minikafka.cluster.admin.controller import TIMEOUT_MS, TIMEOUT_S, ask_controller
+from minikafka.cluster.admin.controller import (
+    TIMEOUT_MS,
+    TIMEOUT_S,
+    ask_controller,
+    explaining_lost_majority,
+    local_admin,
+)
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.observe import ClusterView, unknown_topic
 from minikafka.cluster.waits.waits import Waits
@@ -14,7 +20,7 @@ from minikafka.core.base.config import TOPIC_KEYS, config_text
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.wire.shapes import Shape, new_topic_shape
+from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CreateTopic, DeleteTopic, Reassign, TopicChange
 
@@ -32,6 +38,7 @@ class TopicAdmin:
     def __init__(self, brokers: Brokers, waits: Waits, has_default_factor: bool) -> None:
         self._brokers = brokers
         self._view = brokers.view
+        self._admin = local_admin(brokers.view)
         self._waits = waits
         self._has_default_factor = has_default_factor
 
@@ -66,20 +73,20 @@ class TopicAdmin:
             replication_factor = (
                 -1 if self._has_default_factor else min(3, len(self._brokers.ids))
             )
-        configs = [(key, config_text(value)) for key, value in (config or {}).items()]
-        topic = new_topic_shape(name, partitions, replication_factor, configs)
-        shape: Shape = {"topics": [topic], "timeout": TIMEOUT_MS, "validate_only": False}
+        configs = {key: config_text(value) for key, value in (config or {}).items()}
         try:
-            answer = await ask_controller(
-                self._view, ApiKey.CREATE_TOPICS, 7, shape, lambda answer: answer.topics
-            )
+            with explaining_lost_majority(self._view):
+                topic_id = await self._admin.create_topic(
+                    name, partitions, replication_factor, configs
+                )
         except KafkaError as error:
             if error.code == ErrorCode.INVALID_CONFIG:
                 raise KafkaError(
                     error.code, _with_hint(error.message or "", config or {})
                 ) from None
             raise
-        ready = topic_is_ready(self._view, name, answer.topics[0].topic_id)
+        assert topic_id is not None, "the newest version of the response has the id"
+        ready = topic_is_ready(self._view, name, topic_id)
         await self._waits.wait_until(ready, TIMEOUT_S)
 
     async def delete_topic(self, name: str) -> None:
@@ -92,11 +99,9 @@ class TopicAdmin:
         """
         self._publish(DeleteTopic(name))
         view = self._view
-        shape: Shape = {"topics": [{"name": name, "topic_id": None}], "timeout": TIMEOUT_MS}
         try:
-            await ask_controller(
-                view, ApiKey.DELETE_TOPICS, 6, shape, lambda answer: answer.responses
-            )
+            with explaining_lost_majority(view):
+                await self._admin.delete_topic(name)
         except KafkaError as error:
             if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 raise unknown_topic(name, view.image()) from None

@@ -2,7 +2,7 @@
 
 It finds brokers and leaders with Metadata requests, has one connection for each broker, and sends
 each request to the right one. It does not retry: call `topics` again after an error. Counterpart:
-the Java AdminClient and the network code of the consumer and the producer.
+the network code of the Java clients.
 """
 
 from __future__ import annotations
@@ -10,9 +10,10 @@ from __future__ import annotations
 import uuid
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from minikafka.cluster.client.admin_client import AdminClient
+from minikafka.cluster.client.admin_client import topic_creation as topic_creation
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import Backoff, ConnectionClosed, ConnectionLost, check
 from minikafka.cluster.fetched_records import FETCH_VERSION, whole_batches
@@ -21,7 +22,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse
 from minikafka.core.wire.message_fields import changed
-from minikafka.core.wire.shapes import Shape, build_request, new_topic_shape, optional
+from minikafka.core.wire.shapes import Shape, build_request, optional
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -35,8 +36,6 @@ PLAINTEXT_HINT = (
     "if it expects TLS or SASL, name a file with the settings (--command-config, for pytest "
     "--kafka-command-config), or use the address of a PLAINTEXT listener"
 )
-_TIMEOUT_MS = 30_000
-_TOPIC_RESOURCE, _BROKER_RESOURCE = 2, 4
 _DEFAULT_CONFIG_SOURCE = 5
 
 
@@ -104,30 +103,13 @@ def parse_bootstrap_servers(text: str) -> list[tuple[str, int]]:
     return addresses
 
 
-def topic_creation(
-    name: str,
-    partitions: int,
-    replication_factor: int,
-    config: Mapping[str, str],
-    replicas: Sequence[Sequence[int]] = (),
-) -> Shape:
-    """Return the CreateTopics request of `RemoteCluster.create_topic`."""
-    topic = new_topic_shape(name, partitions, replication_factor, config.items())
-    if replicas:
-        placed = [
-            {"partition_index": number, "broker_ids": list(brokers)}
-            for number, brokers in enumerate(replicas)
-        ]
-        topic = {**topic, "num_partitions": -1, "replication_factor": -1, "assignments": placed}
-    return {"topics": [topic], "timeout": _TIMEOUT_MS, "validate_only": False}
-
-
 class RemoteCluster:
     """A client of a Kafka cluster, created by `connect` and ended by `close`.
 
     Attributes:
         brokers: the brokers of the last Metadata response, by id.
         controller: id of the broker for admin requests, or -1.
+        cluster_id: from the last Metadata response.
     """
 
     def __init__(
@@ -138,6 +120,7 @@ class RemoteCluster:
     ) -> None:
         self.brokers: dict[int, RemoteBroker] = {}
         self.controller = -1
+        self.cluster_id: str | None = None
         self._open = ClientConnection.open if security is None else security.open
         self._bootstrap = bootstrap
         self._timeout_s = timeout_s
@@ -192,6 +175,7 @@ class RemoteCluster:
         shape: Shape = {"topics": wanted, "allow_auto_topic_creation": create}
         answer = await self._ask_anyone(ApiKey.METADATA, shape)
         self.controller = int(answer.controller_id)
+        self.cluster_id = optional(answer, "cluster_id", None)
         self.brokers = {
             int(each.node_id): RemoteBroker(each.node_id, each.host, each.port, each.rack)
             for each in answer.brokers
@@ -208,58 +192,33 @@ class RemoteCluster:
         check(found.error, f"topic {name!r}")
         return found
 
-    async def create_topic(
-        self,
-        name: str,
-        partitions: int,
-        replication_factor: int,
-        config: Mapping[str, str],
-        replicas: Sequence[Sequence[int]] = (),
-    ) -> None:
-        """Create a topic; for the numbers, -1 takes the broker's default.
-
-        Args:
-            replicas: the brokers of each partition, in place of the two numbers.
-
-        Raises:
-            KafkaError: for example TOPIC_ALREADY_EXISTS or INVALID_PARTITIONS.
-        """
-        shape = topic_creation(name, partitions, replication_factor, config, replicas)
-        answer = await self.request(self._controller(), ApiKey.CREATE_TOPICS, shape)
-        for result in answer.topics:
-            check(result.error_code, optional(result, "error_message", None))
-
-    async def delete_topic(self, name: str) -> None:
-        """Delete a topic.
-
-        Raises:
-            KafkaError: UNKNOWN_TOPIC_OR_PARTITION, TOPIC_DELETION_DISABLED.
-        """
-        shape: Shape = {
-            "topics": [{"name": name, "topic_id": None}],
-            "topic_names": [name],
-            "timeout": _TIMEOUT_MS,
-        }
-        answer = await self.request(self._controller(), ApiKey.DELETE_TOPICS, shape)
-        for result in answer.responses:
-            check(result.error_code, optional(result, "error_message", None))
-
     async def configs(self, of: str | int) -> list[TopicConfig]:
         """Return the configs of a topic, or of the broker with an id, ordered by name."""
-        resource: Shape = {
-            "resource_type": _TOPIC_RESOURCE if isinstance(of, str) else _BROKER_RESOURCE,
-            "resource_name": str(of),
-            "configuration_keys": None,
-        }
-        ask = self._ask_anyone if isinstance(of, str) else partial(self.request, of)
-        answer = await ask(ApiKey.DESCRIBE_CONFIGS, {"resources": [resource]})
-        result = answer.results[0]
-        check(result.error_code, result.error_message)
-        configs = [
-            TopicConfig(each.name, each.value, each.config_source != _DEFAULT_CONFIG_SOURCE)
-            for each in result.configs
+        return [
+            TopicConfig(entry.name, entry.value, entry.config_source != _DEFAULT_CONFIG_SOURCE)
+            for entry in await self.admin.describe_configs(of)
         ]
-        return sorted(configs, key=lambda config: config.name)
+
+    @property
+    def admin(self) -> AdminClient:
+        """An admin client that uses these connections."""
+        return AdminClient(self.send)
+
+    async def send(
+        self, broker_id: int | None, key: ApiKey, shape: Shape, highest: int | None
+    ) -> Any:
+        """Send a request of an `AdminClient`."""
+        if broker_id is not None:
+            if broker_id not in self.brokers:
+                await self.topics([])
+            return await self.request(broker_id, key, shape, highest)
+        controller = self._controller()
+        try:
+            await self._connection(controller)
+        except ConnectionLost:
+            # Nothing was sent. Since KIP-590, every broker forwards to the controller.
+            return await self._ask_anyone(key, shape)
+        return await self.request(controller, key, shape, highest)
 
     async def list_offsets(
         self,

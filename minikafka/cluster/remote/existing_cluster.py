@@ -158,7 +158,7 @@ class ExistingCluster:
         """Create a topic and wait until every partition has a leader; see `Cluster`."""
         factor = min(3, len(self.brokers)) if replication_factor is None else replication_factor
         texts = {key: config_text(value) for key, value in (config or {}).items()}
-        self._thread.run(self._remote.create_topic(name, partitions, factor, texts))
+        self._thread.run(self._remote.admin.create_topic(name, partitions, factor, texts))
         self._created.add(name)
 
         def ready() -> str | None:
@@ -181,7 +181,7 @@ class ExistingCluster:
         """
         if name in self._topics_before:
             raise ValueError(f"topic {name!r} existed before the test, so it is not deleted")
-        self._thread.run(self._remote.delete_topic(name))
+        self._thread.run(self._remote.admin.delete_topic(name))
 
         def gone() -> str | None:
             known = [broker for broker in self.brokers if self._leaders_at(broker, name)]

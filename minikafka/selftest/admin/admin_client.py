@@ -13,6 +13,7 @@ from random import Random
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 
 from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.fetched_records import whole_batches, without_aborted
@@ -141,14 +142,11 @@ class Admin:
         self, suffix: str = "", partitions: int = 1, config: Mapping[str, object] | None = None
     ) -> TopicPartition:
         """Create a topic of this scenario, and return its first partition."""
-        configs = [{"name": key, "value": str(value)} for key, value in (config or {}).items()]
-        topic = {
-            "name": self.name + suffix,
-            "num_partitions": partitions,
-            "replication_factor": 3,
-            "configs": configs,
-        }
-        await self.ask(ApiKey.CREATE_TOPICS, {"topics": [topic], "timeout": TIMEOUT_MS})
+        configs = {key: str(value) for key, value in (config or {}).items()}
+        client = AdminClient(
+            lambda _broker, key, shape, _highest: self.ask(key, shape), timeout_ms=TIMEOUT_MS
+        )
+        await client.create_topic(self.name + suffix, partitions, 3, configs)
         return TopicPartition(self.name + suffix, 0)
 
     async def configure(self, kind: int, name: str, config: Mapping[str, object]) -> None:

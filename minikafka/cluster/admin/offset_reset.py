@@ -1,0 +1,71 @@
+"""Resets the offsets of a group, as `kafka-consumer-groups.sh --reset-offsets` does."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Literal, NamedTuple
+
+from minikafka.cluster.client.admin_client import EARLIEST, LATEST, AdminClient
+from minikafka.cluster.waits.group_view import Group
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.words import counted
+
+
+class ResetTarget(NamedTuple):
+    """The position to which a group is reset.
+
+    Args:
+        value: the offset, the milliseconds since 1970, or the number of offsets to add.
+    """
+
+    kind: Literal["earliest", "latest", "offset", "timestamp", "shift"]
+    value: int = 0
+
+
+async def plan_reset(
+    admin: AdminClient, group: Group, topic: str, partitions: Sequence[int], target: ResetTarget
+) -> dict[TopicPartition, int]:
+    """Return the offsets to commit. An offset outside of the log becomes its start or its end.
+
+    Raises:
+        KafkaError: NON_EMPTY_GROUP; INVALID_REQUEST for a share group, or if there is no offset
+            to shift.
+    """
+    if group.kind == "share":
+        message = "a share group has no committed offsets; use kafka-share-groups.sh"
+        raise KafkaError(ErrorCode.INVALID_REQUEST, message)
+    if group.members:
+        members = counted(len(group.members), "member")
+        message = f"the group {group.name!a} has {members}; stop its consumers first"
+        raise KafkaError(ErrorCode.NON_EMPTY_GROUP, message)
+    starts = await admin.list_offsets(topic, partitions, EARLIEST)
+    ends = await admin.list_offsets(topic, partitions, LATEST)
+    match target.kind:
+        case "earliest":
+            wanted = starts
+        case "latest":
+            wanted = ends
+        case "offset":
+            wanted = dict.fromkeys(partitions, target.value)
+        case "timestamp":
+            at_time = await admin.list_offsets(topic, partitions, target.value)
+            wanted = ends | {
+                number: offset for number, offset in at_time.items() if offset >= 0
+            }
+        case "shift":
+            wanted = {
+                number: _committed(group, topic, number) + target.value for number in partitions
+            }
+    return {
+        TopicPartition(topic, number): min(max(wanted[number], starts[number]), ends[number])
+        for number in sorted(starts)
+    }
+
+
+def _committed(group: Group, topic: str, number: int) -> int:
+    offset = group.offsets.get(TopicPartition(topic, number))
+    if offset is None or offset.committed is None:
+        message = f"the group has no offset in {topic}-{number} to shift; choose one"
+        raise KafkaError(ErrorCode.INVALID_REQUEST, message)
+    return offset.committed

@@ -1,0 +1,340 @@
+"""AdminClient: manages the topics and groups of any Kafka cluster.
+
+It builds the requests and reads the responses. The caller supplies the function that sends them,
+so the same code works over TCP, within this process and in a simulation. Counterpart:
+org.apache.kafka.clients.admin.Admin.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
+from functools import partial
+from typing import Any, TypeAlias, TypeVar
+from uuid import UUID
+
+from minikafka.cluster.client.errors import RETRY_S, ConnectionLost, check, is_temporary
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.shapes import Shape, by_topic, new_topic_shape, optional
+from minikafka.core.wire.versions import ApiKey
+
+T = TypeVar("T")
+
+SendRequest: TypeAlias = Callable[[int | None, ApiKey, Shape, int | None], Awaitable[Any]]
+"""Takes a broker (None for one that reaches the controller), an API, a request, and the newest
+version to use with that broker (None for any). Returns the response."""
+
+EARLIEST = -2
+LATEST = -1
+
+_TOPIC_RESOURCE = 2
+_BROKER_RESOURCE = 4
+_SET = 0
+_DELETE = 1
+_SET_FOR_TOPIC = 1
+"""The source of a config that a topic overrides."""
+_COMMIT_BY_NAME = 8
+"""A version of OffsetCommit that has the names of topics."""
+_POLICY = "cleanup.policy"
+
+
+class AdminClient:
+    """The admin requests. Each method raises `KafkaError` if a broker rejects its request.
+
+    Args:
+        timeout_ms: the time that a broker has for a request.
+        retry_s: how long to retry a request to a leader or a coordinator, as during a failover.
+    """
+
+    def __init__(
+        self, send: SendRequest, *, timeout_ms: int = 30_000, retry_s: float = 0.0
+    ) -> None:
+        self._send = send
+        self._timeout_ms = timeout_ms
+        self._retry_s = retry_s
+
+    async def retrying(
+        self, step: Callable[[], Awaitable[T]], also: ErrorCode | None = None
+    ) -> T:
+        """Return the result of a step; repeat it after a temporary error, or after `also`."""
+        loop = asyncio.get_running_loop()
+        deadline = loop.time() + self._retry_s
+        while True:
+            try:
+                return await step()
+            except (KafkaError, ConnectionLost) as error:
+                code = (
+                    error.code if isinstance(error, KafkaError) else ErrorCode.NETWORK_EXCEPTION
+                )
+                may_pass = is_temporary(error) and code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+                if not (may_pass or code == also) or loop.time() >= deadline:
+                    raise
+            await asyncio.sleep(RETRY_S)
+
+    # --- topics ------------------------------------------------------------------------------
+
+    async def create_topic(
+        self,
+        name: str,
+        partitions: int = -1,
+        replication_factor: int = -1,
+        config: Mapping[str, str] | None = None,
+        replicas: Sequence[Sequence[int]] = (),
+    ) -> UUID | None:
+        """Create a topic, and return its id if the broker reports it.
+
+        Args:
+            partitions: -1 takes the broker's default, as for `replication_factor`.
+            replicas: the brokers of each partition, in place of the two numbers.
+        """
+        shape = topic_creation(name, partitions, replication_factor, config or {}, replicas)
+        shape = {**shape, "timeout": self._timeout_ms}
+        response = await self._send(None, ApiKey.CREATE_TOPICS, shape, None)
+        _check_all(response.topics)
+        topic_id: UUID | None = optional(response.topics[0], "topic_id", None)
+        return topic_id
+
+    async def delete_topic(self, name: str) -> None:
+        """Delete a topic."""
+        shape: Shape = {
+            "topics": [{"name": name, "topic_id": None}],
+            "topic_names": [name],
+            "timeout": self._timeout_ms,
+        }
+        _check_all((await self._send(None, ApiKey.DELETE_TOPICS, shape, None)).responses)
+
+    async def add_partitions(
+        self, topic: str, total: int, *, validate_only: bool = False
+    ) -> None:
+        """Raise the number of a topic's partitions to `total`."""
+        shape: Shape = {
+            "topics": [{"name": topic, "count": total, "assignments": None}],
+            "timeout": self._timeout_ms,
+            "validate_only": validate_only,
+        }
+        _check_all((await self._send(None, ApiKey.CREATE_PARTITIONS, shape, None)).results)
+
+    async def leaders(self, topic: str) -> dict[int, int]:
+        """Return the leader of each partition; -1 if a partition has none."""
+        partitions = (await self._metadata(topic)).partitions
+        return dict(sorted((entry.partition_index, entry.leader_id) for entry in partitions))
+
+    async def _metadata(self, topic: str) -> Any:
+        shape: Shape = {
+            "topics": [{"name": topic, "topic_id": None}],
+            "allow_auto_topic_creation": False,
+        }
+        (metadata,) = (await self._send(None, ApiKey.METADATA, shape, None)).topics
+        check(metadata.error_code, f"topic {topic!r}")
+        return metadata
+
+    async def _by_leader(
+        self, topic: str, partitions: Collection[int] | None = None
+    ) -> dict[int, list[int]]:
+        led: dict[int, list[int]] = {}
+        for number, leader in (await self.leaders(topic)).items():
+            if partitions is None or number in partitions:
+                if leader < 0:
+                    raise KafkaError(
+                        ErrorCode.LEADER_NOT_AVAILABLE, f"{topic}-{number} has no leader"
+                    )
+                led.setdefault(leader, []).append(number)
+        return led
+
+    async def list_offsets(
+        self, topic: str, partitions: Collection[int], timestamp_ms: int
+    ) -> dict[int, int]:
+        """Return each partition's offset at a time, `EARLIEST` or `LATEST`; -1 after its end."""
+
+        async def ask_leaders() -> dict[int, int]:
+            offsets: dict[int, int] = {}
+            for leader, numbers in (await self._by_leader(topic, partitions)).items():
+                wanted = [
+                    {
+                        "partition_index": number,
+                        "current_leader_epoch": -1,
+                        "timestamp": timestamp_ms,
+                    }
+                    for number in numbers
+                ]
+                shape: Shape = {
+                    "replica_id": -1,
+                    "topics": [{"name": topic, "partitions": wanted}],
+                }
+                (result,) = (await self._send(leader, ApiKey.LIST_OFFSETS, shape, None)).topics
+                _check_all(result.partitions)
+                offsets |= {entry.partition_index: entry.offset for entry in result.partitions}
+            return offsets
+
+        return await self.retrying(ask_leaders)
+
+    async def empty_topic(self, topic: str) -> None:
+        """Delete all records of a topic. Its offsets continue from where they are.
+
+        Kafka deletes records only if `cleanup.policy` includes `delete`, so a compacted topic has
+        that policy for the duration of this call.
+        """
+        if (await self._metadata(topic)).is_internal or topic == "_schemas":
+            message = (
+                f"{topic} holds the state of the cluster or its registry, and cannot be emptied"
+            )
+            raise KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION, message)
+        (policy,) = (
+            entry for entry in await self.describe_configs(topic) if entry.name == _POLICY
+        )
+        # A leader applies a new policy a moment after the controller has accepted it.
+        delete = partial(
+            self.retrying, partial(self._delete_records, topic), ErrorCode.POLICY_VIOLATION
+        )
+        if "delete" in policy.value or not policy.value:
+            await delete()
+            return
+        former = policy.value if policy.config_source == _SET_FOR_TOPIC else None
+        try:
+            await self.alter_configs(topic, {_POLICY: "compact,delete"})
+            await delete()
+        finally:
+            await self._restore_policy(topic, former)
+
+    async def _restore_policy(self, topic: str, policy: str | None) -> None:
+        try:
+            await self.alter_configs(topic, {_POLICY: policy})
+        except (KafkaError, ConnectionLost) as error:
+            if not is_temporary(error):
+                raise
+            message = f"{topic} may still have {_POLICY}=compact,delete ({error}); set it back to compact"
+            raise KafkaError(ErrorCode.REQUEST_TIMED_OUT, message) from error
+
+    async def _delete_records(self, topic: str) -> None:
+        for leader, numbers in (await self._by_leader(topic)).items():
+            partitions = [{"partition_index": number, "offset": LATEST} for number in numbers]
+            shape: Shape = {
+                "topics": [{"name": topic, "partitions": partitions}],
+                "timeout": self._timeout_ms,
+            }
+            (result,) = (await self._send(leader, ApiKey.DELETE_RECORDS, shape, None)).topics
+            _check_all(result.partitions)
+
+    # --- configs -----------------------------------------------------------------------------
+
+    async def describe_configs(self, of: str | int) -> list[Any]:
+        """Return the config entries of a topic, or of the broker with an id, ordered by name."""
+        broker, resource = _resource(of)
+        shape: Shape = {"resources": [{**resource, "configuration_keys": None}]}
+        response = await self._send(broker, ApiKey.DESCRIBE_CONFIGS, shape, None)
+        _check_all(response.results)
+        return sorted(response.results[0].configs, key=lambda entry: str(entry.name))
+
+    async def alter_configs(self, of: str | int, changes: Mapping[str, str | None]) -> None:
+        """Set configs of a topic or a broker. The value None restores the default."""
+        broker, resource = _resource(of)
+        configs = [
+            {
+                "name": name,
+                "config_operation": _DELETE if value is None else _SET,
+                "value": value,
+            }
+            for name, value in changes.items()
+        ]
+        shape: Shape = {"resources": [{**resource, "configs": configs}]}
+
+        async def alter() -> None:
+            response = await self._send(broker, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape, None)
+            _check_all(response.responses)
+
+        await self.retrying(alter)
+
+    # --- groups ------------------------------------------------------------------------------
+
+    async def coordinator(self, group: str) -> int:
+        """Return the broker that coordinates a group."""
+        shape: Shape = {"key_type": 0, "key": group, "coordinator_keys": [group]}
+        response = await self._send(None, ApiKey.FIND_COORDINATOR, shape, None)
+        results = optional(response, "coordinators", [response])
+        _check_all(results)
+        return int(results[0].node_id)
+
+    async def group_names(self, broker: int) -> list[str]:
+        """Return the names of the groups that a broker coordinates."""
+        response = await self._send(broker, ApiKey.LIST_GROUPS, {}, None)
+        check(response.error_code)
+        return [group.group_id for group in response.groups]
+
+    async def commit_offsets(self, group: str, offsets: Mapping[TopicPartition, int]) -> None:
+        """Commit offsets for a group without members."""
+        shape: Shape = {
+            "group_id": group,
+            "generation_id_or_member_epoch": -1,
+            "member_id": "",
+            "topics": by_topic(
+                (
+                    topic,
+                    {
+                        "partition_index": number,
+                        "committed_offset": offset,
+                        "committed_leader_epoch": -1,
+                        "committed_metadata": "",
+                    },
+                )
+                for (topic, number), offset in offsets.items()
+            ),
+        }
+
+        async def commit() -> None:
+            broker = await self.coordinator(group)
+            response = await self._send(broker, ApiKey.OFFSET_COMMIT, shape, _COMMIT_BY_NAME)
+            for topic in response.topics:
+                _check_all(topic.partitions)
+
+        await self.retrying(commit)
+
+    async def delete_group(self, group: str) -> None:
+        """Delete a group without members, and its offsets."""
+        messages = {
+            ErrorCode.NON_EMPTY_GROUP: f"the group {group!a} has members; stop its consumers first",
+            ErrorCode.GROUP_ID_NOT_FOUND: f"there is no group {group!a}",
+        }
+
+        async def delete() -> None:
+            broker = await self.coordinator(group)
+            shape: Shape = {"groups_names": [group]}
+            (result,) = (await self._send(broker, ApiKey.DELETE_GROUPS, shape, None)).results
+            check(result.error_code, messages.get(ErrorCode(result.error_code)))
+
+        await self.retrying(delete)
+
+
+def _resource(of: str | int) -> tuple[int | None, Shape]:
+    """Return the broker to ask about the configs of a topic or a broker, and the resource."""
+    if isinstance(of, str):
+        return None, {"resource_type": _TOPIC_RESOURCE, "resource_name": of}
+    return of, {"resource_type": _BROKER_RESOURCE, "resource_name": str(of)}
+
+
+def _check_all(results: Iterable[Any]) -> None:
+    for result in results:
+        check(result.error_code, optional(result, "error_message", None))
+
+
+def topic_creation(
+    name: str,
+    partitions: int,
+    replication_factor: int,
+    config: Mapping[str, str],
+    replicas: Sequence[Sequence[int]],
+) -> Shape:
+    """Return the CreateTopics request of `AdminClient.create_topic`."""
+    topic = new_topic_shape(name, partitions, replication_factor, config.items())
+    if replicas:
+        assignments = [
+            {"partition_index": number, "broker_ids": list(brokers)}
+            for number, brokers in enumerate(replicas)
+        ]
+        topic = {
+            **topic,
+            "num_partitions": -1,
+            "replication_factor": -1,
+            "assignments": assignments,
+        }
+    return {"topics": [topic], "timeout": 30_000}

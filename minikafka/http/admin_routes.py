@@ -1,0 +1,68 @@
+"""Handlers that reset and delete groups, empty topics, and add partitions."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from minikafka.cluster.admin.offset_reset import ResetTarget, plan_reset
+from minikafka.cluster.internals import admin_of, brokers_of
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.http.actions import refusals
+from minikafka.http.routes import Call
+from minikafka.http.structs import OffsetResetBody
+from minikafka.http.views import partitions_of
+
+_RETRY_S = 10.0
+"""Long enough for a failover, and below the time limit of a handler."""
+
+
+async def reset_offsets(call: Call) -> dict[str, Any]:
+    """Commit new offsets for a group without members; return them with the previous ones."""
+    body: OffsetResetBody = call.body
+    admin = admin_of(call.cluster, _RETRY_S)
+    numbers = partitions_of(call.cluster, body.topic, body.partition)
+    group = call.cluster.group(body.group)
+    previous = group.committed
+    target = ResetTarget(body.to, body.value or 0)
+    offsets = await plan_reset(admin, group, body.topic, numbers, target)
+    if not body.dry_run:
+        await admin.commit_offsets(body.group, offsets)
+    return {
+        "offsets": [
+            {
+                "partition": partition.partition,
+                "previous_offset": previous.get(partition),
+                "offset": offset,
+            }
+            for partition, offset in offsets.items()
+        ]
+    }
+
+
+async def delete_group(call: Call) -> dict[str, Any]:
+    """Delete a group without members, and its offsets."""
+    await admin_of(call.cluster, _RETRY_S).delete_group(call.body.group)
+    return {}
+
+
+async def empty_topic(call: Call) -> dict[str, Any]:
+    """Delete all records of a topic."""
+    await admin_of(call.cluster, _RETRY_S).empty_topic(call.given["topic"])
+    return {}
+
+
+async def add_partitions(call: Call) -> dict[str, Any]:
+    """Add partitions to a topic; return when the metadata has them."""
+    name = call.given["topic"]
+    await admin_of(call.cluster).add_partitions(name, call.body.partitions)
+
+    def has_them(image: MetadataImage) -> bool:
+        topic = image.topics.get(name)
+        return topic is None or len(topic.partitions) >= call.body.partitions
+
+    view = brokers_of(call.cluster).view
+    with refusals(call):
+        await call.cluster.wait_until(
+            lambda: all(map(has_them, view.connected_images())), _RETRY_S
+        )
+    return {}
