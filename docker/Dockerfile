@@ -6,12 +6,12 @@ FROM python:3.13-slim AS build
 WORKDIR /src
 COPY pyproject.toml README.md LICENSE ./
 COPY minikafka minikafka
-RUN pip wheel --no-cache-dir --wheel-dir /wheels '.[security,protobuf]'
+RUN pip wheel --no-cache-dir --wheel-dir /wheels '.[security,schemas]'
 
 FROM python:3.13-slim
 ENV PYTHONUNBUFFERED=1
 RUN --mount=type=bind,from=build,source=/wheels,target=/wheels \
-    pip install --no-cache-dir --no-index --find-links=/wheels 'minikafka[security,protobuf]' \
+    pip install --no-cache-dir --no-index --find-links=/wheels 'minikafka[security,schemas]' \
     && useradd --system --uid 10001 --no-create-home minikafka \
     && install --directory --owner=10001 \
        /data /var/lib/kafka/data /bitnami /bitnami/kafka /bitnami/kafka/data /tmp/kraft-combined-logs

@@ -12,6 +12,7 @@ from minikafka.cli.engines import run_on
 from minikafka.cli.failures import CommandFailed, UsageFailed, failures_of
 from minikafka.cli.output import interruptible, show_note, show_text, with_progress
 from minikafka.cli.parsing import check_target
+from minikafka.core.base.extras import install_advice
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.replay import Replay, replay, run_here, unlike_workers
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
@@ -165,7 +166,7 @@ def _draw(job: Job, seed: int, file: str) -> None:
 def failures_of_runs(command: str) -> Iterator[None]:
     """Require the client of simulations, and turn errors of workers into those of a command."""
     if find_spec(CLIENTS) is None:
-        message = f"{CLIENTS} is not installed; run: pip install 'minikafka[sim]'"
+        message = f"{CLIENTS} is not installed; {install_advice('sim')}"
         raise CommandFailed(command, message)
     try:
         yield

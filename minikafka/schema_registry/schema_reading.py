@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
+from minikafka.core.base.extras import install_advice
 from minikafka.schema_registry.errors import RegistryError, invalid_schema
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.schema_limits import (
@@ -191,7 +192,7 @@ def _parser(schema_type: str) -> SchemaParser:
     except ImportError as error:
         if schema_type != "PROTOBUF":
             raise
-        message = "Protobuf schemas need another package: pip install 'minikafka[protobuf]'"
+        message = f"Protobuf schemas need another package; {install_advice('protobuf')}"
         raise invalid_schema(message) from error
     return found
 

@@ -9,6 +9,7 @@ from base64 import b64decode
 from importlib import import_module
 from typing import Any, NamedTuple
 
+from minikafka.core.base.extras import install_advice
 from minikafka.schema_registry.avro_schema import parse_avro_schema
 from minikafka.schema_registry.avro_types import AvroType
 
@@ -50,7 +51,7 @@ def library(name: str) -> Any:
     try:
         return import_module(name)
     except ImportError as error:
-        message = f"this schema needs {name}; run: pip install 'minikafka[schemas]'"
+        message = f"this schema needs {name}; {install_advice('schemas')}"
         raise ValueError(message) from error
 
 

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 from minikafka.bench.experiment import ClientPlan, ConsumerPlan, ProducerPlan
 from minikafka.broker.requests.protocol_names import did_you_mean
 from minikafka.cluster.client.values import partition_for_key
+from minikafka.core.base.extras import install_advice
 
 _MODULES = {
     "aiokafka": "aiokafka",
@@ -77,7 +78,7 @@ def member_names(plan: ConsumerPlan) -> list[str]:
 def check_installed(client: str) -> None:
     """Raise ValueError if a library cannot be imported."""
     if find_spec(_MODULES[client]) is None:
-        raise ValueError(f"{client} is not installed; run: pip install {client}")
+        raise ValueError(f"{client} is not installed; {install_advice(client)}")
 
 
 def check_setting(plan: ClientPlan, name: str) -> None:

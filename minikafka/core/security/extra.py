@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from importlib import import_module
 
+from minikafka.core.base.extras import install_advice
+
 
 class MissingExtra(ImportError):
     """A package is missing; the message has the command that installs it."""
@@ -26,5 +28,5 @@ def _require(purpose: str, package: str, module: str) -> None:
         import_module(module)
     except ImportError as error:
         raise MissingExtra(
-            f"{purpose} needs the package {package}: pip install 'minikafka[security]'"
+            f"{purpose} needs the package {package}; {install_advice('security')}"
         ) from error

@@ -10,6 +10,7 @@ import pytest
 
 from minikafka.cli import main
 from minikafka.cli import trial_commands as commands
+from minikafka.core.base.extras import install_advice
 
 pytestmark = pytest.mark.realtime
 
@@ -206,7 +207,7 @@ def test_missing_clients_are_one_line(
     assert main(command) == 1
     printed = capsys.readouterr()
     assert printed.out == ""
-    assert "no_such_client is not installed; run: pip install 'minikafka[sim]'" in printed.err
+    assert f"no_such_client is not installed; {install_advice('sim')}" in printed.err
 
 
 def test_worker_that_cannot_start_is_one_line(

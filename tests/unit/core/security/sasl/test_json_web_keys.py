@@ -13,6 +13,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, rsa
 from jwt.utils import base64url_encode
 
 from minikafka.core.base.config import ConfigError
+from minikafka.core.base.extras import install_advice
 from minikafka.core.security.sasl.bearer_tokens import TokenRejected, UnknownKey, decoded
 from minikafka.core.security.sasl.json_web_keys import signature_check
 
@@ -93,4 +94,4 @@ def test_only_signed_tokens_need_the_extra(module: str, package: str) -> None:
     command = [sys.executable, "-c", program]
     result = subprocess.run(command, capture_output=True, text=True, check=False)
     assert result.stdout == "bob\n"
-    assert result.stderr.endswith(f"package {package}: pip install 'minikafka[security]'\n")
+    assert result.stderr.endswith(f"package {package}; {install_advice('security')}\n")

@@ -1,0 +1,44 @@
+"""The advice about a missing extra fits the way in which minikafka was installed."""
+
+from __future__ import annotations
+
+import re
+import sys
+import tomllib
+from pathlib import Path
+
+import pytest
+
+from minikafka.core.base import extras
+from tests.house.tree import ROOT
+
+
+@pytest.mark.parametrize(
+    ("file", "has_pip", "advice"),
+    [
+        ("venvs/minikafka/pipx_metadata.json", True, "pipx inject minikafka aiokafka"),
+        ("tools/minikafka/uv-receipt.toml", False, "uv tool install.* --with aiokafka"),
+        ("archive-v0/x/pyvenv.cfg", False, "uvx .* --with aiokafka"),
+        ("shop/.venv/pyvenv.cfg", False, "uv pip install --python .+ aiokafka"),
+        ("shop/.venv/pyvenv.cfg", True, " -m pip install aiokafka"),
+    ],
+)
+def test_advice_uses_the_installer_of_the_environment(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, file: str, has_pip: bool, advice: str
+) -> None:
+    marker = tmp_path / file
+    marker.parent.mkdir(parents=True)
+    marker.touch()
+    monkeypatch.setattr(sys, "prefix", str(marker.parent))
+    monkeypatch.setattr(extras, "find_spec", lambda _: has_pip or None)
+    assert re.search(f"{advice}$", extras.install_advice("sim"))
+
+
+def test_packages_are_those_of_the_project_file() -> None:
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
+    for extra, packages in extras.PACKAGES.items():
+        declared: list[str] = []
+        for requirement in project["optional-dependencies"][extra]:
+            name, rest, *_ = re.split(r"[\[\]>]", requirement)
+            declared += extras.PACKAGES[rest] if name == "minikafka" else [name]
+        assert tuple(declared) == packages
