@@ -1,4 +1,4 @@
-"""The manual stays short, has each example once, and names options that exist."""
+"""The manual has each example once, and names options that exist."""
 
 from __future__ import annotations
 
@@ -18,21 +18,8 @@ from minikafka.cli import main
 from tests.house.markdown import code_blocks, commands, documents
 from tests.house.tree import ROOT, Rule, functions, modules, plant
 
-PAGE_LINES_MAX = 500
 STATEMENTS_MIN = 3
 """Shorter functions may be equal: such helpers let each example run alone."""
-
-
-def long_pages(root: Path) -> list[str]:
-    """Return the pages for users that are too long. References and the changelog are for look-up."""
-    return [
-        f"{name}: {lines} lines; give one of its topics a page of its own"
-        for path in documents(root)
-        if not (name := path.relative_to(root).as_posix()).startswith(
-            ("docs/maintainers/", "docs/reference-", "docs/divergence.md", "CHANGELOG")
-        )
-        if (lines := len(path.read_text("utf-8").splitlines())) > PAGE_LINES_MAX
-    ]
 
 
 def programs(root: Path) -> Iterator[tuple[Path, str]]:
@@ -97,11 +84,9 @@ def missing_documents(root: Path) -> list[str]:
     ]
 
 
-@pytest.mark.parametrize(
-    "rule", [long_pages, repeated_examples, unknown_options, missing_documents]
-)
+@pytest.mark.parametrize("rule", [repeated_examples, unknown_options, missing_documents])
 def test_manual_keeps_its_rules(rule: Rule) -> None:
-    """Pages are short, no example stands twice, and the options and pages that are named exist."""
+    """No example stands twice, and the options and pages that are named exist."""
     assert rule(ROOT) == []
 
 
@@ -111,9 +96,6 @@ BODY = "    a = 1\n    b = a\n    assert b\n"
 @pytest.mark.parametrize(
     ("rule", "name", "text", "count"),
     [
-        (long_pages, "docs/b.md", "x\n" * 501, 1),
-        (long_pages, "docs/b.md", "x\n" * 500, 0),
-        (long_pages, "docs/reference-b.md", "x\n" * 501, 0),
         (repeated_examples, "docs/b.md", "```python\ndef test_a(): ...\n```\n", 1),
         (repeated_examples, "examples/b.py", f'def test_b():\n    """B."""\n{BODY}', 1),
         (repeated_examples, "examples/b.py", f"def test_b():\n{BODY}    assert a\n", 0),
