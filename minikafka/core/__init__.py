@@ -16,8 +16,8 @@ through the `Storage` interface in `log/storage.py`, and random numbers come fro
 that `base/seeds.py` derives from a seed. The import contracts in `pyproject.toml` forbid
 asyncio, sockets, threads and `time` here, and only `wire/` imports the protocol library kio.
 
-Start with `replication/leader.py`, which maintains the ISR and the high watermark, and with
-`log/partition_log.py`, the log of one replica. Then read `quorum/machine.py`, which elects the
-controller, and `metadata/controller.py`, which elects partition leaders. Many modules name
-their counterpart in Kafka's source, and list the rules that they enforce.
+Each protocol is explained, with a worked failure, at the top of its package. Read them in this
+order: `log/`, `replication/`, `quorum/`, the module `log/producer_state.py`, `groups/` and
+`transactions/`. `metadata/controller.py` elects partition leaders. Many modules name their
+counterpart in Kafka's source, and list the rules that they enforce.
 """

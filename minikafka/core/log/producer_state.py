@@ -1,9 +1,88 @@
-"""The producers that wrote to one log, and the checks of their batches.
+"""Idempotent producers: how a log recognizes repeated, missing and outdated batches.
 
-Keeps for each producer id the epoch, the last five batches, the coordinator epoch of the last
-marker and the start of its open transaction. Independent of storage and time. Counterparts:
-ProducerStateManager, ProducerAppendInfo, ProducerStateEntry, VerificationStateEntry. KIP-98,
-KIP-360, KIP-890, KAFKA-6003, KAFKA-6683.
+The problem
+-----------
+
+A producer that gets no response cannot know whether its batch was written. If it gives up, it
+may lose the records, and if it retries, it may duplicate them. With several requests in flight,
+a retry can also land behind a later batch. Only the partition's leader can tell these cases
+apart, and the retry may well go to a different leader than the first attempt did.
+
+The protocol
+------------
+
+InitProducerId gives a producer a *producer id* that is unique in the cluster, and an *epoch*.
+The producer numbers its records for each partition, starting at 0. The header of each batch has
+the id, the epoch and the first *sequence number*, and a retry repeats them (KIP-98).
+
+For each producer id, a log remembers the epoch and the last five batches. The leader compares a
+new batch with them:
+
+    the next sequence number                  appended
+    the same numbers as a remembered batch    acknowledged with the original offsets
+    a newer epoch, and sequence number 0      appended; the older batches are forgotten
+    any other sequence number                 OUT_OF_ORDER_SEQUENCE_NUMBER
+    an older epoch                            INVALID_PRODUCER_EPOCH
+
+This state needs no replication of its own. It follows from the batch headers, so each follower
+builds it while it appends.
+
+A lost response, step by step
+-----------------------------
+
+Producer 7, in epoch 0, has three batches in flight to broker 1, when that broker crashes.
+
+    batch    sequence numbers    progress
+    A        10 to 14            committed at offsets 200 to 204, but the response is lost
+    B        15 to 19            appended at offsets 205 to 209, only on broker 1
+    C        20 to 24            not appended
+
+1. Broker 2 becomes the leader. It has copied A, so its last sequence number for producer 7 is
+   14. The producer got no response at all, and sends the three batches again.
+
+2. A matches a remembered batch. Broker 2 appends nothing, and responds with offset 200.
+
+3. Suppose that B is refused with NOT_ENOUGH_REPLICAS, and that the ISR recovers just before C
+   arrives. C starts at 20 instead of 15, so it is refused too, and cannot overtake B.
+
+4. The producer sends B and C once more, and they get offsets 205 to 214.
+
+5. Broker 1 returns and truncates its own copy of B, which has the old leader epoch. It rebuilds
+   the state of producer 7 from the remaining batches, and then copies B and C.
+
+Why each rule is needed
+-----------------------
+
+The state must describe exactly the batches that were written. If a replica remembered a batch
+that it had truncated or failed to write, it could acknowledge the retry as a duplicate without
+having the records. So the check changes nothing, the update follows the write (KAFKA-6683), and
+a truncation rebuilds the state, as in step 5.
+
+Five batches are enough because an idempotent client has at most five requests in flight. All
+five are needed, because the responses to all of them can be lost together.
+
+A gap is refused because the missing batch may still be retried, as in step 3. A producer that
+gives a batch up continues in a new epoch, from sequence number 0 (KIP-360). Refusing the old
+epoch then keeps its delayed batches out of the log. Transactions use the same check to fence a
+producer that was replaced (see `core/transactions/`).
+
+Followers do not check batches (KAFKA-6003). Each replica expires producers and compacts its log
+at its own times, so a follower could refuse a batch that the leader accepted, and never catch up.
+
+The guarantee has limits. A log forgets idle producers, so it has to let an unknown producer
+start at any sequence number. And a restarted application without a transactional id gets a new
+producer id, so the records that it sends again are not recognized. After a cluster is restored
+to a snapshot, a known producer may skip sequence numbers once, because the restore may have
+undone its batches.
+
+Where to find the code
+----------------------
+
+`ProducerStates` has the leader's check and every replica's update, and `partition_log.py` calls
+them around each append. A `ProducerEntry` also has the start of the producer's open transaction,
+and the coordinator epoch of its last marker. `recovery_point.py` stores the state in a file.
+Counterparts: ProducerStateManager, ProducerAppendInfo, ProducerStateEntry,
+VerificationStateEntry (KIP-890).
 
 Rules of this file
     producer-state-from-log: The batches of the log, applied in order, determine the state.
