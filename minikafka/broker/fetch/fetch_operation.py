@@ -159,6 +159,8 @@ class FetchOperation(ParkedFetch):
         gathered = _Gathered([], [])
         replicas, left = self._replicas, self._max_bytes
         committed_only = self._request.isolation_level == READ_COMMITTED
+        # The response's first batch may exceed the limits, or a large batch would block its
+        # reader forever (KIP-74).
         at_least_one = True
         session, from_replica = self._session, self._from_replica
         full = self._full or session is None
@@ -213,6 +215,7 @@ class FetchOperation(ParkedFetch):
             or response.snapshot_id is not None
             or response.preferred_read_replica >= 0
         ):
+            # The fetcher has to act first, so waiting would bring no records.
             gathered.urgent = True
         elif self._from_replica:
             self._note_progress(target, response)
@@ -320,6 +323,7 @@ class FetchOperation(ParkedFetch):
         response: FetchPartitionResponse,
     ) -> bool:
         """Return whether an incremental response names this partition; update the dirty table."""
+        # Records, errors and redirections are sent each time; offsets only if they changed.
         repeats = bool(
             response.size
             or response.error_code

@@ -121,7 +121,7 @@ _NOT_YET = frozenset(
 
 
 def may_come_true(error_code: int) -> bool:
-    """Return True if newer metadata may turn a follower's error into records."""
+    """Return True if a follower's error may only mean that this broker's metadata is stale."""
     return error_code in _NOT_YET
 
 
@@ -202,6 +202,8 @@ def note_follower(
     if not log.log_start_offset <= offset <= log.log_end_offset:
         return False
     if epoch >= 0 and epoch != log.epochs.latest_epoch:
+        # A diverged follower has other records at these offsets. Counting its fetch would
+        # commit records that it does not have.
         known, end = log.epochs.end_offset_for(epoch, log.log_end_offset)
         if known != epoch or end < offset:
             return False
@@ -389,6 +391,7 @@ def _report_divergence(
         response.diverging_epoch = (log.last_epoch, log.log_end_offset)
         return True
     epoch, end = log.epochs.end_offset_for(target.last_fetched_epoch, log.log_end_offset)
+    # The logs differ if this one lacks the fetcher's last epoch, or has less of that epoch.
     if epoch < target.last_fetched_epoch or end < offset:
         if epoch < 0 or offset < log.log_start_offset:
             return False
@@ -416,5 +419,6 @@ def _out_of_range(
 ) -> FetchPartitionResponse:
     response.error_code = ErrorCode.OFFSET_OUT_OF_RANGE
     if from_replica:
+        # A follower that has fallen behind retention restarts its log at this offset.
         response.log_start_offset = log.log_start_offset
     return response

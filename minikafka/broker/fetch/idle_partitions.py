@@ -70,6 +70,7 @@ class IdlePartitions(Watcher):
 
     def begin(self, version: int, *, any_replica: bool, committed_only: bool) -> None:
         """Start the connection's next fetch."""
+        # The kept responses are valid only for one version and isolation level.
         if version != self._version or committed_only != self._committed_only:
             self.clear()
         self._version = version

@@ -93,6 +93,7 @@ class BestCopies:
             others = other_replicas(self._services, partition)
             silent = [broker_id for broker_id in others if broker_id not in copies]
             allows_loss = partition.log.config.unclean_leader_election_enable
+            # A silent replica may have the only copy of committed records.
             if silent and (self._is_patient or (partition.is_last_resort and not allows_loss)):
                 self._awaited[partition] = silent
             elif await self._copy_best(partition, copies) and self._is_elected(partition):
@@ -146,6 +147,7 @@ class BestCopies:
         while True:
             before = log.log_end_offset, log.last_epoch
             fetched = await fetch_copy(self._services, partition, source, *before)
+            # The controller may have elected another leader during the fetch.
             if not self._is_elected(partition):
                 raise KafkaError(ErrorCode.OPERATION_NOT_ATTEMPTED)
             if fetched.diverging_epoch is not None:

@@ -71,7 +71,7 @@ async def fetch_copies(
     offset: Offset,
     last_epoch: LeaderEpoch,
 ) -> dict[Partition, FetchPartitionResponse]:
-    """Do `fetch_copy` for several partitions in one request."""
+    """Fetch several partitions from any replica in one request, up to their log ends."""
     config, broker = services.config, services.metadata.image.brokers.get(broker_id)
     if broker is None or broker.fenced:
         raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE)
@@ -175,6 +175,7 @@ class HoleCopy:
         log, end = self._log, self.end
         if self._gaps_below:
             log.allow_gaps(min(self._gaps_below, end))
+        # The file can have batches after `end`, which no matching epoch has confirmed.
         stored = checked_batches(self._storage, self._file)
         batches = takewhile(lambda batch: batch.base_offset < end, stored)
         # If compaction has removed the last batches of the log, an empty one keeps its end.

@@ -122,6 +122,7 @@ class IsrChanges:
             self._on_considered(partition, leader, change, now_ms)
         if change is None:
             return
+        # Set this first: the controller may elect a new member before this broker knows.
         leader.pending_isr = change.isr
         self._unsent[partition] = _Change(partition, leader, change)
         self._send_next()
@@ -186,6 +187,7 @@ class IsrChanges:
         if code in _NOT_GRANTED:
             change.leader.pending_isr = None
             return
+        # The controller may have granted the change, so it has to stay pending.
         self._unsent[change.partition] = change
         if self._retry is None and not self._closed:
             self._retry = self._call_later(RETRY_MS / 1000, self._after_pause)

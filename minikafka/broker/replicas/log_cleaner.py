@@ -122,6 +122,7 @@ class LogCleaner:
         """Compact one log now, regardless of min.cleanable.dirty.ratio."""
         log = partition.log
         if log.high_watermark == log.log_end_offset:
+            # Compaction never reads the active segment.
             log.roll()
         done = False
         while not done and not log.holes:
@@ -135,6 +136,7 @@ class LogCleaner:
             log = partition.log
             if not log.config.compacted or self._uncleanable.get(log.partition) is log:
                 continue
+            # Damaged or unverified files must not decide which records are removed.
             if log.holes or log.unverified_below:
                 continue
             found = _backlog(log, now_timestamp_ms)

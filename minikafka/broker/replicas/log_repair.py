@@ -139,6 +139,7 @@ class LogRepair:
             silent = [await self._ask_all(partition, hole) for hole in holes]
             if partition.deleted or log.holes != holes:
                 continue
+            # The records count as lost only after every other replica has responded.
             log.awaits_copy = any(silent)
             if partition.is_held and self._has_leader_responded(partition, silent):
                 self._replicas.on_copied(partition)
@@ -172,6 +173,7 @@ class LogRepair:
         """Ask each replica for a hole's records; return the brokers that have not responded."""
         leader, others = self._leader(partition), other_replicas(self._services, partition)
         silent, starts = [], []
+        # Ask the leader first, because this log has to agree with the leader's.
         for broker_id in sorted(others, key=lambda each: each != leader):
             if partition.deleted or hole not in partition.log.holes:
                 return others

@@ -266,6 +266,8 @@ class ReplicaFetcher:
         self._send_scheduled = False
         if self._closed or self._restart is not None:
             return
+        # A second request ends the one that waits at the leader, so changes need not wait for
+        # replica.fetch.wait.max.ms.
         if self._in_flight == 0 or (
             self._session_id
             and self._in_flight < IN_FLIGHT_MAX
@@ -380,6 +382,7 @@ class ReplicaFetcher:
         if self._quota.active and self._is_held(partition, batches, fetched.high_watermark):
             self._back_off(partition)
         elif log.log_end_offset != end or log.log_start_offset != start:
+            # The next request reports the new offsets, which acknowledges these batches.
             self._changed[partition.topic_partition] = None
         elif batches:
             # The response cannot be applied yet, but the leader's session will not repeat it.
@@ -406,6 +409,7 @@ class ReplicaFetcher:
     def _on_trouble(
         self, followed: Followed, follower: PartitionFollower, fetched: FetchPartitionResponse
     ) -> None:
+        """Truncate and fetch again if the logs differ; back off after any other error."""
         if not fetched.error_code and fetched.diverging_epoch is not None:
             committed = follower.log.high_watermark
             follower.on_divergence(*fetched.diverging_epoch)
@@ -440,6 +444,7 @@ class ReplicaFetcher:
     def _back_off(self, partition: Partition) -> None:
         """Pause a partition for replica.fetch.backoff.ms."""
         name = partition.topic_partition
+        # If the partition stayed in the session, the leader would repeat its response at once.
         self._forget(partition)
         self._changed.pop(name, None)
         self._cancel_retry(name)
@@ -448,6 +453,7 @@ class ReplicaFetcher:
         )
 
     def _ask_anew(self, followed: Followed) -> None:
+        """Fetch from the new log end, and ignore the responses for the old one."""
         followed.valid_from = self._sent + 1
         self._changed[followed.partition.topic_partition] = None
 

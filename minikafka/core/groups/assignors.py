@@ -171,6 +171,7 @@ class _Sharing:
             givers = [member for member, partitions in owned.items() if partitions]
             most = max(givers, key=lambda member: (self._sizes[member], member), default=None)
             least = self._least(topic_id)
+            # With a difference of one, a move would only reverse the imbalance.
             if most is None or self._sizes[most] - self._sizes[least] <= 1:
                 return moved
             partition = owned[most].pop()
@@ -213,6 +214,7 @@ def _assign_same(spec: GroupSpec) -> dict[str, Partitions]:
         mine = quota + (1 if extra > 0 else 0)
         extra -= 1
         had = [each for each in pairs_of(member.assigned) if each[0] in topic_ids]
+        # Members keep as much as their quota allows, because a moving partition pauses.
         kept[member_id] = had[:mine]
         free += had[mine:]
         room[member_id] = mine - len(kept[member_id])
@@ -257,6 +259,7 @@ def _places(topic_ids: Iterable[TopicId], assignable: Partitions) -> list[_Place
 
 
 def _begin(wanted: Mapping[str, Sequence[_Place]]) -> _Owners:
+    """Give each member one partition, chosen by the hash of its id."""
     begun: _Owners = {}
     for member_id, places in wanted.items():
         if places:
@@ -269,6 +272,7 @@ def _begin(wanted: Mapping[str, Sequence[_Place]]) -> _Owners:
 def _deal_evenly(
     spec: GroupSpec, wanted: Mapping[str, Sequence[_Place]], begun: _Owners
 ) -> _Owners:
+    """Assign the remaining partitions to members with equal subscriptions."""
     places = next(iter(wanted.values()), ())
     share = -(-len(places) // max(1, len(wanted)))
     owners = {place: list(begun.get(place, ())) for place in places}
@@ -294,6 +298,7 @@ def _deal_evenly(
 def _deal_unlike(
     spec: GroupSpec, wanted: Mapping[str, Sequence[_Place]], begun: _Owners
 ) -> _Owners:
+    """Assign the remaining partitions to members with different subscriptions."""
     owners = {place: list(member_ids) for place, member_ids in begun.items()}
     kept: _Owners = {}
     readers: dict[TopicId, list[str]] = {}

@@ -320,7 +320,7 @@ def delete_offsets(
     """Delete offsets of topics that no member of the group subscribes to (KIP-496).
 
     Raises:
-        KafkaError: GROUP_ID_NOT_FOUND; NON_EMPTY_GROUP if the members are no consumers, because the
+        KafkaError: GROUP_ID_NOT_FOUND; NON_EMPTY_GROUP if the members are not consumers, because the
             coordinator cannot read their subscriptions.
     """
     modern = table.consumers.get(group_id) or table.streams.get(group_id)

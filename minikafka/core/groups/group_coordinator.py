@@ -4,14 +4,11 @@ It has no I/O. Commands, time and random numbers are arguments, and the results 
 caller appends the records of a decision to the partition and passes them to `replay`, except if the
 decision has `settled`. After the commit, the caller calls `commit` and `settled`. If a response has
 to wait for other members, the coordinator sets it through the `Deferred` argument of the command.
-Counterpart: GroupCoordinatorShard, GroupMetadataManager, OffsetMetadataManager. KIP-62, KIP-211.
+Counterpart: GroupCoordinatorShard, GroupMetadataManager, OffsetMetadataManager. KIP-62, KIP-211,
+KIP-229.
 
 There are two replays of the offsets. Decisions use all written records, and responses use the
 committed ones. So no client reads an offset that a failover could remove (G4).
-
-Deletes groups, either on request or because they have neither members nor offsets.
-
-Counterpart: GroupCoordinatorShard.deleteGroups and cleanupGroupMetadata. KIP-211, KIP-229.
 """
 
 from __future__ import annotations
@@ -136,7 +133,7 @@ class GroupCoordinator:
     # --- the log ---------------------------------------------------------------------------
 
     def replay(self, records: Iterable[GroupRecord]) -> None:
-        """Apply written records. The later record in the log wins (M76)."""
+        """Apply written records. The later record in the log wins."""
         groups = self._table.groups
         for record in records:
             if isinstance(record, OffsetRecord):
@@ -350,6 +347,7 @@ class GroupCoordinator:
         return self._heard(command, now, decision)
 
     def _heard(self, command: MemberCommand, now: Moment, decision: Decision[T]) -> Decision[T]:
+        """Report an accepted command to the observer, and pass its decision through."""
         if self.on_command is not None:
             self.on_command(command, now)
         return decision
@@ -391,6 +389,7 @@ class GroupCoordinator:
 
     def unstable(self, group_id: str) -> Collection[TopicPartition]:
         """Return the partitions for which an open transaction has an offset (KIP-447)."""
+        # Uncommitted records count too: a new owner must wait for any offset that may change.
         return self._written.unstable(group_id)
 
     def check_fetch(self, group_id: str, member_id: str | None, member_epoch: int) -> None:

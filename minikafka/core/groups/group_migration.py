@@ -110,12 +110,14 @@ def _member(
     assignment = read_assignment(member.assignment)
     if subscription is None or assignment is None:
         raise _stays(classic, "the embedded consumer protocol is malformed.")
+    # A server-side assignor could not maintain a custom assignor's data.
     if assignment.user_data:
         raise _stays(
             classic,
             "an unsupported custom assignor is in use. Please refer to the documentation or "
             "switch to a default assignor before re-attempting the upgrade.",
         )
+    # The member goes on sending its generation, which must be valid as its member epoch.
     epoch = classic.generation_id
     return ConsumerMember(
         member.member_id,

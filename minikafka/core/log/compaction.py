@@ -113,12 +113,15 @@ class Compaction:
         Stop early if a truncation or retention changed the log in between; the next pass does
         the rest.
         """
+        # First find the newest offset of each key. Earlier passes left one record per key below
+        # `_dirty_from`, so only later records can supersede others.
         for segment in self._segments:
             if segment.base_offset >= self._dirty_from:
                 for batch in segment.all_batches():
                     self._note_keys(batch)
                     yield batch.size
         yield from self._note_producers()
+        # Then rewrite the segments. Merging them up to segment.bytes avoids many tiny files.
         sources: list[Segment] = []
         kept: list[Batch] = []
         for segment in self._segments:
@@ -138,6 +141,7 @@ class Compaction:
             self._log.compacted_to = self.end
 
     def _note_keys(self, batch: Batch) -> None:
+        # An aborted record must not supersede the committed value of its key.
         if batch.is_control or self._is_aborted(batch):
             return
         for key, offset, _, _ in scan_keys(batch):

@@ -78,6 +78,7 @@ class EpochCache:
             return NO_LEADER_EPOCH, NO_OFFSET
         if epoch == self.latest_epoch:
             return epoch, log_end_offset
+        # This log may have no record of the epoch, so search for the next larger one.
         after = bisect_right(self._epochs, epoch)
         known = epoch if after == 0 else self._epochs[after - 1]
         return known, self._starts[after]

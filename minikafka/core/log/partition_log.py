@@ -289,6 +289,7 @@ class PartitionLog(ReadableLog):
                 self.producers.take(batch)
             if segment.size > self._point_due:
                 self.save_point()
+        # flush.messages applies to followers too, but one flush covers the whole response.
         if self.log_end_offset - self.durable_end_offset >= self._flush_messages:
             self.flush()
         if self._observer is not None and batches:
@@ -352,6 +353,7 @@ class PartitionLog(ReadableLog):
             self._set_aside(offset)
             self.log_end_offset = end = self._segments.truncate_to(offset)
             self.unverified_below = min(self.unverified_below, end)
+            # After an unclean election, even committed records can be truncated.
             self.high_watermark = min(self.high_watermark, end)
             self.durable_end_offset = min(self.durable_end_offset, end)
             self.epochs.truncate_from_end(end)
@@ -422,6 +424,7 @@ class PartitionLog(ReadableLog):
     def roll(self) -> None:
         """Flush the active segment and start a new one; no effect if the active one is empty."""
         if self._segments.active.size:
+            # With this flush, a power loss can tear only the last segment.
             self.flush()
             self.save_point()
             self._segments.add(self.log_end_offset)
@@ -443,6 +446,7 @@ class PartitionLog(ReadableLog):
             return False
         if self._observer is not None:
             sources = [segment.loaded() for segment in sources]
+        # Store the limit first, or a start after a crash would take the new gaps for damage.
         gaps_below = max(self.gaps_below, items[first + count].base_offset)
         self._segments.allow_gaps(gaps_below, self.epochs)
         self._segments.replace(first, count, batches)

@@ -278,7 +278,7 @@ class ProducerStates:
                 self.take(batch)
 
     def restored(self) -> ProducerStates:
-        """Return an independent copy of the producers."""
+        """Return a copy for a restored cluster, whose producers may have written more since."""
         other = ProducerStates()
         other.entries = {producer: entry.restored() for producer, entry in self.entries.items()}
         other.transactions = self.transactions.copy()
@@ -321,6 +321,7 @@ class ProducerStates:
         if origin is AppendOrigin.CLIENT:
             if entry.is_next(batch):
                 return None  # nearly always
+            # Look for a retry first, because it would fail the sequence check below.
             duplicate = entry.duplicate_of(batch)
             if duplicate is not None:
                 return duplicate
@@ -375,6 +376,7 @@ class ProducerStates:
         if marker is None:
             return
         entry = self.entries.setdefault(batch.producer_id, ProducerEntry())
+        # A marker with a higher epoch fences the batches that are still on their way.
         entry.begin_epoch(batch.producer_epoch)
         verification = self.verifications.get(batch.producer_id)
         # The marker may have the epoch of the next transaction, whose first batch has arrived.
@@ -413,6 +415,7 @@ class ProducerStates:
         cut = {key for key, entry in old.items() if entry.last_offset >= end_offset}
         if not cut:
             return
+        # An entry has dropped its older batches, so it must be replayed, not rolled back.
         anew = ProducerStates() if earlier is None else earlier
         for batch in batches:  # may raise, so nothing changes before
             if batch.producer_id in cut:
@@ -475,6 +478,7 @@ def _check_sequence(batch: Batch, entry: ProducerEntry) -> None:
     else:
         last = entry.last_sequence
         expected = 0 if last == _SEQUENCE_MAX else last + 1
+        # The first batch after a restore may follow batches that the restore has undone.
         if sequence > expected and entry.last_offset == entry.restored_offset:
             return
     if sequence != expected:

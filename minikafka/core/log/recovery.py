@@ -228,6 +228,7 @@ def load_batches(
         last_epoch = segment.last_header.leader_epoch
     for batch in checked_batches(storage, segment.name, segment.size):
         end, base_offset = segment.next_offset, batch.base_offset
+        # The checksum covers neither the base offset nor the epoch, so check them separately.
         follows = base_offset == end or end < base_offset <= gaps_below
         if not follows or batch.last_offset < base_offset or batch.leader_epoch < last_epoch:
             break

@@ -28,6 +28,7 @@ def apply_retention(
     segments = log.segments
     count = retained_from(segments, log.config, log.high_watermark, now_timestamp_ms, lead_ms)
     if count == len(segments):
+        # The active segment can be deleted only after an empty one has taken its place.
         log.advance_log_start(log.log_end_offset)
         log.roll()
     elif count:
@@ -60,6 +61,7 @@ def retained_from(
     size_bytes = sum(segment.size for segment in segments)
     by_size = 0
     if config.retention_bytes >= 0:
+        # A segment is deleted only if at least retention.bytes remain without it.
         surplus = size_bytes - config.retention_bytes
         while (
             by_size < len(segments)

@@ -1,7 +1,7 @@
 """The segments of one log, and their files.
 
 Finds the segment of an offset, adds segments and removes them at either end. Independent of
-epochs and watermarks. `stored_segments` has those of a log that is larger than the memory.
+epochs and watermarks. `stored_segments` extends this for logs that do not fit into memory.
 Counterpart: org.apache.kafka.storage.internals.log.LogSegments, LocalLog.
 """
 
@@ -219,6 +219,7 @@ class Segments:
         """
         index = self.index_of(offset)
         self._forget_points(offset)
+        # Delete from the end, so that a crash in between leaves a log without a gap.
         while len(self.items) > index + 1:
             self._delete(self.items.pop())
             self._base_offsets.pop()

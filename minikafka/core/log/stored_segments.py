@@ -23,6 +23,7 @@ from minikafka.core.log.storage import Storage
 from minikafka.core.log.stored_aborts import write_aborted
 from minikafka.core.log.stored_segment import StoredSegment
 
+# A recovery point is worth its flushes if it saves reading 1/32 of `unread_bytes_max`.
 _LITTLE_PART = 32
 
 
@@ -49,6 +50,7 @@ class StoredSegments(Segments):
         self._point_epochs = EpochCache(() if self.point is None else self.point.epochs)
         super()._load()
         end = self.items[-1].next_offset if self.items else 0
+        # A point beyond the valid end describes batches that the log no longer has.
         if self.point is not None and self.point.offset > end:
             self.point = latest_point(self._storage, self._log_name, end)
         if self.point is not None:
@@ -118,6 +120,7 @@ class StoredSegments(Segments):
         for index in range(self.index_of(last), len(self.items)):
             self.save_indexes(index, producers)
         write_point(self._storage, self._log_name, offset, epochs.entries, producers)
+        # Points at segment boundaries stay, so that a truncation need not replay the whole log.
         if last not in self._base_offsets and last < offset:
             delete_points(self._storage, self._log_name, last, last)
         self._unread = offset, self.active.size

@@ -73,11 +73,13 @@ class TransactionIndex:
         """End a transaction with its marker; it stays unstable until the marker is committed."""
         self._open.remove(first_offset)
         if not committed:
+            # Any later abort begins at or after this offset, so searches can stop here.
             stable = self._open[0] if self._open else marker_offset + 1
             self.aborted.append(
                 AbortedTransaction(producer_id, first_offset, marker_offset, stable)
             )
             self._last_offsets.append(marker_offset)
+        # A failover can still truncate the marker, which would reopen the transaction.
         self.unreplicated[first_offset] = marker_offset
 
     def on_high_watermark(self, high_watermark: Offset) -> None:

@@ -79,4 +79,5 @@ class CommitTracker:
     def high_watermark(self, current: Offset) -> Offset:
         """Return the high watermark that the recorded offsets allow, never below `current`."""
         end = majority_end_offset(self._durable_end_offsets, self.voters)
+        # End offsets are exclusive, so `>` means that a majority has the LeaderChange record.
         return max(current, end) if end > self.epoch_start_offset else current

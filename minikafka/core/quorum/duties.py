@@ -88,7 +88,7 @@ class LeaderDuties(LogKeeper):
     def parting(
         self, fetch_offset: Offset, last_fetched_epoch: int
     ) -> tuple[int, Offset] | SnapshotId | None:
-        """Return the result of `on_fetch`, without recording anything."""
+        """Return a fetcher's diverging epoch, the snapshot that it needs, or None."""
         return divergence(self.log, self.snapshots, fetch_offset, last_fetched_epoch)
 
     def on_snapshot_fetch(
@@ -152,5 +152,6 @@ class LeaderDuties(LogKeeper):
         watermark = tracker.high_watermark(self.log.high_watermark)
         if self.log.advance_high_watermark(watermark):
             self._effects.append(HighWatermarkAdvanced(watermark))
+            # A leader that has removed itself is needed only until that record is committed.
             if not self.is_voter and self.history.latest_offset < watermark:
                 self._resign(now_ms)

@@ -83,11 +83,13 @@ def may_grant(
     if not is_up_to_date(request.log_end, own_end):
         return False
     if request.pre_vote:
+        # A pre-vote promises nothing, so an earlier vote in this epoch does not matter.
         if role in (Role.LEADER, Role.RESIGNED):
             return False
         return not (role is Role.FOLLOWER and heard_leader)
     if state.voted_id == NO_LEADER:
         return state.leader_id == NO_LEADER
+    # Repeat an earlier vote, because its response may have been lost.
     # The same node with another disk is another candidate (KIP-853).
     same = (request.candidate_id, request.candidate_directory_id)
     return state.leader_id == NO_LEADER and same == (state.voted_id, state.voted_directory_id)

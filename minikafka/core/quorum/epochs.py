@@ -193,6 +193,7 @@ class EpochKeeper:
         if epoch == self.epoch and known_id not in (NO_LEADER, leader_id):
             raise QuorumDataLost(f"{leader_id} and {known_id} both lead quorum epoch {epoch}")
         if (epoch, leader_id) != (self.epoch, known_id):
+            # Within an epoch, the stored vote must survive.
             former = self.state if epoch == self.epoch else ElectionState(epoch)
             self._save(replace(former, leader_id=leader_id))
         self._follow(now_ms)
@@ -210,6 +211,7 @@ class EpochKeeper:
         self._await_election(now_ms)
 
     def _turn(self, cause: Cause) -> None:
+        """Change the role, and drop the state that belongs to the old one."""
         self.role = next_role(self.role, cause)
         self.leadership = self._ballot = None
         self._heard_leader = False
@@ -222,6 +224,7 @@ class EpochKeeper:
         self._remembers_leader = False
 
     def _await_election(self, now_ms: int) -> None:
+        """Start a voter's election timeout, which is random so that candidates rarely tie."""
         timeout_ms = self._timing.election_timeout_ms
         self._deadline_ms = (
             now_ms + timeout_ms + self._drawn(timeout_ms) if self.is_voter else None

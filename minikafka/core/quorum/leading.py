@@ -131,6 +131,7 @@ class Leadership:
         timeouts.
         """
         voters = self.tracker.voters
+        # The leader counts towards the majority, unless it is removing itself from the voters.
         needed = majority_count(voters) - (self.node_id in voters)
         if not needed:
             return None

@@ -32,6 +32,7 @@ class LogKeeper(EpochKeeper):
         latest = snapshots.latest
         if latest is not None:
             if is_behind(log, snapshots, latest):
+                # A crash can interrupt `on_snapshot` between storing it and emptying the log.
                 log.truncate_fully(latest.end_offset)
             for snapshot in snapshots.ids:
                 if snapshot.end_offset < log.log_start_offset:
@@ -52,6 +53,7 @@ class LogKeeper(EpochKeeper):
     def _take_over(self, batches: Sequence[Batch]) -> None:
         """Append the leader's batches, durably."""
         self.log.append_as_follower(batches)
+        # The leader takes the next fetch offset as proof that these batches are durable.
         self.log.flush()
         self._note_voters(batches)
 
@@ -73,6 +75,7 @@ class LogKeeper(EpochKeeper):
         log = self.log
         if not is_behind(log, self.snapshots, snapshot):
             return False
+        # Store the snapshot first, so that a crash cannot leave this node without either.
         self.snapshots.write(snapshot, data)
         log.truncate_fully(snapshot.end_offset)
         for older in self.snapshots.ids:

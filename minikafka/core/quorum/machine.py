@@ -121,6 +121,7 @@ class QuorumMachine(LeaderDuties):
                     voted_directory_id=request.candidate_directory_id,
                 )
             )
+            # Give the candidate time to win before this node competes with it.
             if self.role is Role.UNATTACHED:
                 self._await_election(now_ms)
         return VoteAnswer(self.epoch, self.leader_id, granted)
@@ -135,12 +136,13 @@ class QuorumMachine(LeaderDuties):
     ) -> list[Effect]:
         """Count the answer to `request`. From an earlier round, only epoch and leader matter."""
         if (answer.epoch, answer.leader_id) != (self.epoch, self.state.leader_id):
-            # Ignore the known leader: this node cannot reach it, even if others can.
+            # Only news counts: this node cannot reach the known leader, even if others can.
             self._on_leader(answer.leader_id, answer.epoch, now_ms)
         ballot = self._ballot
         if ballot is not None and ballot.request == request:
             ballot.note(voter, granted=answer.granted)
             if ballot.lost and self._deadline_ms is not None:
+                # The round cannot be won. A random pause makes another split vote unlikely.
                 again_ms = now_ms + self._drawn(self._timing.election_backoff_max_ms)
                 self._deadline_ms = min(self._deadline_ms, again_ms)
             self._count(now_ms, now_timestamp_ms)
@@ -170,6 +172,7 @@ class QuorumMachine(LeaderDuties):
         """Handle a leader's resignation; its first preferred successor starts an election."""
         self._on_leader(leader_id, epoch, now_ms)
         if epoch == self.epoch and self.role is Role.FOLLOWER and self.is_voter:
+            # From now on, this node grants the successors' pre-votes.
             self._heard_leader = False
             if self.node_id in preferred:
                 self._deadline_ms = self._succession_ms(preferred, now_ms)
@@ -215,11 +218,13 @@ class QuorumMachine(LeaderDuties):
         self._heard_leader, self._remembers_leader = True, False
         self._deadline_ms = now_ms + self._timing.fetch_timeout_ms
         if diverging is not None:
+            # Ignore the high watermark: the remaining records may diverge too.
             self._cut(*diverging)
             return self.take_effects()
         if batches:
             self._take_over(batches)
         if 0 < high_watermark <= log.log_end_offset:
+            # This log has caught up, so the usual voting rule is safe again.
             self.survey = None
         if log.advance_high_watermark(min(high_watermark, log.log_end_offset)):
             self._effects.append(HighWatermarkAdvanced(log.high_watermark))
@@ -253,6 +258,7 @@ class QuorumMachine(LeaderDuties):
         elif role is Role.CANDIDATE:
             self._ask_around(Cause.ELECTION_OVER, now_ms, now_timestamp_ms)
         elif role is Role.RESIGNED:
+            # No successor has appeared, and this node must not lead its old epoch again.
             self._see_epoch(self.epoch + 1, now_ms)
         elif self.state.leader_id not in (NO_LEADER, self.node_id):
             # The other voters still reach the leader, so try again to follow it.
@@ -267,6 +273,7 @@ class QuorumMachine(LeaderDuties):
         return now_ms + successors.index(self.node_id) * step_ms
 
     def _ask_around(self, cause: Cause, now_ms: int, now_timestamp_ms: int) -> None:
+        """Become prospective, and ask the other voters for pre-votes."""
         self._turn(cause)
         self._open_ballot(now_ms, pre_vote=True)
         self._count(now_ms, now_timestamp_ms)
@@ -292,6 +299,7 @@ class QuorumMachine(LeaderDuties):
                 )
             )
             self._open_ballot(now_ms, pre_vote=False)
+            # A sole voter has already won with its own vote.
             self._count(now_ms, now_timestamp_ms)
         else:
             self._lead(ballot.granted, now_ms, now_timestamp_ms)
@@ -307,6 +315,7 @@ class QuorumMachine(LeaderDuties):
         self._effects.append(LeaderElected(self.epoch, start))
         others = [voter for voter in self.voters if voter != self.node_id]
         self._effects += [SendBeginEpoch(voter, self.epoch) for voter in others]
+        # Records of earlier epochs are committed only together with one of this epoch.
         change = leader_change_record(self.node_id, self.voters, granted, now_timestamp_ms)
         records = [change]
         if not self.voter_set.is_static and self.history.latest_offset == NO_OFFSET:

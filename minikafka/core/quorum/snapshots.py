@@ -9,10 +9,8 @@ Rules of this file
         batches.
     snapshot-whole-or-absent: A snapshot gets its final name only when all of it is durable.
 
-Finds where two copies of the metadata log diverge, and how far to truncate.
-
-Pure. The rule is that of partitions (KIP-101, KIP-279), applied in Fetch (KIP-595). A replica
-that is behind the start of the log needs a snapshot (KIP-630). Counterpart:
+Whether a fetcher needs a snapshot depends on where its log diverges from the leader's. The rule
+is that of partitions (KIP-101, KIP-279), applied in Fetch (KIP-595). Counterpart:
 ReplicatedLog.validateOffsetAndEpoch.
 """
 
@@ -221,6 +219,7 @@ def divergence(
     end, start = log.log_end_offset, log.log_start_offset
     first = snapshots.earliest
     if first is not None and snapshots.latest is not None:
+        # Below the log start, only the oldest snapshot's epoch is left to compare with.
         parts_at_start = fetch_offset == start and last_fetched_epoch != first.epoch
         known = last_fetched_epoch != NO_LEADER_EPOCH
         if fetch_offset < start or (

@@ -53,6 +53,8 @@ def check_ready(
     Args:
         change: "adding" or "removing", for Kafka's message.
     """
+    # Until then, an earlier leader's uncommitted change could still win an election. Two
+    # changes of the same voters can have majorities that do not overlap.
     if high_watermark <= epoch_start_offset:
         raise KafkaError(
             ErrorCode.REQUEST_TIMED_OUT,

@@ -74,6 +74,7 @@ class PartitionFollower:
             if len(batches) > 1:
                 batches = _up_to_a_gap(batches, leader_high_watermark)
             log.append_as_follower(batches, leader_high_watermark)
+        # A follower outside the ISR may not have all committed records yet.
         watermark = min(leader_high_watermark, log.log_end_offset)
         if watermark > log.high_watermark:
             log.advance_high_watermark(watermark)
@@ -90,11 +91,13 @@ class PartitionFollower:
         """
         own_epoch, own_end = self.log.epochs.end_offset_for(epoch, self.log.log_end_offset)
         if own_epoch == -1:
+            # This log cannot locate the epoch, so only the leader's offset is known.
             target = end_offset
         elif own_epoch < epoch:
             # This log lacks the epoch: first truncate to the end of the one before it (KIP-279).
             target = own_end
         else:
+            # One leader wrote this epoch, so the logs agree up to the earlier end.
             target = min(own_end, end_offset)
         target = min(target, self.log.log_end_offset)
         self.log.truncate_to(target)

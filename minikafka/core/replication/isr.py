@@ -1,17 +1,13 @@
 """A leader's state of each follower, and the rules for in-sync replicas.
 
-Counterpart: the predicates of kafka.cluster.Partition. KIP-16 (lag by time), KIP-497 (maximal
-ISR), KAFKA-7152, KAFKA-15583.
+Counterparts: kafka.cluster.Replica, and the predicates of kafka.cluster.Partition. KIP-16 (lag by
+time), KIP-497 (maximal ISR), KAFKA-7152, KAFKA-15583.
 
 Rules of this file
     isr-join-at-watermark: A follower may join the ISR once it has reached the high watermark
         and the start of the leader's epoch.
     isr-leave-after-lag: A follower at the leader's log end is in sync, and one behind it stays
         in sync for replica.lag.time.max.ms.
-
-This module also has the state of one follower, as the partition leader tracks it.
-
-Counterpart: kafka.cluster.Replica and its ReplicaState.
 """
 
 from __future__ import annotations

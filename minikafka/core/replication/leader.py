@@ -51,9 +51,9 @@ class PartitionLeader:
     Args:
         eligible: returns True if the controller would accept a broker with that broker epoch
             into the ISR: it is alive, and the epoch is current (KIP-841, KIP-903).
-        tenure: marks an unbroken time as leader. Pass the previous leader's tenure if it was on
-            the same broker, so that batches appended then are still in the log; None starts a
-            new one.
+        tenure: identifies a period in which this broker leads without interruption, and so
+            truncates nothing. A waiting request compares it to know that its batch is still in
+            the log. Pass the previous tenure if only the epoch changed; None starts a new one.
     """
 
     __slots__ = (
@@ -141,6 +141,7 @@ class PartitionLeader:
                 f"The size of the current ISR {len(self.isr)} is insufficient to satisfy the "
                 f"min.isr requirement of {self.min_isr} for partition {self.log.partition}",
             )
+        # An idle follower is about to fall behind, so its lag must count from its last request.
         for progress in self.progress.values():
             progress.count_session_fetches(self.log.log_end_offset)
         return self.log.append_as_leader(
@@ -200,6 +201,8 @@ class PartitionLeader:
         lowest = log.log_end_offset
         isr = self.isr
         for replica, progress in self.progress.items():
+            # NO_OFFSET is below every offset, so an in-sync follower that has not fetched in
+            # this epoch holds the high watermark where it is.
             end = progress.log_end_offset
             if end < lowest and (
                 replica in isr or self._is_waited_for(replica, progress, now_ms)
@@ -244,6 +247,7 @@ class PartitionLeader:
         """
         if self.pending_isr is not None:
             return None
+        # The sender replaces -1 with this broker's current epoch.
         epochs = {self.broker_id: -1}
         for replica, progress in self.progress.items():
             if replica in self.isr:
@@ -293,6 +297,7 @@ class PartitionLeader:
                 progress.has_fetched = False
         self.isr = isr
         self.partition_epoch = partition_epoch
+        # The controller refuses requests of older partition epochs, so none is still pending.
         self.pending_isr = None
         return self.maybe_advance_high_watermark(now_ms)
 
@@ -306,6 +311,7 @@ class PartitionLeader:
         }
 
     def _under_min_isr(self, isr: tuple[BrokerId, ...]) -> bool:
+        # The second comparison implies the first, which is only cheaper.
         return len(isr) < self.log.config.min_insync_replicas and len(isr) < self.min_isr
 
     def _is_caught_up(self, progress: FollowerProgress, now_ms: int) -> bool:

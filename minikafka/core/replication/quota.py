@@ -42,7 +42,7 @@ class ReplicationQuota:
         sample_ms: length of a sample: replication.quota.window.size.seconds.
 
     Attributes:
-        active: True if any partition is throttled; check it first, it costs least.
+        active: True if any partition is throttled; callers use it to skip the other checks.
         bound: limit in bytes per second, or None.
     """
 

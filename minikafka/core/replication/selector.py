@@ -42,8 +42,8 @@ def preferred_replica(
     catch up, and its consumers would stay behind with it (KAFKA-14372).
 
     Args:
-        rack: of the consumer; may be empty.
-        racks: of the brokers that are alive.
+        rack: the consumer's client.rack; may be empty.
+        racks: the rack of each live broker.
     """
     if not rack or racks.get(leader.broker_id) == rack:
         return None

@@ -98,6 +98,7 @@ def end_transaction(
     if isinstance(answer, ErrorCode):
         raise KafkaError(answer)
     next_producer_id = NO_PRODUCER_ID
+    # Epochs have 16 bits. The markers use the last one, and the producer gets a new id.
     if command.version >= V2 and known.epoch_exhausted:
         if new_producer_id is None:
             raise ProducerIdNeeded
@@ -126,6 +127,7 @@ def _answer_v2(
     if known.producer_id != command.producer.producer_id and not after_overflow:
         return ErrorCode.INVALID_PRODUCER_ID_MAPPING
     key = known.state, command.committed
+    # The end of a transaction has increased the epoch, so a retry is one epoch behind.
     if after_overflow or known.producer_epoch == command.producer.epoch + 1:
         return _V2_RETRY.get(key, ErrorCode.PRODUCER_FENCED)
     if known.producer_epoch != command.producer.epoch:

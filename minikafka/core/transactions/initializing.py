@@ -23,7 +23,7 @@ from minikafka.core.transactions.transaction_commands import (
 
 
 def check_form(command: InitProducerId, timeout_max_ms: int) -> None:
-    """Reject invalid requests.
+    """Check the fields of a request that do not depend on any stored state.
 
     Raises:
         KafkaError: INVALID_REQUEST without a transactional id, INVALID_TRANSACTION_TIMEOUT.

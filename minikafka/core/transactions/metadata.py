@@ -207,6 +207,7 @@ class TransactionMetadata(Struct, frozen=True):
     def fenced(self, version: int, timestamp_ms: int) -> TransactionMetadata:
         """Return the state with the coordinator's abort, whose epoch fences the producer."""
         former = self
+        # From version 2 on, every decision increases the epoch anyway.
         if version < V2:
             epoch = min(self.producer_epoch + 1, EPOCH_MAX)
             former = replace(self, producer_epoch=epoch, last_producer_epoch=NO_PRODUCER_EPOCH)

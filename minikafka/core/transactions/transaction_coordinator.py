@@ -107,6 +107,7 @@ class TransactionCoordinator:
                 self._owe(transactional_id, known)
 
     def _owe(self, transactional_id: str, known: TransactionMetadata) -> None:
+        """Queue the markers of a decided transaction."""
         self._owed[transactional_id] = MarkersOwed.of(transactional_id, known)
 
     def unload(self, error: ErrorCode) -> None:
@@ -146,6 +147,7 @@ class TransactionCoordinator:
             timestamp_ms=now.timestamp_ms,
         )
         if after.state is TransactionState.PREPARE_ABORT:
+            # The previous producer's transaction must be aborted before the new one can start.
             answer = Initialized(ErrorCode.CONCURRENT_TRANSACTIONS)
         else:
             identity = ProducerIdentity(after.producer_id, after.producer_epoch)
@@ -167,6 +169,7 @@ class TransactionCoordinator:
         if known.state is TransactionState.ONGOING and all(
             each in known.topic_partitions for each in command.partitions
         ):
+            # A retry changes nothing, so it needs no record.
             return Decision((), None)
         after = known.added(command.partitions, command.version, now.timestamp_ms)
         return self._step(transactional_id, after, None)
@@ -251,6 +254,7 @@ class TransactionCoordinator:
         return known
 
     def _owned(self, transactional_id: str, producer: ProducerIdentity) -> TransactionMetadata:
+        """Return the state of a transactional id; raise KafkaError unless `producer` owns it."""
         known = self._of(transactional_id)
         if known.producer_id != producer.producer_id:
             raise KafkaError(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
@@ -317,6 +321,7 @@ class TransactionCoordinator:
             )
         while self._timed_out:
             transactional_id = self._timed_out.popleft()
+            # The transaction may have ended since it was queued.
             if self._is_timed_out(transactional_id, now):
                 after = self._known[transactional_id].fenced(self._version(), now.timestamp_ms)
                 return self._step(transactional_id, after, None)

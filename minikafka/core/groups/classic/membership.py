@@ -75,6 +75,7 @@ class _Join:
         ):
             group.new_member_added = True
         group.add(member, self.answer)
+        # A new member sends no heartbeats while it waits, so its session timeout cannot apply.
         expect_heartbeat(self.table, group, member, self.now, NEW_MEMBER_JOIN_TIMEOUT_MS)
         return rebalance_or_complete_join(self.table, group, self.now)
 

@@ -43,7 +43,7 @@ def prepare_rebalance(table: GroupTable, group: ClassicGroup, now: Moment) -> De
     initial = group.state is GroupState.EMPTY
     group.transition_to(GroupState.PREPARING_REBALANCE, now.timestamp_ms)
     if initial:
-        # KIP-134: wait for more members.
+        # Members tend to start together, and each would cause its own rebalance (KIP-134).
         delay_ms = table.limits.group_initial_rebalance_delay_ms
         left_ms = max(group.rebalance_timeout_ms() - delay_ms, 0)
         _schedule_initial(table, group_id, delay_ms, left_ms, now)
@@ -121,7 +121,8 @@ def complete_join_phase(table: GroupTable, group: ClassicGroup, now: Moment) -> 
 
 
 def _ignore(error: ErrorCode, now: Moment) -> None:
-    # Without this record, a new coordinator would load the previous generation.
+    # A failed write is harmless: a new coordinator would load the previous generation, whose
+    # members then expire.
     return
 
 

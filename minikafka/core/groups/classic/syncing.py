@@ -38,6 +38,7 @@ def sync_group(
         table.timers.cancel(("sync", group.group_id))
     member = group.members[command.member_id]
     if group.state is GroupState.STABLE:
+        # The leader's assignment was committed before this request arrived.
         answer.set(
             SyncAnswer(
                 ErrorCode.NONE, group.protocol_type, group.protocol_name, member.assignment
@@ -111,5 +112,6 @@ def heartbeat(table: GroupTable, command: Heartbeat, now: Moment) -> Decision[Er
         raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
     expect_heartbeat(table, group, group.members[command.member_id], now)
     if group.state is GroupState.PREPARING_REBALANCE:
+        # The coordinator cannot call its members, so this error is how they learn to rejoin.
         return Decision((), ErrorCode.REBALANCE_IN_PROGRESS)
     return Decision((), ErrorCode.NONE)

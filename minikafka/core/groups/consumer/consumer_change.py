@@ -100,6 +100,8 @@ def reconcile(
 
 
 class _Step:
+    """Computes the next state of one member on the way to its target assignment."""
+
     def __init__(
         self,
         member: ConsumerMember,
@@ -144,6 +146,8 @@ class _Step:
             released = [number for number in missing if self._is_free(topic_id, number)]
             waits = waits or len(released) < len(missing)
             _put(free, topic_id, released)
+        # Revocation comes first, so reaching an epoch proves that the member has given up
+        # everything outside that epoch's target.
         if revoked and self.still_owns(revoked):
             return self._revoking(epoch, kept, revoked)
         return replace(
@@ -370,6 +374,7 @@ class Change:
             bump = bump or self._assignor() != self._assignor(member, updated)
         if not bump and not group.has_stale_metadata:
             return group.epoch
+        # The hash reveals changed topics, such as added partitions, without storing the topics.
         hashed = group_hash(self._table.topics, group.subscribed((member,), (updated,)))
         epoch = group.epoch
         if bump or hashed != group.metadata_hash:

@@ -62,6 +62,7 @@ def consumer_heartbeat(
     change = Change(table, group, member, changed, records, now, command.may_describe)
     updated = change.carry_out(command.owned)
     expect_session(table, group, updated, now)
+    # A member sends a full request when it joins, or when it may have missed a response.
     told = command.is_full or member.assigned != updated.assigned
     answer = ConsumerHeartbeatAnswer(
         updated.member_id,
@@ -119,6 +120,7 @@ def _leave(
     member = group.member(command.member_id, command.instance_id)
     answer = ConsumerHeartbeatAnswer(command.member_id, command.member_epoch)
     if command.member_epoch == LEAVE_STATIC_EPOCH:
+        # The partitions stay reserved, so that the restart causes no rebalance.
         return Decision((member.away().assignment_record(group.group_id),), answer)
     return fence_members(table, group, (member.member_id,), now, answer)
 
@@ -143,6 +145,7 @@ def _group(
 
 
 def _is_part(owned: Partitions | None, assigned: Partitions) -> bool:
+    """Return True if the member reports its partitions, and all of them are assigned to it."""
     return owned is not None and all(
         topic_id in assigned and all(number in assigned[topic_id] for number in numbers)
         for topic_id, numbers in owned.items()

@@ -495,6 +495,7 @@ def _check_assignment_epochs(
             raise KafkaError(
                 code, f"Partition {partition} is not assigned or pending revocation for member."
             )
+        # Another member may have owned the partition in between, and committed a later offset.
         if received < since:
             raise KafkaError(
                 code,

@@ -178,7 +178,7 @@ class ModernGroup(ABC, Generic[M, T]):
         )
 
     def check_fetch(self, member_id: str | None, member_epoch: int) -> None:
-        """Permit OffsetFetch of members in their epoch, and of clients that are no members.
+        """Permit OffsetFetch of members in their epoch, and of clients that are not members.
 
         Raises:
             KafkaError: UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH; ILLEGAL_GENERATION for a classic
