@@ -85,12 +85,12 @@ BUGS = {
         "findings.py", 'self.anomaly == "duplicated" or', 'self.anomaly != "lost" or'
     ),
     "at-least-once accepts losses": PlantedBug(
-        "verdict.py", "options.at_least_once and each.is_repeat", "options.at_least_once"
+        "findings.py", "return self.is_repeat and (repeats", "return (repeats"
     ),
     "no value is compared": PlantedBug(
         "baseline_reading.py",
-        "baseline.ignored |= set(_serial_fields(baseline.results))",
-        "baseline.ignored |= {n for r in baseline.results for n in fields_of(r)}",
+        "_sequences(baseline, runs))",
+        "{n for r in baseline.results for n in fields_of(r)})",
     ),
     "no record ends in a topic that is read back": PlantedBug(
         "baseline_reading.py", "or not finished.issuperset(record_names(topics, each.text))", ""

@@ -8,8 +8,9 @@ run explain a missing or repeated result. Faults are aimed at steps such as a co
 kill at a random time rarely falls between a commit and a write.
 
 There are two runners. `process/` runs a program in any language in real time, and observes its
-requests at the brokers. `simulated/` runs an aiokafka application in virtual time, and also
-observes its calls to the client. Both pass an `ObservedRun` to the same judge. Results from
+requests at the brokers, while `episodes/` causes its faults.
+`simulated/` runs an aiokafka application in virtual time, and also observes its calls to the
+client. Both pass an `ObservedRun` to the same judge. Results from
 topics, logs, commands and HTTP requests all become an `AppResult`, so one comparison serves
 them all, and no database driver is needed.
 
@@ -17,7 +18,7 @@ A mistake that also happens without faults becomes part of the baseline, and a f
 differs between those runs is not compared. If there is no usable baseline, the check raises
 `CheckImpossible` instead of passing. A seed does not repeat a run in real time exactly.
 
-Start with `checking.py`, which chooses the runner, and `process/program_check.py`, which
+Start with `checking.py`, which chooses the runner, and `program_check.py`, which
 directs the runs of a program. Then read `baseline_reading.py` and the judge, `run_findings.py`.
 docs/maintainers/design/0031-what-a-pass-means.md explains what a pass proves.
 """

@@ -244,6 +244,27 @@ class AnomalyCause(StrEnum):
         self.cures = cures
 
 
+EARLY_COMMITS = (
+    AnomalyCause.COMMITTED_EARLY,
+    AnomalyCause.COMMITTED_BY_TIMER,
+    AnomalyCause.HIGHEST_OFFSET,
+)
+"""The causes of a program's loss that need no failed write."""
+AFTER_ERROR = (
+    AnomalyCause.ERROR_SWALLOWED,
+    AnomalyCause.SKIPPED_AFTER_ERROR,
+    AnomalyCause.WRITE_DROPPED,
+)
+ALWAYS_AVOIDABLE = (
+    AnomalyCause.UNCOMMITTED_AT_STOP,
+    AnomalyCause.ONE_BEHIND,
+    AnomalyCause.FROM_BEGINNING,
+    AnomalyCause.SOUGHT_BACK,
+    AnomalyCause.BEHIND_END,
+    AnomalyCause.RENUMBERED,
+)
+"""The causes of repeats that no fault excuses."""
+
 _OUTSIDE_KAFKA = {
     _TRANSACTION: "",
     _PRODUCER_RETRIES: "make the write idempotent, for example with the id of the record as a unique key",

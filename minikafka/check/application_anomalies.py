@@ -172,7 +172,10 @@ class _Known:
 
     def _why_not_written(self, record: str, commit: RunStep) -> AnomalyCause:
         """Return why a committed record has no result, by what became of the process."""
-        if (end := self._end_after(commit)) is None:
+        end = self._end_after(commit)
+        if end is None or (
+            end.kind == "killed" and end.text
+        ):  # that kill only confirms the loss
             return self._why_omitted(record, commit)
         if end.clean and not self._steps(record, "refused"):
             return AnomalyCause.NOT_FLUSHED
@@ -182,9 +185,10 @@ class _Known:
         """Return why a process that kept running committed a record without writing its result."""
         if not self._steps(record, "sent") and self._refusal_before(record, commit):
             return AnomalyCause.SKIPPED_AFTER_ERROR
-        if _between(self._of_kind["failed"], self._start_before(commit)):
+        episode, _ = self._run.episode_of("lost", record)
+        if _between(self._of_kind["failed"], max(self._start_before(commit), episode.began_s)):
             return AnomalyCause.WRITE_DROPPED
-        if self._end_after(self._steps(record, "received")[0]):
+        if self._steps(record, "received")[0].at_s < self._start_before(commit):
             return AnomalyCause.TAKEN_FOR_DONE
         return self._why_early_commit(record, commit)
 
@@ -344,11 +348,21 @@ class _Known:
         if sent and len(self._run.outputs[record]) > len(sent):
             is_renumbered = usage.idempotent and not usage.sees_calls
             return AnomalyCause.RENUMBERED if is_renumbered else AnomalyCause.RETRY
-        if len(received) < 2:
+        episode, end_s = self._run.episode_of("duplicated", record)
+        pairs = [
+            pair for pair in pairwise(received) if episode.began_s <= pair[1].at_s <= end_s
+        ]
+        if not pairs:
             return AnomalyCause.SENT_AGAIN
         position = self._run.inputs[record]
-        for one, other in pairwise(received):
+        for one, other in pairs:
             cause = self._why_again(position, one.at_s, other.at_s)
+            if cause is AnomalyCause.REBALANCED and not usage.sees_calls:
+                # After a fault, joining the group again is only the way in which a client recovers.
+                if self._run.excuses_repeats(episode.began_s, end_s):
+                    continue
+                if _between(self._of_kind["fault"], episode.began_s, end_s):
+                    return AnomalyCause.SENT_AGAIN
             if cause is not None:
                 return cause
         return AnomalyCause.READ_AGAIN
@@ -388,7 +402,11 @@ class _Known:
         if self._is_one_behind(position):
             return AnomalyCause.ONE_BEHIND
         signals = _between(self._of_kind["signalled"], self._start_before(end), end.at_s)
-        is_stopped = end.clean and signals
+        since_s = self._run.episode_of("duplicated", self._at[position])[0].began_s
+        setbacks = [
+            step for kind in ("failed", "refused", "disrupted") for step in self._of_kind[kind]
+        ]
+        is_stopped = end.clean and signals and not _between(setbacks, since_s, end.at_s)
         return AnomalyCause.UNCOMMITTED_AT_STOP if is_stopped else AnomalyCause.COMMIT_LATE
 
     def _is_one_behind(self, position: Position) -> bool:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
+from math import inf
 from typing import Literal, NamedTuple, TypeAlias
 
 from msgspec import Struct
@@ -37,7 +38,11 @@ StepKind: TypeAlias = Literal[
     "fault",
     "failed",
     "event",
+    "disrupted",
 ]
+
+CONFIRMING_KILL = "a kill at an early commit"
+"""The fault that shows whether a committed record without a result is lost."""
 
 
 class Position(NamedTuple):
@@ -67,7 +72,8 @@ class RunStep(NamedTuple):
             `signalled`: it got SIGTERM. `killed`, `stopped`, `started`: the application.
             `aborted`: the transaction of input records. `rebalanced`: another consumer joined the
             group or left it. `fault`: a request failed. `event`: a fault that concerns all
-            records. `failed`: a store outside Kafka failed. These four are described in `text`.
+            records. `failed`: a store outside Kafka failed. `disrupted`: an event that can keep
+            the application from committing its work. These five are described in `text`.
             `answered`: the program accepted the request with an input record. `saved`: at the end,
             the program's own database had the record, but the record had no result.
         records: names of the input records that the step is about.
@@ -100,6 +106,7 @@ class KafkaUsage(Struct):
             are requests, which do not show the record that the application works on.
         client: the names that its clients gave to the brokers.
         groups: the consumer groups that it joined.
+        has_classic_group: True if it joined a group with the classic protocol.
         commits: the number of its commits.
         commit_s: the interval between its commits, if a timer commits.
         transactional: True if it ended a transaction.
@@ -118,6 +125,8 @@ class KafkaUsage(Struct):
         fetch_wait_s: the time for which a fetch waits for more data, although there is some.
         in_memory: True if its results ended with its process.
         stores: the names of the relays that it used, and of its SQLite database.
+        known_protocols: the names of the relays that can answer a write with an error.
+        writes_per_record: for each sink except SQLite, by its name.
         servers: the other servers to which it stayed connected, beside Kafka.
         changelogs: the topics that it writes and reads back without a group's offsets.
         keeps_files: True if it created files in `{dir}`.
@@ -128,6 +137,7 @@ class KafkaUsage(Struct):
     sees_calls: bool = True
     client: str = ""
     groups: list[str] = []
+    has_classic_group: bool = False
     commits: int = 0
     commit_s: float | None = None
     transactional: bool = False
@@ -144,11 +154,38 @@ class KafkaUsage(Struct):
     fetch_wait_s: float = 0.0
     in_memory: bool = False
     stores: list[str] = []
+    known_protocols: list[str] = []
+    writes_per_record: dict[str, int] = {}
     servers: list[str] = []
     changelogs: list[str] = []
     keeps_files: bool = False
     serves_requests: bool = False
     load: float = 0.0
+
+
+class PlayedEpisode(Struct):
+    """What took place in an episode of a program's run.
+
+    Args:
+        began_s: seconds since the start of the run.
+        faults: those that took place, in the words of the verdict.
+        not_covered: why the planned fault did not take place, if that is known.
+        repeated: the records that had too many results at its end, if another episode could follow.
+        outage: the sink that was down, the seconds, and True if the program gave up in that time.
+        has_suspicion: True if a commit passed a record without a result, and no kill was allowed.
+        is_complete: False if a kill came before the planned fault, which is still due.
+        output: the last lines that the program had printed at the fault.
+    """
+
+    name: str
+    began_s: float
+    faults: list[str] = []
+    not_covered: str = ""
+    repeated: list[str] = []
+    outage: tuple[str, float, bool] | None = None
+    has_suspicion: bool = False
+    is_complete: bool = True
+    output: list[str] = []
 
 
 @dataclass(frozen=True)
@@ -164,6 +201,7 @@ class ApplicationRun:
         aborted: the input records of aborted transactions.
         usage: of the application, in the runs without faults.
         vanished: why brokers lost the acknowledged result of a record, if it is known.
+        episodes: empty for a simulated run.
     """
 
     steps: Sequence[RunStep]
@@ -174,3 +212,31 @@ class ApplicationRun:
     aborted: Set[str] = frozenset()
     usage: KafkaUsage = field(default_factory=KafkaUsage)
     vanished: Mapping[str, AnomalyCause] = field(default_factory=dict)
+    episodes: Sequence[PlayedEpisode] = ()
+
+    def episode_of(self, anomaly: str, record: str) -> tuple[PlayedEpisode, float]:
+        """Return the episode that caused an anomaly of a record, and the time at which it ended.
+
+        A missing or changed result ends the run, so its episode is the last one.
+        """
+        episodes = self.episodes or [PlayedEpisode("", 0.0)]
+        ends = [*(episode.began_s for episode in episodes[1:]), inf]
+        stored_s = inf
+        if anomaly in ("reordered", "aborted-read"):
+            stored_s = next((step.at_s for step in self.steps if record in step.records), inf)
+        for episode, end_s in zip(episodes, ends, strict=True):
+            if stored_s < end_s or (anomaly == "duplicated" and record in episode.repeated):
+                return episode, end_s
+        return episodes[-1], inf
+
+    def excuses_repeats(self, since_s: float, until_s: float) -> bool:
+        """Return True if a fault between two times forces an at-least-once consumer to repeat work.
+
+        An orderly rebalance does not, and neither does a response that an idempotent producer loses.
+        """
+        kinds = {"killed", "stopped", "disrupted", "failed", "refused"}
+        if not self.usage.idempotent:
+            kinds.add("fault")
+        return any(
+            step.kind in kinds and since_s <= step.at_s <= until_s for step in self.steps
+        )

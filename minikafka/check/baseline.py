@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable
+from functools import lru_cache
 from typing import Literal
 
 from msgspec import Struct, field
+from msgspec.structs import replace
 
 from minikafka.check.application_run import KafkaUsage
 from minikafka.check.input_records import record_names
@@ -15,6 +17,9 @@ from minikafka.check.results import COMMAND, LOGS, AppResult, is_own_topic
 
 SOME_RESULT = "*"
 """Stands for the record of a missing result that has no id."""
+
+_ids_in = lru_cache(maxsize=1 << 14)(record_names)
+"""The same results are searched again at each commit."""
 
 
 class Baseline(Struct):
@@ -27,7 +32,7 @@ class Baseline(Struct):
             `last` the last one of each key.
         counts: for `ids`, the least and the greatest number of results of each record, by place.
         results: those of the first run.
-        ignored: the fields that are not compared.
+        ignored: the fields that are not compared, each with the name of its rule in `omissions.py`.
         totals: ignored fields that depend on the order of the input, but whose last value for
             each key does not.
         sums: for `ids`, the totals among the results that have no id.
@@ -49,10 +54,10 @@ class Baseline(Struct):
     usage: KafkaUsage = field(default_factory=KafkaUsage)
     counts: dict[str, dict[str, tuple[int, int]]] = {}
     results: list[AppResult] = []
-    ignored: set[str] = set()
+    ignored: dict[str, str] = {}
     totals: set[str] = set()
     sums: list[AppResult] = []
-    sums_ignored: set[str] = set()
+    sums_ignored: dict[str, str] = {}
     startup: set[str] = set()
     owners: dict[str, str] = {}
     overwrites: bool = False
@@ -89,10 +94,45 @@ class Baseline(Struct):
         """True if the results are lines among others that the application prints."""
         return all(place in LOGS.values() for place in self.places)
 
+    @property
+    def shows_early_commits(self) -> bool:
+        """True if the results show at each commit whether its records are finished.
+
+        A transaction's results appear a moment after its commit, and those in memory are not durable.
+        """
+        usage = self.usage
+        has_commits = bool(self.topics and usage.commits)
+        return (
+            self.compare == "ids"
+            and has_commits
+            and not (usage.transactional or usage.in_memory)
+        )
+
+    def ignore(self, rule: str, fields: Iterable[str]) -> None:
+        """Leave fields out of the comparison. A field keeps the first rule that applied to it."""
+        self.ignored = dict.fromkeys(fields, rule) | self.ignored
+
+    def limited_to(self, records: Collection[str]) -> Baseline:
+        """Return the baseline of a run that got only some of the records."""
+        return replace(
+            self,
+            counts={name: counts for name, counts in self.counts.items() if name in records},
+            results=[r for r in self.results if all(name in records for name in self.names(r))],
+        )
+
+    def repeated(self, results: Iterable[AppResult]) -> list[str]:
+        """Return the records that have more results than without faults."""
+        by_record = self.by_record(results)
+        return [
+            name
+            for name, counts in self.counts.items()
+            if any(len(by_record[name][place]) > most for place, (_, most) in counts.items())
+        ]
+
     def names(self, result: AppResult) -> tuple[str, ...]:
         """Return the input records that a result belongs to, as far as they are known."""
         if self.compare == "ids":
-            return record_names(self.topics, result.text)
+            return _ids_in(tuple(self.topics), result.text)
         owner = self.owners.get(fingerprint(result, self.ignored))
         return () if owner is None else (owner,)
 
@@ -167,10 +207,12 @@ class Baseline(Struct):
             totals: compare the last result of each key with the fields in `totals`.
         """
         expected, found = self.results, self.relevant(results)
-        ignored = self.ignored - self.totals if totals else self.ignored
+        ignored = self.ignored.keys() - (self.totals if totals else ())
         if totals or self.compare == "last":
             expected, found = last_results(expected), last_results(found)
-        return _without(expected, found, ignored), _without(found, expected, ignored)
+        return subtract_results(expected, found, ignored), subtract_results(
+            found, expected, ignored
+        )
 
     def nameless(
         self, results: Iterable[AppResult], places: Collection[str]
@@ -185,8 +227,8 @@ class Baseline(Struct):
     ) -> tuple[list[AppResult], list[AppResult]]:
         """Return the totals without an id that are missing, and those that took their place."""
         ignored, found = self.sums_ignored, self.nameless(results, {e.place for e in self.sums})
-        missing = _without(self.sums, found, ignored)
-        extra = _without(found, self.sums, ignored)
+        missing = subtract_results(self.sums, found, ignored)
+        extra = subtract_results(found, self.sums, ignored)
         old, new = (Counter(shape_of(e, ignored) for e in each) for each in (missing, extra))
         # A total for each minute or batch can be spread over more results than without faults.
         shapes = {shape for shape in old if new[shape] <= old[shape]}
@@ -196,9 +238,10 @@ class Baseline(Struct):
         )
 
 
-def _without(
-    ones: list[AppResult], others: list[AppResult], ignored: set[str]
+def subtract_results(
+    ones: list[AppResult], others: list[AppResult], ignored: Collection[str]
 ) -> list[AppResult]:
+    """Return those of the first results that have no counterpart among the others."""
     left = Counter(fingerprint(each, ignored) for each in others)
     found = []
     for each in ones:

@@ -16,6 +16,7 @@ from minikafka.check.check_impossible import OWN_INPUT, CheckImpossible, SharedS
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import record_names
 from minikafka.check.observed_run import ObservedRun
+from minikafka.check.omissions import field_list, omission_remarks
 from minikafka.check.result_fields import (
     BYTES,
     KEY,
@@ -53,7 +54,9 @@ def baseline_of(
         CheckImpossible: the runs have no results, or do not agree.
     """
     first = runs[0]
-    baseline = Baseline(list(topics), _places(options, topics, first), usage=_habits(runs))
+    baseline = Baseline(
+        list(topics), _places(options, topics, first), usage=_common_usage(runs)
+    )
     baseline.dead_letter_topics = list(options.dead_letters)
     baseline.dead_letter_count = len(baseline.dead_letters(first.results))
     _refuse_errors(options, baseline, first)
@@ -66,7 +69,7 @@ def baseline_of(
     if baseline.compare == "ids" and named:
         baseline.places = list(named)
     given = _given_fields(options, [e for e in first.results if e.place in candidates])
-    baseline.ignored = set(given)
+    baseline.ignore("ignored", given)
     baseline.startup = {fingerprint(each, given) for each in first.before}
     if not baseline.relevant(first.results) or _is_guess(options, baseline, first):
         raise CheckImpossible(_why_nothing(options, baseline, first), first.output)
@@ -83,7 +86,7 @@ def baseline_of(
     passed_on = [each for each in first.results if each.place in baseline.intermediate_topics]
     if (detours := baseline.names_in(passed_on)) < first.inputs.keys():
         baseline.detours = detours
-    baseline.basis = _basis(baseline, runs, baseline.ignored - baseline.totals)
+    baseline.basis = _basis(baseline, runs, baseline.ignored.keys() - baseline.totals)
     baseline.remarks += _remarks(options, baseline, first, candidates)
     return baseline
 
@@ -102,7 +105,7 @@ def refuse_old_results(baseline: Baseline, run: ObservedRun, first: ObservedRun)
         )
 
 
-def _habits(runs: Sequence[ObservedRun]) -> KafkaUsage:
+def _common_usage(runs: Sequence[ObservedRun]) -> KafkaUsage:
     first = runs[0].usage
     return replace(
         first,
@@ -267,19 +270,18 @@ def _count_results(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
             for has, run in zip(has_result, runs, strict=True)
         )
         if all(has_result):
-            baseline.ignored |= differing_fields(
-                [[e for results in each[name].values() for e in results] for each in found]
-            )
+            own = [[e for results in each[name].values() for e in results] for each in found]
+            baseline.ignore("varying", differing_fields(own))
     agreed = sum(map(_has_result, baseline.counts.values()))
     if agreed < AGREEMENT * (agreed + disputed) or not agreed:
         raise _disagreement(baseline, runs)
     baseline.results = baseline.relevant(runs[0].results)
-    baseline.ignored |= set(_serial_fields(baseline.results))
+    baseline.ignore("sequence", _sequences(baseline, runs))
     lasts = [last_results(baseline.relevant(run.results)) for run in runs]
     # Two results per key, on average, suggest updates of a state such as a running total.
     if len(runs) > 1 and 2 * len(lasts[0]) <= len(baseline.results) and not baseline.is_log:
         # Only numbers are totals. Other fields of the last result belong to its record.
-        steady = baseline.ignored - differing_fields(lasts)
+        steady = baseline.ignored.keys() - differing_fields(lasts)
         values = [fields_of(each) for each in baseline.results]
         baseline.totals = {
             n for n in steady if all(_is_number(each.get(n, "")) for each in values)
@@ -297,7 +299,14 @@ def _find_sums(
     # A count of attempts is 0 or 1 without faults, and may rightly be higher after a fault.
     counts = {name for row in rows for name, text in row.items() if text not in ("0", "1")}
     attempts = {name for row in rows for name in row} - counts
-    ignored = baseline.sums_ignored = given | serials | attempts | differing_fields(found)
+    rules = {
+        "attempts": attempts,
+        "sequence": serials,
+        "varying": differing_fields(found),
+        "ignored": given,
+    }
+    ignored = {name: rule for rule, names in rules.items() for name in names}
+    baseline.sums_ignored = ignored
     old = {fingerprint(each, ignored) for each in runs[0].before}
     baseline.sums = [
         each
@@ -306,6 +315,8 @@ def _find_sums(
     ]
     if any(baseline.changed_sums(run.results)[0] for run in runs):
         baseline.sums = []
+    if not baseline.sums:
+        baseline.sums_ignored = {}
 
 
 def _in_order(baseline: Baseline, run: ObservedRun) -> bool:
@@ -332,6 +343,22 @@ def _is_committed(run: ObservedRun, record: str) -> bool:
 
 def _is_number(text: str) -> bool:
     return re.fullmatch(r"-?\d+(\.\d+)?", text) is not None
+
+
+def _sequences(baseline: Baseline, runs: Sequence[ObservedRun]) -> Iterator[str]:
+    """Yield the fields with consecutive numbers, unless the runs show that they are input data.
+
+    A sequence follows the order in which records arrive. An amount such as `{n}` follows the
+    record's number, also in a run that gets the records in another order.
+    """
+    has_other_order = any(list(run.inputs) != list(runs[0].inputs) for run in runs)
+    by_number = sorted(
+        baseline.results, key=lambda r: int(baseline.names(r)[0].rpartition("-")[2])
+    )
+    for name in _serial_fields(baseline.results):
+        values = [int(fields_of(result)[name]) for result in by_number]
+        if not has_other_order or values != sorted(values):
+            yield name
 
 
 def _serial_fields(results: Sequence[AppResult]) -> Iterator[str]:
@@ -374,11 +401,13 @@ def _choose_comparison(
     if is_free and is_steadier and 2 * len(lasts[0]) <= len(everything[0]):
         baseline.compare = "last"
     compared = lasts if baseline.compare == "last" else everything
-    differing = differing_fields(compared) - baseline.ignored
-    baseline.ignored |= differing
+    differing = differing_fields(compared) - baseline.ignored.keys()
+    baseline.ignore("varying", differing)
     if baseline.compare == "all" and baseline.places == [COMMAND] and len(runs) > 1:
         # A table numbers its rows in order of arrival, usually in its first column or in `id`.
-        baseline.ignored |= {"1", "id"} & _shuffled_serials(compared, baseline.ignored)
+        baseline.ignore(
+            "sequence", {"1", "id"} & _shuffled_serials(compared, set(baseline.ignored))
+        )
     baseline.startup = {fingerprint(each, baseline.ignored) for each in runs[0].before}
     baseline.results = everything[0]
     has_values = any(fields_of(each).keys() - baseline.ignored - {KEY} for each in compared[0])
@@ -427,7 +456,7 @@ def _choose_lines(
         values = [{fields_of(each).get(name) for each in found} - {None} for found in lines]
         # A field with hardly any common values, such as a duration, would make all lines differ.
         if len(reduce(and_, values)) < (1 - AGREEMENT) * len(values[0]):
-            baseline.ignored.add(name)
+            baseline.ignore("varying", [name])
     marks = [Counter(fingerprint(each, baseline.ignored) for each in found) for found in lines]
     common = reduce(and_, marks)
     for each in lines[0]:
@@ -503,8 +532,7 @@ def _basis(baseline: Baseline, runs: Sequence[ObservedRun], ignored: set[str]) -
         keys = counted(len(last_results(baseline.results)), "key")
         text += f"; the last result of each of {keys} is compared"
     if ignored and baseline.compare != "ids":
-        names = [f"column {name}" if name.isdecimal() else name for name in sorted(ignored)]
-        text += f", without {listed(names[:8])}"
+        text += f", without {field_list(ignored)}"
     return f"Without faults, {text}"
 
 
@@ -516,7 +544,7 @@ def _remarks(
         if place not in baseline.places and all(e.place != place for e in baseline.sums):
             yield (
                 f"the results in {place} have no ids and are not compared; to check them, "
-                "name only that topic with --output"
+                "name only that topic with --output [no-id]"
             )
     dead = baseline.dead_letters(run.results)
     if dead:
@@ -526,27 +554,28 @@ def _remarks(
     if others := [each.place for each in _records_written(run) if each.place not in known]:
         yield (
             f"the application also wrote to {listed(dict.fromkeys(others))}, which is not judged; "
-            "to judge it, add --output"
+            "to judge it, add --output [other-topic]"
         )
     old = {each.value for each in (*run.before, *baseline.sums)}
     judged = (e for e in run.results if e.place in baseline.places and e.value not in old)
     nameless = sum(not baseline.names(e) and (e.place, e.key) not in summed for e in judged)
     if nameless and baseline.compare == "ids" and not baseline.is_log:
-        yield f"the check ignores {counted(nameless, 'result')} without an id; add --compare all"
+        yield f"the check ignores {counted(nameless, 'result')} without an id; add --compare all [no-id]"
     without = sum(not _has_result(each) for each in baseline.counts.values()) - len(dead)
     if without > 0:
         yield (
             f"{without} of {counted(len(run.inputs), 'record')} had no result even without faults, "
-            "and are not judged; if that is no filter, the application loses them"
+            "and are not judged; if that is no filter, the application loses them [no-result]"
         )
     if baseline.is_log and options.results is None:
         yield (
             "the results are lines that the application prints; if they are only a log, "
             "name the real results with --results"
         )
-    ignored = sorted(baseline.ignored - baseline.totals - set(_serial_fields(baseline.results)))
-    if ignored and baseline.compare == "ids" and not baseline.is_log:
-        names = [f"column {name}" if name.isdecimal() else name for name in ignored[:8]]
-        yield f"the values of {listed(names)} are not compared"
+    printed_before = {result.value for result in run.before}
+    results = [
+        r for r in run.results if r.place in candidates and r.value not in printed_before
+    ]
+    yield from omission_remarks(baseline, baseline.results if baseline.is_log else results)
     if not baseline.keeps_order:
-        yield "the order of the results varies even without faults, and is not judged"
+        yield "the order of the results varies even without faults, and is not judged [varying-order]"

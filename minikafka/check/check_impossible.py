@@ -24,11 +24,13 @@ class CheckImpossible(ValueError):
 
     Attributes:
         output: the last lines that the application or a command wrote.
+        episode: the name of the episode in which a run failed, or "".
     """
 
     def __init__(self, message: str, output: Sequence[str] = ()) -> None:
         super().__init__(message)
         self.output = list(output)
+        self.episode = ""
 
 
 class SharedState(CheckImpossible):

@@ -18,7 +18,8 @@ from minikafka.core.base.config import config_text
 from minikafka.core.base.config_names import unknown_configs
 from minikafka.core.base.placeholders import PLACEHOLDERS, check_placeholders, names_in
 from minikafka.harness.input_sources import TOPIC
-from minikafka.report.passwords import password_mask
+from minikafka.harness.template import from_template
+from minikafka.report.passwords import password_mask, value_mask
 from minikafka.system import command_line, split_command
 
 FAULTS: Mapping[str, str] = {
@@ -30,6 +31,7 @@ FAULTS: Mapping[str, str] = {
     "slow-result": "one slow result",
     "store-down": "a store that is down",
     "store-cut": "a write that is stored but not confirmed",
+    "store-error": "a write that is answered with an error",
     "refuse-commit": "a refused commit",
     "lost-disk": "a lost disk",
     "second-instance": "another member of the group",
@@ -68,8 +70,26 @@ _REQUEST = re.compile(r"\s*([A-Za-z]+)\s+(https?://\S+)\s*")
 PAIR_OPTIONS = ("env", "header", "config")
 _AS_PROGRAM = "run the application as a program, for example minikafka check -- python app.py"
 _COMMANDS = ("before", "after", "results", "feed", "request")
-_LOWER = ("fault", "skip_fault", "compare", "engine")
-_NOT_REPEATED = ("name", "folder", "application", "program", "runs", "seed", "junit", "report")
+_LOWER = ("fault", "skip_fault", "compare", "repeats", "episode", "engine")
+_CHOICES = {"compare": "ids, all or last", "repeats": "none, unavoidable or any"}
+_RIVALS = {
+    "repeats": "at_least_once",
+    "at_least_once": "repeats",
+    "episode": "seed",
+    "seed": "episode",
+}
+"""An option on the command line also replaces its rival in `pyproject.toml`."""
+_NOT_REPEATED = (
+    "name",
+    "folder",
+    "application",
+    "program",
+    "runs",
+    "seed",
+    "episode",
+    "junit",
+    "report",
+)
 _OF_PROCESSES = (
     "feed",
     "file",
@@ -80,11 +100,12 @@ _OF_PROCESSES = (
     "timeout",
     "late",
     "request",
+    "episode",
 )
 
 
 class CheckOptions(Struct, frozen=True, kw_only=True):
-    """The options of `minikafka check`, under the names of its flags; docs/check.md describes them.
+    """The options of `minikafka check`, under the names of its flags; see docs/reference-check.md.
 
     Args:
         name: of the table in `pyproject.toml` that has some of the options.
@@ -111,6 +132,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
     compare: Literal["ids", "all", "last"] | None = None
     ignore: tuple[str, ...] = ()
     at_least_once: bool = False
+    repeats: Literal["none", "unavoidable", "any"] | None = None
     late: _Seconds | None = None
     env: tuple[str, ...] = ()
     file: tuple[str, ...] = ()
@@ -122,6 +144,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
     skip_fault: tuple[str, ...] = ()
     runs: _Count | None = None
     seed: int | None = None
+    episode: str | None = None
     jobs: Annotated[int, Meta(ge=1, le=64)] | None = None
     start_timeout: _Seconds | None = None
     timeout: _Seconds | None = None
@@ -151,6 +174,11 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
     def asks_for(self, fault: str) -> bool:
         """Return True if the user has named the fault, so that the application must survive it."""
         return fault in self.fault or "all" in self.fault
+
+    @property
+    def accepted_repeats(self) -> str:
+        """The value of `--repeats`, or the one that `--at-least-once` stands for."""
+        return self.repeats or ("any" if self.at_least_once else "none")
 
     @property
     def seeds(self) -> range:
@@ -239,27 +267,36 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         """Return True if an argument, a variable, a file or a command has the placeholder."""
         return placeholder in names_in(self._texts())
 
-    def password_mask(self) -> Callable[[str], str]:
-        """Return a function that removes the passwords of these options from a text."""
-        commands = (getattr(self, name) or "" for name in _COMMANDS)
-        return password_mask([*self.env, *self.header, *self.config, *commands, *self.program])
+    def password_mask(self, *, is_shared: bool = False) -> Callable[[str], str]:
+        """Return a function that removes the passwords of these options from a text.
 
-    def again(self, seed: int) -> str:
-        """Return the command that repeats the run of one seed, without its passwords."""
+        Args:
+            is_shared: also remove each value of `--env` and `--header` that may be a secret.
+        """
+        commands = (getattr(self, name) or "" for name in _COMMANDS)
+        mask = password_mask([*self.env, *self.header, *self.config, *commands, *self.program])
+        if not is_shared:
+            return mask
+        topics = [*self.topics, *self.output, *self.dead_letters]
+        mask_values = value_mask([*self.env, *self.header], harmless=topics)
+        return lambda text: mask(mask_values(text))
+
+    def again(self, selection: int | str, *, is_shared: bool = False) -> str:
+        """Return the command that repeats one seed or episode, without its passwords."""
         stored = read_options(self.name, {}, whole=False) if self.name else CheckOptions()
         words = ["minikafka", "check", *filter(None, [self.name or self.application])]
         for name in self.__struct_fields__:
             value = getattr(self, name)
-            if name in _NOT_REPEATED or value == getattr(stored, name):
+            if name in _NOT_REPEATED or value in (getattr(stored, name), None, False):
                 continue
             flag = "--" + name.replace("_", "-")
             for each in value if isinstance(value, tuple) else [value]:
                 text = f"{each:g}" if isinstance(each, float) else str(each)
                 words += [flag] if each is True else [flag, text]
-        words += ["--seed", str(seed)]
+        words += ["--episode" if isinstance(selection, str) else "--seed", str(selection)]
         if self.program != stored.program:
             words += ["--", *self.program]
-        mask = self.password_mask()
+        mask = self.password_mask(is_shared=is_shared)
         return mask(command_line(map(mask, words)))  # a flag and its password are two words
 
 
@@ -281,6 +318,9 @@ def read_options(
         values["application"] = name
     elif name is not None:
         values |= _named(name)
+    for option, rival in _RIVALS.items():
+        if given.get(option) is not None:
+            values.pop(rival, None)
     for option, value in given.items():
         if value is not None:
             values[option] = _plain(option, value, "the check")
@@ -294,7 +334,7 @@ def read_options(
     except msgspec.ValidationError as error:
         why, _, place = str(error).partition(" - at `$.")
         flag = re.split(r"\W", place)[0].replace("_", "-")
-        why = "must be ids, all or last" if flag == "compare" else f"is wrong: {why}"
+        why = f"must be {_CHOICES[flag]}" if flag in _CHOICES else f"is wrong: {why}"
         raise CheckImpossible(f"--{flag} {why}") from error
     if whole:
         _check_application(options)
@@ -436,6 +476,8 @@ def _check_program(options: CheckOptions) -> None:
         command = getattr(options, name)
         if command is not None and not command.strip():
             raise CheckImpossible(f"--{name} is empty: give it a command")
+        if name == "request" and command:
+            command = from_template(command.encode(), 1, "record-1").decode()
         _check_placeholders(command or "", f"--{name}")
     for name in options.file:
         _check_placeholders(read_user_file(options.path(name), "--file"), name, foreign=True)
@@ -453,6 +495,12 @@ def _check_program(options: CheckOptions) -> None:
 
 
 def _check_faults(options: CheckOptions) -> None:
+    if options.episode is not None and options.seed is not None:
+        raise CheckImpossible(
+            "--episode and --seed both select what runs: give only one of them"
+        )
+    if options.at_least_once and options.accepted_repeats != "any":
+        raise CheckImpossible("--at-least-once means --repeats any: give only one of them")
     for name in (*options.fault, *options.skip_fault):
         if name not in (*FAULTS, "all"):
             raise CheckImpossible(

@@ -116,7 +116,7 @@ def check_application(
 
 
 def verdict_for(
-    options: CheckOptions, progress: Progress = lambda *_: None, drive: Drive | None = None
+    options: CheckOptions, progress: Progress | None = None, drive: Drive | None = None
 ) -> Verdict:
     """Run a check, and write the files that the options name.
 
@@ -125,10 +125,11 @@ def verdict_for(
         CheckInterrupted: a signal has ended the check.
     """
     began_s = time.monotonic()  # noqa: TID251 - the user's waiting time
+    progress = progress or Progress()
     remarks = list(argument_remarks(options.program))
     check: ProgramCheck | ApplicationCheck
     if options.program:
-        from minikafka.check.process.program_check import ProgramCheck
+        from minikafka.check.program_check import ProgramCheck
 
         check = ProgramCheck(options, progress, drive or _run_beside)
     else:

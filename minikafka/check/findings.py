@@ -9,7 +9,7 @@ from msgspec import Struct, to_builtins
 from msgspec.structs import replace
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.core.base.words import counted
+from minikafka.core.base.words import counted, listed
 
 _WORDS = {
     "lost": "lost",
@@ -20,6 +20,14 @@ _WORDS = {
     "stuck": "never processed",
 }
 """The anomalies, worst first, with their names in the summary."""
+_RULES = {
+    "lost": "each committed record has its result",
+    "different": "results have the same values as without faults",
+    "duplicated": "each record has its result only once",
+    "aborted-read": "aborted records have no result",
+    "reordered": "results keep their order",
+    "stuck": "each record is processed in the end",
+}
 
 
 class TriedCure(Struct, frozen=True):
@@ -50,7 +58,11 @@ class Finding(Struct, frozen=True):
         marks: for the picture, the time and the kind of each step of the run, and True if the
             step concerns the record.
         fatal_s: the time of the step that made the anomaly final, if the steps show one.
-        output: the last lines that the program printed in that run.
+        output: the last lines that the program had printed at the fault.
+        episode: the name of the episode with the story; empty in a simulation.
+        episodes: the names of all episodes with the anomaly.
+        faults: those of the episode with the story, which has the fewest of them.
+        is_avoidable: False for a repeat that a fault forces on any at-least-once consumer.
     """
 
     anomaly: str
@@ -65,6 +77,30 @@ class Finding(Struct, frozen=True):
     marks: Sequence[tuple[float, str, bool]] = ()
     fatal_s: float | None = None
     output: Sequence[str] = ()
+    episode: str = ""
+    episodes: Sequence[str] = ()
+    faults: Sequence[str] = ()
+    is_avoidable: bool = True
+
+    @property
+    def identity(self) -> tuple[str, str, bool]:
+        """A value that is the same for the findings that a verdict shows as one."""
+        return self.anomaly, self.cause, self.is_avoidable
+
+    @property
+    def rule(self) -> str:
+        """The rule that the application broke."""
+        return _RULES[self.anomaly]
+
+    @property
+    def labels(self) -> Sequence[str]:
+        """The episodes with the anomaly, or else its seeds, as `Verdict.faults_by_label` names them."""
+        return self.episodes or [str(seed) for seed in self.seeds]
+
+    def is_accepted(self, repeats: str) -> bool:
+        """Return True if a value of `--repeats` accepts the finding."""
+        is_excused = repeats == "unavoidable" and not self.is_avoidable
+        return self.is_repeat and (repeats == "any" or is_excused)
 
     @property
     def is_repeat(self) -> bool:
@@ -73,14 +109,19 @@ class Finding(Struct, frozen=True):
 
     @property
     def title(self) -> str:
-        """For example `Lost: order-17 (seed 1)`."""
-        return f"{_WORDS[self.anomaly].capitalize()}: {self.record} (seed {self.seed})"
+        """For example `Lost: order-17 (a refused result and a rebalance)`."""
+        origin = listed(self.faults) if self.faults else self.episode or f"seed {self.seed}"
+        return f"{_WORDS[self.anomaly].capitalize()}: {self.record} ({origin})"
 
     def as_dict(self) -> dict[str, Any]:
         """Return the finding as it is printed with --json."""
-        for_page = ("marks", "fatal_s", "output")
-        fields = {key: value for key, value in to_builtins(self).items() if key not in for_page}
-        return fields | {"kind": "repeated" if self.anomaly == "duplicated" else self.anomaly}
+        fields: dict[str, Any] = to_builtins(self)
+        fields["kind"] = "repeated" if self.anomaly == "duplicated" else self.anomaly
+        fields["rule"] = self.rule
+        hidden = ["marks", "fatal_s", "output"]
+        if not self.episode:
+            hidden += ["episode", "episodes", "faults", "is_avoidable", "rule"]
+        return {key: value for key, value in fields.items() if key not in hidden}
 
 
 class RunOutcome(Struct, frozen=True):
@@ -92,31 +133,35 @@ class RunOutcome(Struct, frozen=True):
 
 def merged_findings(findings: Iterable[Finding]) -> list[Finding]:
     """Return the findings of all runs, each cause once, the worst first."""
-    found: dict[tuple[str, str], list[Finding]] = {}
+    found: dict[object, list[Finding]] = {}
     for each in findings:
-        found.setdefault((each.anomaly, each.cause), []).append(each)
+        found.setdefault(each.identity, []).append(each)
     merged = [
         replace(
-            min(same, key=lambda each: (len(each.story), each.seed)),
+            min(same, key=lambda each: (len(each.faults), len(each.story), each.seed)),
             records=sum(each.records for each in same),
             seeds=sorted({each.seed for each in same}),
+            episodes=sorted({each.episode for each in same} - {""}),
         )
         for same in found.values()
     ]
     order = list(_WORDS)
-    return sorted(merged, key=lambda each: (order.index(each.anomaly), -each.records))
+    return sorted(
+        merged,
+        key=lambda each: (not each.is_avoidable, order.index(each.anomaly), -each.records),
+    )
 
 
-def findings_summary(findings: Sequence[Finding], *, with_runs: bool = True) -> str:
-    """Return e.g. `3 records lost in 2 runs, 11 records repeated in 5 runs`."""
+def findings_summary(findings: Sequence[Finding], *, unit: str | None = "run") -> str:
+    """Return e.g. `3 records lost in 2 runs`; without a unit, only the records are counted."""
     parts = []
     for anomaly, word in _WORDS.items():
         same = [each for each in findings if each.anomaly == anomaly]
         if same:
             noun = "result" if anomaly == "different" else "record"
             records = counted(sum(each.records for each in same), noun)
-            seeds = len({seed for each in same for seed in each.seeds})
-            parts.append(f"{records} {word}" + f" in {counted(seeds, 'run')}" * with_runs)
+            count = len({label for finding in same for label in finding.labels})
+            parts.append(f"{records} {word}" + (f" in {counted(count, unit)}" if unit else ""))
     return ", ".join(parts)
 
 

@@ -20,9 +20,12 @@ from minikafka.harness.input_sources import (
 )
 from minikafka.harness.record_reader import InputRecord
 from minikafka.harness.registry_client import InputSchema
+from minikafka.harness.template import record_uuid
 
 SPARE_RECORDS = 60  # 50 to fill a waiting batch, and 10 to follow the copies in a simulation
 TEMPLATE = '{"id": "{id}", "number": {n}}'
+
+_UUID = re.compile(r"[\da-f]{8}(?:-?[\da-f]{4}){3}-?[\da-f]{12}", re.IGNORECASE)
 
 
 class CheckInput(Struct, frozen=True):
@@ -40,10 +43,18 @@ class CheckInput(Struct, frozen=True):
 
 
 def record_names(topics: Iterable[str], text: str) -> tuple[str, ...]:
-    """Return the ids of records of these topics that a text contains, in any letter case."""
+    """Return the ids of records of these topics that a text names by id or UUID, in any case."""
     pattern, prefixes = _id_pattern(tuple(topics))
     found = (f"{prefixes[word.lower()]}-{number}" for word, number in pattern.findall(text))
-    return tuple(dict.fromkeys(found))
+    uuids = (uuid.replace("-", "").lower() for uuid in _UUID.findall(text))
+    by_uuid = (_ids_by_uuid(prefix).get(uuid) for uuid in uuids for prefix in prefixes.values())
+    return tuple(dict.fromkeys([*found, *filter(None, by_uuid)]))
+
+
+@lru_cache(maxsize=128)
+def _ids_by_uuid(prefix: str) -> dict[str, str]:
+    names = (f"{prefix}-{number}" for number in range(1, RECORDS_MAX + SPARE_RECORDS + 1))
+    return {record_uuid(name).hex: name for name in names}
 
 
 @lru_cache(maxsize=16)

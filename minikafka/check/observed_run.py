@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import Struct, field
 
-from minikafka.check.application_run import KafkaUsage, Position, RunStep
+from minikafka.check.application_run import KafkaUsage, PlayedEpisode, Position, RunStep
 from minikafka.check.results import AppResult
 
 
@@ -22,8 +22,7 @@ class ObservedRun(Struct):
         overwrites: True if a result disappeared again, as a row that is updated does.
         aborted: the input records of aborted transactions.
         unseen: numbers of the results whose error the application never looked at.
-        faults: the faults that took place, in the words of the verdict.
-        not_covered: why the planned fault did not take place, if that is known.
+        episodes: those that a program went through, in order.
         unreached: an input record that the application had not finished at the end.
         is_unsure: True if the application may only have been slow.
         errors: the number of lines of its output that report an error.
@@ -41,8 +40,7 @@ class ObservedRun(Struct):
     overwrites: bool = False
     aborted: list[str] = []
     unseen: list[int] = []
-    faults: list[str] = []
-    not_covered: str = ""
+    episodes: list[PlayedEpisode] = []
     unreached: str | None = None
     is_unsure: bool = False
     errors: int = 0

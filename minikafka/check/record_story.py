@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_anomalies import ApplicationAnomaly
@@ -29,7 +30,7 @@ _SENTENCES = {
     "sought": "{name} reads from offset {offset}, because it called seek {text}",
     "began": "{name} reads from offset {offset}",
     "signalled": "{name} got SIGTERM",
-    "killed": "{name} was killed",
+    "killed": "{name} was killed {text}",
     "stopped": "{name} ended: {text}",
     "stopped on request": "{name} ended",
     "started": "{name} started again",
@@ -37,6 +38,7 @@ _SENTENCES = {
     "rebalanced": "{text}",
     "fault": "{text}",
     "event": "{text}",
+    "disrupted": "{text}",
 }
 _ENDINGS = {
     "lost": "{record} has no result",
@@ -46,8 +48,26 @@ _ENDINGS = {
     "reordered": "{record} has its result behind that of a later record",
 }
 _ENDS = ("killed", "stopped")
-_OF_RUN = (*_ENDS, "signalled", "started", "rebalanced", "fault", "failed", "event")
-_FAULTS = ("killed", "signalled", "rebalanced", "fault", "failed", "event", "refused")
+_OF_RUN = (
+    *_ENDS,
+    "signalled",
+    "started",
+    "rebalanced",
+    "fault",
+    "failed",
+    "event",
+    "disrupted",
+)
+_FAULTS = (
+    "killed",
+    "signalled",
+    "rebalanced",
+    "fault",
+    "failed",
+    "event",
+    "disrupted",
+    "refused",
+)
 _ANSWERS = ("acknowledged", "refused", "committed")
 
 
@@ -58,6 +78,15 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
         name: of the application.
     """
     record = anomaly.record
+    episode, end_s = run.episode_of(anomaly.name, record)
+    # The faults of other episodes would distract from the one that caused the anomaly.
+    own = [
+        step
+        for step in run.steps
+        if step.at_s <= end_s
+        and (step.at_s >= episode.began_s or step.kind not in (*_OF_RUN, "refused"))
+    ]
+    run = replace(run, steps=own)
     steps = _with_fault(_Selection(run, anomaly).steps(), run)
     results = run.outputs.get(record, ())
     places = ", ".join(map(str, results[:4])) + (", …" if len(results) > 4 else "")
@@ -196,7 +225,9 @@ class _Selection:
         if self._anomaly.name not in ("lost", "stuck"):
             return last
         steps, ended = self._run.steps, False
-        last = max([last, *(n for n, step in enumerate(steps) if step.kind == "event")])
+        last = max(
+            [last, *(n for n, step in enumerate(steps) if step.kind in ("event", "disrupted"))]
+        )
         for index in range(self._first(), len(steps)):
             ended = ended or steps[index].kind in _ENDS
             if (
@@ -249,4 +280,4 @@ class _Selection:
             return self._has_ended
         if step.kind == "fault":
             return self._awaits_answer
-        return step.kind in ("failed", "event") or self._is_resumed(step)
+        return step.kind in ("failed", "event", "disrupted") or self._is_resumed(step)

@@ -46,6 +46,13 @@ def fields_of(result: AppResult) -> Mapping[str, str]:
     return found | {str(number): each.strip() for number, each in enumerate(columns, 1)}
 
 
+def fields_with_times(result: AppResult) -> set[str]:
+    """Return the fields in which `fields_of` has replaced a date or a time."""
+    if not _TIME.search(result.text):
+        return set()
+    return {name for name, value in fields_of(result).items() if "TIME" in value}
+
+
 def _flattened(value: Any, path: str) -> Iterator[tuple[str, str]]:
     if isinstance(value, dict | list) and value:
         for name, each in value.items() if isinstance(value, dict) else enumerate(value, 1):

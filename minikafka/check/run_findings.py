@@ -3,20 +3,27 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
-from minikafka.check.anomaly_cause import AnomalyCause, cures_of
+from minikafka.check.anomaly_cause import ALWAYS_AVOIDABLE, AnomalyCause, cures_of
 from minikafka.check.application_anomalies import ApplicationAnomaly, application_anomalies
 from minikafka.check.application_run import ApplicationRun, Position, RunStep
-from minikafka.check.baseline import Baseline
+from minikafka.check.baseline import Baseline, subtract_results
 from minikafka.check.findings import Finding
 from minikafka.check.input_records import record_names
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.record_story import record_story, run_story
-from minikafka.check.result_fields import KEY, all_higher, fields_of, fingerprint, shown
+from minikafka.check.result_fields import (
+    KEY,
+    all_higher,
+    fields_of,
+    fingerprint,
+    last_results,
+    shown,
+)
 from minikafka.check.results import AppResult, is_own_topic
 
 EXAMPLES = 2
@@ -24,7 +31,16 @@ MARKS_MAX = 1_500
 
 _OF_RESULT = ("sent", "acknowledged", "refused", "unconfirmed")
 _FATAL = {"lost": ("answered", 0), "duplicated": ("sent", 1)}
-_FAULTS = ("signalled", "killed", "stopped", "rebalanced", "fault", "failed", "event")
+_FAULTS = (
+    "signalled",
+    "killed",
+    "stopped",
+    "rebalanced",
+    "fault",
+    "failed",
+    "event",
+    "disrupted",
+)
 
 
 def assigned_run(run: ObservedRun, baseline: Baseline) -> ApplicationRun:
@@ -66,6 +82,7 @@ def assigned_run(run: ObservedRun, baseline: Baseline) -> ApplicationRun:
         frozenset(run.unseen),
         frozenset(run.aborted),
         baseline.usage,
+        episodes=run.episodes,
     )
 
 
@@ -82,18 +99,19 @@ def run_findings(
     seed: int,
     assigned: ApplicationRun | None = None,
 ) -> list[Finding]:
-    """Return the findings of a run, each cause once.
+    """Return the findings of a run, each cause once for each episode.
 
     Args:
         name: of the application, for the stories.
         assigned: the result of `assigned_run`, if the runner has added to it.
     """
     judge = _Judge(run, assigned or assigned_run(run, baseline), baseline, name, seed)
-    found: dict[tuple[str, str], Finding] = {}
-    for each in judge.by_ids() if baseline.compare == "ids" else judge.by_values():
-        known = found.setdefault((each.anomaly, each.cause), replace(each, records=0))
-        found[each.anomaly, each.cause] = replace(known, records=known.records + each.records)
-    return list(found.values())
+    merged: dict[object, Finding] = {}
+    for finding in judge.by_ids() if baseline.compare == "ids" else judge.by_values():
+        key = finding.episode, finding.identity
+        known = merged.setdefault(key, replace(finding, records=0))
+        merged[key] = replace(known, records=known.records + finding.records)
+    return list(merged.values())
 
 
 @dataclass
@@ -103,7 +121,7 @@ class _Judge:
     _baseline: Baseline
     _name: str
     _seed: int
-    _told: set[tuple[str, AnomalyCause]] = field(default_factory=set)
+    _told: set[object] = field(default_factory=set)
 
     def by_ids(self) -> Iterator[Finding]:
         """Yield the anomalies of records. If none is missing, yield wrong values too."""
@@ -116,7 +134,7 @@ class _Judge:
         if self._set_aside() or baseline.counts.keys() - self._run.inputs.keys():
             return  # a request that was not accepted changes the totals, too
         missing, extra = self._changed_values()
-        ignored = baseline.ignored
+        ignored = set(baseline.ignored)
         if not missing and baseline.totals:
             judged = [
                 e for e in self._run.results if self._run.inputs.keys() & baseline.names(e)
@@ -129,7 +147,7 @@ class _Judge:
         # Nothing tells the share of spare records in a total without an id.
         if not missing and baseline.names_in(self._run.results) <= self._run.inputs.keys():
             missing, extra = baseline.changed_sums(self._run.results)
-            ignored = baseline.sums_ignored
+            ignored = set(baseline.sums_ignored)
         if missing:
             yield self._of_values(missing, extra, ignored)
 
@@ -148,16 +166,18 @@ class _Judge:
             for place, (least, most) in baseline.counts.get(name, {}).items():
                 # A result with several ids depends on its batch.
                 old, new = (
-                    {
-                        fingerprint(e, baseline.ignored): e
-                        for e in results[name][place]
-                        if len(baseline.names(e)) == 1
-                    }
+                    [
+                        result
+                        for result in results[name][place]
+                        if len(baseline.names(result)) == 1
+                    ]
                     for results in (expected, actual)
                 )
-                if least == most and old.keys() - new.keys() and new.keys() - old.keys():
-                    missing += [result for mark, result in old.items() if mark not in new]
-                    extra += [result for mark, result in new.items() if mark not in old]
+                gone = subtract_results(old, new, baseline.ignored)
+                instead = subtract_results(new, old, baseline.ignored)
+                if least == most and gone and instead:
+                    missing += gone
+                    extra += instead
         return missing, extra
 
     def by_values(self) -> Iterator[Finding]:
@@ -226,23 +246,28 @@ class _Judge:
             yield self._of_values(missing, extra, ignored)
 
     def _of_record(self, anomaly: ApplicationAnomaly) -> Finding:
-        is_first = (anomaly.name, anomaly.cause) not in self._told
-        self._told.add((anomaly.name, anomaly.cause))
-        story = record_story(self._assigned, anomaly, self._name) if is_first else []
+        finding = self._finding(anomaly.name, anomaly.record, anomaly.cause, [], 1)
+        if (finding.episode, finding.identity) in self._told:
+            return finding
+        self._told.add((finding.episode, finding.identity))
+        story = record_story(self._assigned, anomaly, self._name)
         finding = self._finding(anomaly.name, anomaly.record, anomaly.cause, story, 1)
-        return replace(finding, fatal_s=self._fatal_s(anomaly)) if is_first else finding
+        return replace(finding, fatal_s=self._fatal_s(anomaly))
 
     def _fatal_s(self, anomaly: ApplicationAnomaly) -> float | None:
         """Return the time of the commit or response that gave up a record, or of its last copy."""
         kind, skip = _FATAL.get(anomaly.name, ("", 0))
-        step = anomaly.commit or next(reversed(self._steps(anomaly.record, kind)[skip:]), None)
+        _, end_s = self._assigned.episode_of(anomaly.name, anomaly.record)
+        steps = [step for step in self._steps(anomaly.record, kind) if step.at_s <= end_s]
+        step = anomaly.commit or next(reversed(steps[skip:]), None)
         return None if step is None else round(step.at_s, 4)
 
     def _of_values(
-        self, missing: Sequence[AppResult], extra: Sequence[AppResult], ignored: set[str]
+        self, missing: Sequence[AppResult], extra: Sequence[AppResult], ignored: Collection[str]
     ) -> Finding:
         """Return the finding for results whose values differ."""
-        is_higher = all_higher(missing, extra, ignored) and self._has_repeats()
+        is_higher = all_higher(missing, extra, ignored) or self._counters_end_higher()
+        is_higher &= self._has_repeats()
         cause = AnomalyCause.COUNTED_TWICE if is_higher else AnomalyCause.STATE_LOST
         if self._baseline.usage.in_memory and not is_higher:
             cause = AnomalyCause.IN_MEMORY
@@ -252,11 +277,25 @@ class _Judge:
         ending = [f"without faults: {shown(each)}" for each in examples]
         ending += [f"in this run:    {shown(each)}" for each in instead[:EXAMPLES]]
         ending += [] if extra else ["in this run:    no such result"]
-        story = run_story(self._assigned.steps, ending, self._name)
+        story = run_story(self._last_steps(), ending, self._name)
         first = (examples or instead)[0]
         names = record_names(self._baseline.topics, first.text)
         about = names[0] if names else first.key or shown(first)
         return self._finding("different", about, cause, story, max(len(missing), len(extra)))
+
+    def _counters_end_higher(self) -> bool:
+        """Return True if keys are updated, and end too high. Their other values then tell nothing."""
+        baseline = self._baseline
+        expected = last_results(baseline.results)
+        if baseline.compare != "all" or 2 * len(expected) > len(baseline.results):
+            return False
+        missing, extra = replace(baseline, compare="last").differences(self._run.results)
+        return bool(missing) and all_higher(missing, extra, baseline.ignored)
+
+    def _last_steps(self) -> list[RunStep]:
+        """Return the steps of the last episode."""
+        episode, _ = self._assigned.episode_of("different", "")
+        return [step for step in self._assigned.steps if step.at_s >= episode.began_s]
 
     def _has_repeats(self) -> bool:
         """Return True if the application received a record twice, or may have sent one twice."""
@@ -279,10 +318,33 @@ class _Judge:
     ) -> Finding:
         baseline = self._baseline
         cures = cures_of(cause, baseline.usage.client, has_topics=bool(baseline.outputs))
-        marks = _marks(self._assigned.steps, record) if story else []
+        episode, end_s = self._assigned.episode_of(anomaly, record)
+        steps = (step for step in self._assigned.steps if episode.began_s <= step.at_s <= end_s)
         finding = Finding(anomaly, record, self._seed, story, cause, cures, count)
-        output = () if baseline.usage.sees_calls else self._run.output
-        return replace(finding, marks=marks, output=output)
+        return replace(
+            finding,
+            episode=episode.name,
+            faults=episode.faults,
+            is_avoidable=not finding.is_repeat or self._is_avoidable(finding),
+            marks=_marks(list(steps), record) if story else [],
+            output=episode.output,
+        )
+
+    def _is_avoidable(self, repeat: Finding) -> bool:
+        """Return True if no fault that took place excuses a repeat."""
+        episode, until_s = self._assigned.episode_of(repeat.anomaly, repeat.record)
+        since_s = episode.began_s
+        if repeat.anomaly == "duplicated" and (sent := self._steps(repeat.record, "sent")):
+            since_s = min(since_s, sent[0].at_s)
+            if self._baseline.usage.sees_calls:  # a simulated run has several faults
+                since_s = sent[0].at_s
+                until_s = math.inf if len(sent) == 1 else sent[-1].at_s
+        elif stored := self._steps(repeat.record, "stored"):
+            since_s = min(since_s, stored[0].at_s)
+        if repeat.cause is AnomalyCause.RETRY:
+            return False  # its producer is not idempotent
+        is_excused = self._assigned.excuses_repeats(since_s, until_s)
+        return repeat.cause in ALWAYS_AVOIDABLE or not is_excused
 
 
 def _marks(steps: Sequence[RunStep], record: str) -> list[tuple[float, str, bool]]:

@@ -53,6 +53,8 @@ class StepRecorder:
         sent: the place and the record of each result that the application sent, by number.
         committing: number of commits that the application waits for.
         commits_automatically: True if a commit that it did not request comes from its client.
+        ends: how often the application's process has ended.
+        disturbed_writes: the number of writes that a fault has singled out.
         lent: returns the partitions that a consumer of the check has in the group.
     """
 
@@ -79,6 +81,8 @@ class StepRecorder:
         self.aborted: dict[str, None] = {}
         self.committed: dict[tuple[str, int], int] = {}
         self.sent: dict[int, tuple[str, Any]] = {}
+        self.ends = 0
+        self.disturbed_writes = 0
         self.committing = 0
         self.commits_automatically = self.usage.sees_calls
         self.lent: Callable[[], Iterable[tuple[str, int]]] = tuple
@@ -194,6 +198,11 @@ class StepRecorder:
 
     # --- the process ---------------------------------------------------------------------------
 
+    @property
+    def has_ended(self) -> bool:
+        """True between the end of the application's process and its next start."""
+        return not self._runs
+
     def started(self) -> None:
         """Add a new start of the application's process."""
         self._runs = True
@@ -212,6 +221,7 @@ class StepRecorder:
     ) -> None:
         """Add the end of the application's process; no effect if it has ended already."""
         if self._runs:
+            self.ends += 1
             self._ended_committing = self.committing > 0 or not self.commits_automatically
             self._ended_ending = self._commits_ending
             self._runs, self._last_end = False, len(self.steps)

@@ -2,20 +2,44 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
-from typing import Any, TypeAlias
+from collections.abc import Callable, Coroutine, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, NamedTuple, TypeAlias
 
-from msgspec.structs import replace
+from msgspec import structs
 
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.findings import Finding, finding_text, findings_summary, merged_findings
 from minikafka.core.base.words import counted, listed
 
-Progress: TypeAlias = Callable[[str, int], None]
-"""Gets the present stage of a check, and the number of runs that have ended since the last call."""
 Drive: TypeAlias = Callable[[Coroutine[Any, Any, Any]], Any]
 """Runs a coroutine in an event loop of its own, and returns its result."""
+
+
+class Progress:
+    """Receives the progress of a check. This class ignores it."""
+
+    def expect(self, total: int) -> None:
+        """Set the number of episodes."""
+
+    def advance(self, stage: str, ended: int) -> None:
+        """Note the present stage, and the runs or episodes that have ended since the last call."""
+
+    def announce(self, finding: str) -> None:
+        """Show a finding that is confirmed, while the check goes on."""
+
+
+class JudgedRun(NamedTuple):
+    """A simulated run or an episode, with the faults that took place in it.
+
+    Args:
+        seed: None for a generated episode.
+    """
+
+    seed: int | None
+    faults: Sequence[str]
+    findings: Sequence[Finding]
+    episode: str = ""
 
 
 class ApplicationFailed(AssertionError):
@@ -38,13 +62,15 @@ class Verdict:
         basis: how many records had a result without faults, and where.
         runs: the number of runs with faults that were judged.
         findings: one for each cause, the worst first. The application passes if there is none.
-        accepted: the repeats that `at_least_once` accepts.
+        accepted: the repeats that `repeats` or `at_least_once` accepts.
         remarks: sentences about things that the application need not survive, and about limits
             of the verdict.
         covered: the seeds in which each fault took place.
         not_covered: the reason for each fault that did not take place.
         seconds: the time that the check took.
         interrupted: True if a signal ended the check, so that the application has not passed.
+        episodes: the faults that took place in each episode of a program, by its name.
+        is_shared: True for the verdict in a file, whose commands leave out all doubtful values.
     """
 
     options: CheckOptions
@@ -57,20 +83,35 @@ class Verdict:
     not_covered: Mapping[str, str] = field(default_factory=dict)
     seconds: float = 0.0
     interrupted: bool = False
+    episodes: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    is_shared: bool = False
+
+    @property
+    def faults_by_label(self) -> Mapping[str, Sequence[str]]:
+        """The faults of each episode, or else of each seed."""
+        groups = [*self.covered.values(), *(f.seeds for f in (*self.findings, *self.accepted))]
+        return self.episodes or {
+            str(seed): [name for name, seeds in self.covered.items() if seed in seeds]
+            for seed in sorted({seed for seeds in groups for seed in seeds})
+        }
 
     @property
     def summary(self) -> str:
         """For example `24 runs in 20 s: 3 records lost in 2 runs`."""
-        found = findings_summary(self.findings)
+        unit = "episode" if len(self.episodes) > self.runs else "run"
+        total = counted(max(self.runs, len(self.episodes)), unit)
+        found = findings_summary(self.findings, unit=unit)
         if self.interrupted:
-            return (
-                f"Interrupted after {counted(self.runs, 'run')}: {found or 'no finding so far'}"
-            )
+            return f"Interrupted after {total}: {found or 'no finding so far'}"
         if self.accepted:
-            accepted = findings_summary(self.accepted)
-            found = f"{found or 'nothing lost'}; --at-least-once accepts {accepted}"
-        found = found or "nothing lost, nothing repeated"
-        return f"{counted(self.runs, 'run')} in {self.seconds:.0f} s: {found}"
+            flag = (
+                f"--repeats {self.options.repeats}"
+                if self.options.repeats
+                else "--at-least-once"
+            )
+            accepted = findings_summary(self.accepted, unit=unit)
+            found = f"{found or 'nothing lost'}; {flag} accepts {accepted}"
+        return f"{total} in {self.seconds:.0f} s: {found or 'nothing lost, nothing repeated'}"
 
     @property
     def coverage(self) -> str:
@@ -87,15 +128,49 @@ class Verdict:
         missing = [f"{listed(names)} ({why})" for why, names in reasons.items()]
         return f"{text}. Not covered: {'; '.join(missing)}" if missing else text
 
+    def again(self, finding: Finding) -> str:
+        """Return the command that repeats the episode or the run of a finding."""
+        return self.options.again(finding.episode or finding.seed, is_shared=self.is_shared)
+
     def story(self, finding: Finding) -> str:
         """Return the story of a finding, with its cures and the command that repeats its run."""
-        return finding_text(finding, self.options.again(finding.seed))
+        return finding_text(finding, self.again(finding))
 
     def text(self) -> str:
         """Return the verdict as the command prints it."""
-        ending = [*(f"Remark: {each}" for each in self.remarks), self.coverage]
-        stories = [self.story(each) for each in self.findings]
+        is_single = self.options.seed is not None or self.options.episode is not None
+        stories = [self.story(f) for f in self.findings if f.is_avoidable or is_single]
+        if lines := [
+            f"{f.title}: {f.cause}" for f in self.findings if not (f.is_avoidable or is_single)
+        ]:
+            lines.append(
+                "Only idempotent writes or transactions prevent such repeats. "
+                "To accept them, add --repeats unavoidable."
+            )
+            stories.append("\n".join(lines))
+        ending = [*(f"Remark: {remark}" for remark in self.remarks), self.coverage]
         return "\n\n".join([f"{self.basis}\n{self.summary}", *stories, "\n".join(ending)])
+
+    def without_secrets(self, *, is_shared: bool = False) -> Verdict:
+        """Return the verdict with `***` for what `CheckOptions.password_mask` hides."""
+        mask = self.options.password_mask(is_shared=is_shared)
+
+        def masked(finding: Finding) -> Finding:
+            return structs.replace(
+                finding,
+                record=mask(finding.record),
+                story=list(map(mask, finding.story)),
+                output=list(map(mask, finding.output)),
+            )
+
+        return replace(
+            self,
+            findings=list(map(masked, self.findings)),
+            accepted=list(map(masked, self.accepted)),
+            remarks=list(map(mask, self.remarks)),
+            not_covered={name: mask(why) for name, why in self.not_covered.items()},
+            is_shared=is_shared,
+        )
 
     def as_dict(self) -> dict[str, Any]:
         """Return the verdict as it is printed with --json."""
@@ -107,6 +182,7 @@ class Verdict:
             "remarks": list(self.remarks),
             "covered": {name: list(seeds) for name, seeds in self.covered.items()},
             "not_covered": dict(self.not_covered),
+            **({"episodes": dict(self.episodes)} if self.episodes else {}),
             **({"interrupted": True} if self.interrupted else {}),
         }
 
@@ -114,31 +190,25 @@ class Verdict:
 def verdict_of(
     options: CheckOptions,
     basis: str,
-    runs: Iterable[tuple[int, Sequence[str], Sequence[Finding]]],
+    runs: Sequence[JudgedRun],
     remarks: Sequence[str],
     not_covered: Mapping[str, str],
 ) -> Verdict:
-    """Return the verdict of all runs.
-
-    Args:
-        runs: the seed of each run, the faults that took place in it, and its findings.
-    """
-    runs = list(runs)
+    """Return the verdict of all runs or episodes."""
     covered: dict[str, list[int]] = {}
-    for seed, faults, _ in runs:
-        for name in dict.fromkeys(faults):
-            covered.setdefault(name, []).append(seed)
-    mask = options.password_mask()
-
-    def masked(lines: Iterable[str]) -> list[str]:
-        return list(map(mask, lines))
-
-    remarks = masked(remarks)
-    not_covered = {name: mask(why) for name, why in not_covered.items() if name not in covered}
-    found = [
-        replace(f, record=mask(f.record), story=masked(f.story), output=masked(f.output))
-        for f in merged_findings(each for _, _, findings in runs for each in findings)
-    ]
-    accepted = [each for each in found if options.at_least_once and each.is_repeat]
-    findings = [each for each in found if each not in accepted]
-    return Verdict(options, basis, len(runs), findings, accepted, remarks, covered, not_covered)
+    for run in runs:
+        for name in dict.fromkeys(run.faults):
+            covered.setdefault(name, []).extend([] if run.seed is None else [run.seed])
+    merged = merged_findings(finding for run in runs for finding in run.findings)
+    accepted = [finding for finding in merged if finding.is_accepted(options.accepted_repeats)]
+    return Verdict(
+        options,
+        basis,
+        len(runs),
+        [finding for finding in merged if finding not in accepted],
+        accepted,
+        remarks,
+        covered,
+        {name: why for name, why in not_covered.items() if name not in covered},
+        episodes={run.episode: run.faults for run in runs if run.episode},
+    ).without_secrets()

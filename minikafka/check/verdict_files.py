@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import partial
+from itertools import groupby
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
 from minikafka import __version__
@@ -11,6 +12,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding, finding_advice
 from minikafka.check.verdict import Verdict
+from minikafka.core.base.words import listed
 from minikafka.report.axes import number_text, time_axis
 from minikafka.report.page import Markup, document, drawings, element, joined, table, xml_text
 
@@ -29,6 +31,8 @@ _LINES = {
     "fault": "fault",
     "failed": "fault",
     "event": "fault",
+    "disrupted": "fault",
+    "refused": "refused",
 }
 _WIDTH, _LEFT, _RIGHT, _TOP, _LANE = 900, 70, 24, 46, 30
 _STYLE = """
@@ -44,7 +48,12 @@ def write_files(options: CheckOptions, outcome: Verdict | CheckImpossible) -> No
         CheckImpossible: a file cannot be written.
     """
     title = options.name or options.application or " ".join(options.program)
-    title = options.password_mask()(title)
+    mask = options.password_mask(is_shared=True)
+    title = mask(title)
+    if isinstance(outcome, Verdict):
+        outcome = outcome.without_secrets(is_shared=True)
+    else:
+        outcome = CheckImpossible(mask(str(outcome)), list(map(mask, outcome.output)))
     for name, text_of in ((options.junit, _junit), (options.report, _page)):
         if name is not None:
             try:
@@ -66,11 +75,13 @@ def _junit(title: str, outcome: Verdict | CheckImpossible) -> str:
         error.text = "\n".join(outcome.output)
     else:
         suite.set("time", f"{outcome.seconds:.1f}")
-        seeds = {seed for each in outcome.covered.values() for seed in each}
-        others = {seed for each in outcome.findings for seed in each.seeds} - seeds
-        cases = {**outcome.covered, **({"other runs": sorted(others)} if others else {})}
-        for name, own in cases.items():
-            found = [each for each in outcome.findings if set(own) & set(each.seeds)]
+        cases: dict[str, set[str]] = {name: set() for name in outcome.covered}
+        failed = {label for finding in outcome.findings for label in finding.labels}
+        for label, faults in outcome.faults_by_label.items():
+            for name in faults or (["other runs"] if label in failed else []):
+                cases.setdefault(name, set()).add(label)
+        for name, labels in cases.items():
+            found = [finding for finding in outcome.findings if labels & set(finding.labels)]
             made = case(name)
             if found:
                 failure = SubElement(
@@ -103,6 +114,19 @@ def _sections(verdict: Verdict) -> Iterator[Markup]:
     yield element("p", "dim", f"{verdict.basis}. minikafka {__version__}")
     yield element("p", kind, element("b", "", verdict.summary))
     found = [*verdict.findings, *verdict.accepted]
+    rows = [
+        (
+            element("a", "", finding.rule, href=f"#finding-{number}"),
+            listed(finding.faults) if finding.faults else f"seed {finding.seed}",
+            ("fails" if finding in verdict.findings else "accepted")
+            + ("" if finding.is_avoidable else ", unavoidable"),
+            str(finding.records),
+        )
+        for number, finding in enumerate(found, 1)
+    ]
+    if rows:
+        heads = ("broken rule", "smallest set of faults", "outcome", "records")
+        yield element("div", "panel runs", table(heads, rows, 0, 1, 2))
     for number, finding in enumerate(found, 1):
         is_accepted = number > len(verdict.findings)
         parts = _finding(verdict, finding, finding.title + ", accepted" * is_accepted)
@@ -115,9 +139,7 @@ def _sections(verdict: Verdict) -> Iterator[Markup]:
             yield element("h2", "", heading)
             yield element("ul", "", *(element("li", "", line) for line in lines))
     runs = []
-    seeds = (*verdict.covered.values(), *(each.seeds for each in found))
-    for seed in sorted({seed for each in seeds for seed in each}):
-        faults = "; ".join(name for name, own in verdict.covered.items() if seed in own)
+    for label, faults in verdict.faults_by_label.items():
         links = [
             element(
                 "a",
@@ -126,17 +148,21 @@ def _sections(verdict: Verdict) -> Iterator[Markup]:
                 href=f"#finding-{n}",
             )
             for n, f in enumerate(found, 1)
-            if seed in f.seeds
+            if label in f.labels
         ]
-        runs.append((str(seed), faults, joined(links) or element("span", "dim", "none")))
-    yield element("h2", "", "Runs")
-    yield element("div", "panel runs", table(("seed", "faults", "findings"), runs, 1, 2))
+        runs.append((label, "; ".join(faults), joined(links) or element("span", "dim", "none")))
+    yield element("h2", "", "Episodes" if verdict.episodes else "Runs")
+    columns = ("episode" if verdict.episodes else "seed", "faults", "findings")
+    yield element("div", "panel runs", table(columns, runs, 0, 1, 2))
 
 
 def _finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]:
     yield element("h3", "", title)
     if finding.marks:
-        caption = f"The run of seed {finding.seed}. Each stroke is a step."
+        origin = (
+            f"episode {finding.episode}" if finding.episode else f"run of seed {finding.seed}"
+        )
+        caption = f"The {origin}. Each stroke is a step."
         if any(is_own for _, _, is_own in finding.marks):
             caption += f" Dots are steps of {finding.record}."
         if finding.fatal_s is not None:
@@ -144,10 +170,10 @@ def _finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]
         yield drawings(caption, _WIDTH, partial(_picture, finding))
         yield element("p", "dim", caption)
     yield element("pre", "", "\n".join(finding.story))
-    for label, text in finding_advice(finding, verdict.options.again(finding.seed)):
+    for label, text in finding_advice(finding, verdict.again(finding)):
         yield element("p", "", element("b", "", f"{label}: "), text)
     if finding.output:
-        yield element("h4", "", "The last output of the program")
+        yield element("h4", "", "The program's output at the fault")
         yield element("pre", "output", "\n".join(finding.output))
 
 
@@ -187,6 +213,8 @@ def _picture(finding: Finding, width: int) -> tuple[Markup, int]:
         for at_s, kind, _ in marks
         if kind in _LINES and at_s >= first_s
     ]
+    # An outage refuses many writes in a row.
+    lines = [next(same) for _, same in groupby(lines, key=lambda line: line[1])]
     for number, (x, word) in enumerate(lines):
         y, is_left = 12 + number % 3 * 13, x > width - _LEFT
         anchor = {"x": x - 3, "text_anchor": "end"} if is_left else {"x": x + 3}

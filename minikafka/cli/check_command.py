@@ -8,7 +8,7 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Coroutine, Iterator, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from typing import Any
@@ -45,7 +45,10 @@ def check_command(
         options = read_options(name, given)
         _note_dropped_pairs(options)
         scheduler_of(COMMAND, options.engine, options.scheduler)
-        with interrupts() as signals, _progress(len(options.seeds)) as progress:
+        with (
+            interrupts() as signals,
+            _progress(1 if options.episode else len(options.seeds)) as progress,
+        ):
             verdict = verdict_for(options, progress, partial(_drive, signals))
     except CheckImpossible as error:
         for line in error.output:
@@ -118,24 +121,50 @@ def _drive(received: list[int], work: Coroutine[Any, Any, Any]) -> Any:
     return results[0]
 
 
+class _LogProgress(Progress):
+    """Shows the progress as lines of a log."""
+
+    def __init__(self, runs: int) -> None:
+        self._total = runs
+        self._unit = "runs"
+        self._done = 0
+        self._shown_s = time.monotonic()  # noqa: TID251 - the user's waiting time
+
+    def expect(self, total: int) -> None:
+        if total != self._total:
+            self._total = total
+            self._unit = "episodes"
+
+    def advance(self, stage: str, ended: int) -> None:
+        self._done += ended
+        now_s = time.monotonic()  # noqa: TID251
+        if now_s - self._shown_s >= LOG_INTERVAL_S:
+            self._shown_s = now_s
+            parts = [f"{self._done} of {self._total} {self._unit} done"] if self._done else []
+            self.announce("; ".join([*parts, f"now: {stage}"] if stage else parts))
+
+    def announce(self, finding: str) -> None:
+        if self._total > 1:
+            with suppress(OSError):  # the reader of the log has gone
+                show_note(f"{COMMAND}: {finding}")
+
+
+class _BarProgress(_LogProgress):
+    """Shows the progress as a bar, with the findings above it."""
+
+    def __init__(self, runs: int, update: Callable[..., None]) -> None:
+        super().__init__(runs)
+        self._update = update
+
+    def advance(self, stage: str, ended: int) -> None:
+        self._update(total=self._total, advance=ended, description=stage or None)
+
+
 @contextmanager
 def _progress(runs: int) -> Iterator[Progress]:
     """Show a progress bar on a terminal, and lines in a log."""
-    if sys.stderr.isatty():
-        with progress_bar() as bar:
-            task = bar.add_task("starting", total=runs)
-            yield lambda stage, ended: bar.update(
-                task, advance=ended, description=stage or None
-            )
+    if not sys.stderr.isatty():
+        yield _LogProgress(runs)
         return
-    done, shown_s = 0, time.monotonic()  # noqa: TID251 - the user's waiting time
-
-    def log(stage: str, ended: int) -> None:
-        nonlocal done, shown_s
-        done, now_s = done + ended, time.monotonic()  # noqa: TID251
-        if runs > 1 and now_s - shown_s >= LOG_INTERVAL_S:
-            shown_s = now_s
-            with suppress(OSError):  # the reader of the log has gone
-                show_note(f"{COMMAND}: {done} of {runs} runs done{stage and f'; now: {stage}'}")
-
-    yield log
+    with progress_bar() as bar:
+        yield _BarProgress(runs, partial(bar.update, bar.add_task("starting", total=runs)))

@@ -42,19 +42,23 @@ Topic = Annotated[
     _option(
         _INPUT,
         "NAME[:PARTITIONS]",
-        "Topic that the application reads; repeatable. Default: those that it reads, with 3 partitions.",
+        "Input topic; repeatable. Default: the topics that the application subscribes to, with 3 partitions each.",
     ),
 ]
 Records = Annotated[
     int | None,
-    _option(_INPUT, "N", "Records to feed it in each run. Default: 50, or all of a file."),
+    _option(
+        _INPUT,
+        "N",
+        "Number of input records in each run. Default: 50, more if episodes share a run, or all records of a file.",
+    ),
 ]
 Input = Annotated[
     Texts,
     _option(
         _INPUT,
         "[TOPIC=]TEMPLATE|@FILE",
-        "Value of each record, with {id}, {uuid}, {n} and {n%K}; or a file with one value a line; repeatable.",
+        "Template for the value of each record, with {id}, {uuid}, {n} and {n%K}, or a file with one value per line; repeatable.",
     ),
 ]
 Key = Annotated[Text, _option(_INPUT, "TEMPLATE", "Key of each record. Default: {id}.")]
@@ -63,7 +67,11 @@ Header = Annotated[
 ]
 Feed = Annotated[
     Text,
-    _option(_INPUT, "COMMAND", "The application's own producer; each run gets its records."),
+    _option(
+        _INPUT,
+        "COMMAND",
+        "Command that produces the input. It runs once, and every run receives its records.",
+    ),
 ]
 Request = Annotated[
     Text,
@@ -86,7 +94,7 @@ Output = Annotated[
     _option(
         _RESULTS,
         "TOPIC",
-        "Topic with its results; repeatable. Default: every topic it writes to.",
+        "Topic that contains the results; repeatable. Default: every topic that the application writes to.",
     ),
 ]
 DeadLetters = Annotated[
@@ -94,7 +102,7 @@ DeadLetters = Annotated[
     _option(
         _RESULTS,
         "TOPIC",
-        "A record that ends in this topic is set aside on purpose; repeatable.",
+        "Dead-letter topic. A record that ends up there does not count as lost; repeatable.",
     ),
 ]
 Results = Annotated[
@@ -102,7 +110,7 @@ Results = Annotated[
     _option(
         _RESULTS,
         "COMMAND|stdout|stderr|http",
-        "A command that prints one result a line; the program's lines; or its requests to {http}.",
+        "Where to find the results: a shell command that prints one per line, the program's output, or its requests to {http}.",
     ),
 ]
 Compare = Annotated[
@@ -110,19 +118,41 @@ Compare = Annotated[
     _option(
         _RESULTS,
         "ids|all|last",
-        "Find results by ids; or compare all, or the last of each key. Default: ids if results have them.",
+        "Match results to records by id, compare all results, or compare the last result of each key. Default: ids if the results contain them.",
     ),
 ]
 Ignore = Annotated[
     Texts,
-    _option(_RESULTS, "FIELD", "Field or column of the results that may differ; repeatable."),
+    _option(
+        _RESULTS,
+        "FIELD",
+        "Leave this field or column of the results out of the comparison; repeatable.",
+    ),
 ]
 AtLeastOnce = Annotated[
-    bool, _option(_RESULTS, "", "Accept records with more than one result.", "--at-least-once")
+    bool,
+    _option(
+        _RESULTS,
+        "",
+        "Accept all repeated results; the same as --repeats any.",
+        "--at-least-once",
+    ),
+]
+Repeats = Annotated[
+    Text,
+    _option(
+        _RESULTS,
+        "none|unavoidable|any",
+        "Which repeated results to accept. A repeat is unavoidable after a fault such as a kill, but not after an orderly rebalance. Default: none.",
+    ),
 ]
 Late = Annotated[
     float | None,
-    _option(_RESULTS, "SECONDS", "A result may come this long after its commit or a restart."),
+    _option(
+        _RESULTS,
+        "SECONDS",
+        "Wait this long for a result that is missing after its commit or after a restart.",
+    ),
 ]
 Env = Annotated[
     Texts,
@@ -142,18 +172,28 @@ File = Annotated[
 ]
 Address = Annotated[
     Text,
-    _option(_PROGRAM, "HOST:PORT", "Listen at the address that the program has in its code."),
+    _option(
+        _PROGRAM,
+        "HOST:PORT",
+        "Start the brokers at this address, if it is hard-coded in the program.",
+    ),
 ]
 Before = Annotated[
-    Text, _option(_PROGRAM, "COMMAND", "Run before each run, for example to create a database.")
+    Text,
+    _option(
+        _PROGRAM, "COMMAND", "Command to run before each run, for example to create a database."
+    ),
 ]
-After = Annotated[Text, _option(_PROGRAM, "COMMAND", "Run after each run.")]
+After = Annotated[Text, _option(_PROGRAM, "COMMAND", "Command to run after each run.")]
 StartTimeout = Annotated[
     float | None,
-    _option(_PROGRAM, "SECONDS", "Time for each start of the program. Default: 60."),
+    _option(_PROGRAM, "SECONDS", "Time limit for each start of the program. Default: 60."),
 ]
 Timeout = Annotated[
-    float | None, _option(_PROGRAM, "SECONDS", "Time for its work in each run. Default: 120.")
+    float | None,
+    _option(
+        _PROGRAM, "SECONDS", "Time limit for the program's work in each episode. Default: 120."
+    ),
 ]
 Config = Annotated[
     Texts,
@@ -168,22 +208,34 @@ Fault = Annotated[
     _option(
         _RUNS,
         "NAME",
-        "Only this fault, for example kill, pause or bad-record, or all; repeatable.",
+        "Inject only this fault, such as kill or pause; repeatable. 'all' also makes the optional faults count.",
     ),
 ]
 SkipFault = Annotated[Texts, _option(_RUNS, "NAME", "Leave this fault out; repeatable.")]
 Runs = Annotated[
     int | None,
-    _option(_RUNS, "N", "Runs, each with other faults. Default: 100, or 24 of a PROGRAM."),
+    _option(
+        _RUNS,
+        "N",
+        "Run the seeds 0 to N-1, each on a new cluster. Default: all standard episodes for a program, 100 runs for a simulation.",
+    ),
 ]
-Seed = Annotated[int | None, _option(_RUNS, "N", "Run only this seed.")]
+Seed = Annotated[int | None, _option(_RUNS, "N", "Run only the fault that this seed selects.")]
+Episode = Annotated[
+    Text, _option(_RUNS, "NAME", "Run only this episode, such as error-middle+rebalance.")
+]
 Jobs = Annotated[
-    int | None, _option(_RUNS, "N", "Runs of a PROGRAM at a time. Default: as many as fit.")
+    int | None,
+    _option(
+        _RUNS,
+        "N",
+        "Number of parallel runs of a program. Default: 2 to 8, depending on the CPU.",
+    ),
 ]
 Json = Annotated[bool, _option(_RUNS, "", "Print one JSON object.", "--json")]
 Junit = Annotated[Text, _option(_RUNS, "FILE", "Write the verdict as JUnit XML.")]
 Report = Annotated[
-    Text, _option(_RUNS, "FILE.html", "Write the stories and their pictures as a page.")
+    Text, _option(_RUNS, "FILE.html", "Write the verdict as an HTML page with diagrams.")
 ]
 
 
@@ -204,6 +256,7 @@ def check(
     compare: Compare = None,
     ignore: Ignore = None,
     at_least_once: AtLeastOnce = False,
+    repeats: Repeats = None,
     late: Late = None,
     env: Env = None,
     file: File = None,
@@ -217,6 +270,7 @@ def check(
     skip_fault: SkipFault = None,
     runs: Runs = None,
     seed: Seed = None,
+    episode: Episode = None,
     jobs: Jobs = None,
     as_json: Json = False,
     junit: Junit = None,
@@ -224,7 +278,9 @@ def check(
     engine: Engine = None,
     scheduler: Scheduler = None,
 ) -> int:
-    """Kill an application again and again; show which records it loses or repeats, and why.
+    """Run an application under faults, and show which records it loses or repeats, and why.
+
+    Example: minikafka check --topic orders --output invoices -- python worker.py
 
     A program runs as a process, and an aiokafka application in a simulation. Arguments, --env,
     --file and commands can have the placeholders {address}, {addresses}, {host}, {port},

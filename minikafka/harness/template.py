@@ -7,6 +7,11 @@ from hashlib import sha256
 from uuid import UUID
 
 
+def record_uuid(name: str) -> UUID:
+    """Return the `{uuid}` of a record, which is the same in each run, and valid as a random one."""
+    return UUID(bytes=sha256(name.encode()).digest()[:16], version=4)
+
+
 def from_template(template: bytes, number: int, name: str | None = None) -> bytes:
     """Return the bytes of one record.
 
@@ -19,7 +24,7 @@ def from_template(template: bytes, number: int, name: str | None = None) -> byte
     filled = template.replace(b"{n}", b"%d" % number)
     if name is None:
         return filled
-    # The UUID is the same in each run, and valid as a random one.
-    uuid = UUID(bytes=sha256(name.encode()).digest()[:16], version=4)
-    filled = filled.replace(b"{id}", name.encode()).replace(b"{uuid}", str(uuid).encode())
+    filled = filled.replace(b"{id}", name.encode()).replace(
+        b"{uuid}", str(record_uuid(name)).encode()
+    )
     return re.sub(rb"\{n%([1-9]\d{0,5})\}", lambda n: b"%d" % (number % int(n[1])), filled)

@@ -3,21 +3,27 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from typing import Any
 
 MASK = "***"
 LITERAL_LENGTH_MIN = 6
 """A shorter password, such as `app`, is probably also an ordinary word or a part of a result."""
 
-_NAME = r"[\w.-]*(?:password|passwd|pwd|secret|token|api[_-]?key|credentials?|(?<![a-z])pass)"
+_NAME = (
+    r"[\w.-]*(?:password|passwd|pwd|secret|token|api[_-]?key|credentials?|(?<![a-z])pass"
+    r"|[_.-]auth|user[_.-]info|cookie)"
+)
 _TOML_TEXT = r"""(?P<quote>"{3}|'{3}|["'])(?P<secret>(?:\\.|[^\\])+?)(?P=quote)"""
 _VALUE = r"""(?:\\?(?P<quote>["']))?(?P<secret>(?(quote)[^"'\n]+?(?=\\?["']|$)|[^\s"'&;]+))"""
 _FORMS = [
     re.compile(pattern, re.IGNORECASE | re.MULTILINE)
     for pattern in (
         r"://[^\s:/@]*:(?P<secret>[^\s/]+)@",
-        r"authorization[=:] ?(?:bearer |basic )?(?P<secret>[^\s\"']+)",
+        r"://[^\s:/@{]*:(?!\d+/)(?P<secret>[^\s@]+)@",
+        r"(?<![\w.-])[\w.-]+:(?P<secret>[^\s@]+)@(?:tcp|unix)\(",
+        r"authorization[=:] ?(?:[a-z][\w-]* (?!-))?(?P<secret>[^\s\"']+)",
+        rf"[\"']{_NAME}\\?[\"'] *: *" + _VALUE,
         rf"(?<![\w.-]){_NAME}(?:[_.-](?:access[_.-])?key)?=" + _VALUE,
         rf"(?<![\w.-])(?:{_NAME}|[\w.]*(?:jaas\.config|keystore\.key))(?:[\"'] *| +)= *"
         + _TOML_TEXT,
@@ -27,6 +33,10 @@ _FORMS = [
         r"\bcurl\b[^|;&\n]* (?:-u|--user) [\"']?[^\s:]*:" + _VALUE,
     )
 ]
+_PLACEHOLDER = re.compile(r"\{[a-z_]+(?:[:%][^{}\s]*)?\}")
+_HARMLESS = re.compile(
+    r"true|false|\d{0,3}|\{dir\}/[\w./-]*|\w+://\{[^{}]*\}|[\W_]*", re.IGNORECASE
+)
 _WHOLE_VARIABLE = re.compile(rf"(?:{_NAME}|.*keystore\.key)=(.+)", re.IGNORECASE | re.DOTALL)
 
 
@@ -52,6 +62,34 @@ def password_mask(words: Iterable[str]) -> Callable[[str], str]:
     def mask(text: str) -> str:
         for form in (*literals, *_FORMS):
             text = form.sub(_masked, text)
+        return text
+
+    return mask
+
+
+def value_mask(pairs: Iterable[str], harmless: Collection[str] = ()) -> Callable[[str], str]:
+    """Return a function that hides the values of `NAME=VALUE` pairs, whatever their form.
+
+    Only placeholders, paths in `{dir}`, booleans, small numbers and the `harmless` values stay.
+
+    >>> mask = value_mask(["LICENCE=a1b2c3d4", "BROKER={address}"])
+    >>> mask("LICENCE=a1b2c3d4"), mask("BROKER={address}"), mask("a1b2c3d4 has expired")
+    ('LICENCE=***', 'BROKER={address}', '*** has expired')
+    """
+    replacements = {}
+    for pair in pairs:
+        name, _, value = pair.partition("=")
+        parts = _PLACEHOLDER.split(value)
+        if value in harmless or any(map(_HARMLESS.fullmatch, (value, "".join(parts)))):
+            continue
+        replacements[pair] = f"{name}={MASK}"
+        # The program prints a value with its placeholders filled in, and line by line.
+        lines = (line for part in parts for line in part.splitlines())
+        replacements |= {line: MASK for line in lines if len(line) >= LITERAL_LENGTH_MIN}
+
+    def mask(text: str) -> str:
+        for secret in sorted(replacements, key=len, reverse=True):
+            text = text.replace(secret, replacements[secret])
         return text
 
     return mask

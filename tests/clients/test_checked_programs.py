@@ -27,7 +27,7 @@ OTHER = (sys.executable, str(ROOT / "tests" / "support" / "service_with_mistake.
 NODE = ROOT / "tests" / "clients" / "node" / "orders.mjs"
 MODULES = ROOT / "build" / "node" / "node_modules"
 LATE = {("duplicated", AnomalyCause.COMMIT_LATE)}
-REPEATS = LATE | {("duplicated", AnomalyCause.REBALANCED)}
+REPEATS = LATE | {("duplicated", AnomalyCause.READ_AGAIN)}
 
 
 def found(command: Iterable[str], **options: Any) -> set[tuple[str, AnomalyCause]]:
@@ -74,7 +74,36 @@ def test_rare_early_commit_is_found() -> None:
 @pytest.mark.long
 def test_correct_program_loses_nothing() -> None:
     """A kill between the result and the commit repeats a record, as it does for all consumers."""
-    assert LATE <= found([*PYTHON, "none"], runs=16) <= REPEATS
+    options = {"program": [*PYTHON, "none"], "topic": "orders", "repeats": "unavoidable"}
+    verdict = verdict_for(read_options(None, options))
+    assert not verdict.findings, verdict.text()
+    assert LATE <= {(finding.anomaly, finding.cause) for finding in verdict.accepted} <= REPEATS
+    assert len(verdict.episodes) > verdict.runs
+
+
+BUSY = (sys.executable, str(ROOT / "tests" / "support" / "busy_service.py"))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("design", "episode", "loses"),
+    [
+        ("skips-rest-of-batch", "error-middle", True),
+        ("seeks-after-commit", "error-middle+refuse-commit", True),
+        ("right", "error-middle+refuse-commit", False),
+        ("commits-queue-when-revoked", "hold-middle+rebalance", True),
+        ("retries-from-memory", "store-down", True),
+        ("outbox", "store-down", False),
+    ],
+)
+def test_episode_finds_the_mistake_in_an_error_path(design, episode, loses):
+    options = {"topic": "orders:1", "results": "http", "env": "URL={http}", "jobs": 1}
+    options |= {"program": [*BUSY, design, "{dir}"], "episode": episode, "repeats": "any"}
+    verdict = verdict_for(read_options(None, options))
+    assert {finding.anomaly for finding in verdict.findings} == ({"lost"} if loses else set())
+    if episode == "store-down":
+        assert "a kill at an early commit" in verdict.covered
+        assert any("was down for" in remark for remark in verdict.remarks)
 
 
 SINK = """
@@ -266,10 +295,10 @@ def node_program(tmp_path: Path) -> list[str]:
 
 
 @pytest.mark.parametrize(
-    ("mistake", "fault", "finding"),
+    ("mistake", "episode", "finding"),
     [
-        ("commit-first", "kill", ("lost", AnomalyCause.COMMITTED_EARLY)),
-        ("auto-commit", "kill", ("lost", AnomalyCause.COMMITTED_EARLY)),
+        ("commit-first", "kill-after-commit", ("lost", AnomalyCause.COMMITTED_EARLY)),
+        ("auto-commit", "kill-before-result", ("lost", AnomalyCause.COMMITTED_EARLY)),
         ("no-flush", "stop", ("lost", AnomalyCause.NOT_FLUSHED)),
         ("no-idempotence", "lose-response", ("duplicated", AnomalyCause.RETRY)),
     ],
@@ -278,11 +307,11 @@ def node_program(tmp_path: Path) -> list[str]:
 def test_mistake_on_node_is_named(
     node_program: list[str],
     mistake: str,
-    fault: str,
+    episode: str,
     finding: tuple[str, AnomalyCause],
 ) -> None:
     """kafkajs commits after each batch, so the time of its commits does not show auto-commit."""
-    assert found([*node_program, mistake], fault=fault) == {finding}
+    assert found([*node_program, mistake], episode=episode) == {finding}
 
 
 @pytest.mark.long

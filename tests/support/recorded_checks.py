@@ -10,13 +10,16 @@ import asyncio
 import re
 import sys
 from typing import Any, NamedTuple
+from unittest.mock import patch
 
 import msgspec
 from msgspec.structs import replace
 
+from minikafka.check import program_check
 from minikafka.check.check_options import CheckOptions, read_options
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.process.program_check import ProgramCheck
+from minikafka.check.program_check import ProgramCheck
+from minikafka.check.verdict import Progress
 from minikafka.system import command_line
 from tests.house.tree import ROOT
 
@@ -115,9 +118,11 @@ def recorded_runs(name: str) -> tuple[ObservedRun, ObservedRun]:
 
 def record(name: str) -> None:
     """Run a known check, and store its runs with one step on each line."""
-    check = ProgramCheck(options_of(name), lambda *_: None, asyncio.run)
-    check.run()
-    ((faulty, _),) = check._runs.values()
+    check = ProgramCheck(options_of(name), Progress(), asyncio.run)
+    with patch.object(program_check, "run_findings", wraps=program_check.run_findings) as judge:
+        check.run()
+    faulty = judge.call_args.args[0]
+    faulty.episodes[0].output = []
     runs = [
         replace(run, output=[], steps=[s._replace(at_s=round(s.at_s, 6)) for s in run.steps])
         for run in (check._first, faulty)

@@ -156,8 +156,10 @@ def test_signal_ends_up_in_order() -> None:
 @pytest.fixture
 def payments(tmp_path: Path) -> tuple[str, ...]:
     """The options with which the manual checks a service that has a database."""
-    (tmp_path / "payments.py").write_text(example("docs/check.md", "INSERT OR"), "utf-8")
-    (tmp_path / "rows.py").write_text(example("docs/check.md", "SELECT id"), "utf-8")
+    (tmp_path / "payments.py").write_text(
+        example("docs/reference-check.md", "INSERT OR"), "utf-8"
+    )
+    (tmp_path / "rows.py").write_text(example("docs/reference-check.md", "SELECT id"), "utf-8")
     return (
         *("check", "--topic", "orders", "--input", '{"order_id": "{id}", "cents": {n}}'),
         *("--env", "BROKER={address}", "--env", "DATABASE={dir}/shop.db", "--records", "12"),

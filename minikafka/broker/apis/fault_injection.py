@@ -158,6 +158,9 @@ class FaultInjector:
 
     async def _slowly(self, faulty: FaultyRequest) -> Any:
         await self._wait(faulty.injection, after=False)
+        for fault in faulty.injection.holding(after=False):
+            if fault.drops_held:
+                faulty.injection.dropped = fault.rule
         now_ms = self._broker.clock.monotonic_ms()
         late = replace(faulty, context=structs.replace(faulty.context, received_ms=now_ms))
         value = await settled(self._effect(late))

@@ -39,6 +39,8 @@ class ActiveFault:
         self.number = number
         self.fired = 0
         self.released = False
+        # `check` sets this if it has killed the client, whose held requests must not arrive.
+        self.drops_held = False
         self.on_release: list[Callable[[], None]] = []
         self._matched = 0
         self._draw = draw

@@ -59,6 +59,8 @@ class BrokerView(RequestJournal):
         group_offsets: the offset that a group of the program has committed, or -1, for each
             partition that such a group reads. Unlike the steps, these cover all topics.
         members: the ids that its consumers had in their groups.
+        joins: how often a consumer of the program has joined its group.
+        rebalance_notices: the number of heartbeats that were answered with a rebalance.
         produced: the number of its produce requests, by topic.
         located: the input partitions that the running process has begun to fetch.
         ever_located: the input partitions that any of its processes has fetched.
@@ -83,6 +85,7 @@ class BrokerView(RequestJournal):
             ApiKey.LIST_OFFSETS: self._offsets_listed,
             ApiKey.METADATA: self._topics_described,
             ApiKey.CREATE_TOPICS: self._topics_created,
+            ApiKey.HEARTBEAT: self._heartbeat_answered,
             ApiKey.JOIN_GROUP: self._joined,
             ApiKey.CONSUMER_GROUP_HEARTBEAT: self._joined,
             ApiKey.STREAMS_GROUP_HEARTBEAT: self._joined,
@@ -99,6 +102,8 @@ class BrokerView(RequestJournal):
         self.described = False
         self.group_offsets: dict[Place, int] = {}
         self.members: set[str] = set()
+        self.joins = 0
+        self.rebalance_notices = 0
         self.produced: Counter[str] = Counter()
         self.located: set[Place] = set()
         self.ever_located: set[Place] = set()
@@ -193,13 +198,23 @@ class BrokerView(RequestJournal):
         if request.group_id not in groups:
             groups.append(request.group_id)
         is_classic = hasattr(response, "generation_id")
+        usage = self._recorder.usage
+        usage.has_classic_group |= is_classic
+        # kafkajs sends no software name, but no other client has this assignor.
+        is_kafkajs = optional(response, "protocol_name", None) == "RoundRobinAssigner"
+        if is_kafkajs and "kafkajs" not in usage.client:
+            usage.client += "kafkajs "
         is_assigned = optional(response, "assignment", None) or optional(
             response, "active_tasks", None
         )
         if error_code(response) == ErrorCode.NONE and (is_classic or is_assigned):
+            self.joins += 1
             self.members.add(response.member_id)
             self._resumed.clear()
             self.note_activity()
+
+    def _heartbeat_answered(self, _: Any, response: Any) -> None:
+        self.rebalance_notices += error_code(response) == ErrorCode.REBALANCE_IN_PROGRESS
 
     def _timeouts_set(self, request: Any, _: Any) -> None:
         name = "session_timeout" if hasattr(request, "group_id") else "transaction_timeout"

@@ -22,8 +22,9 @@ Clients poll every 100 to 200 ms; their timers commit every second or less often
 
 
 async def feed_calmly(run: ProgramRun) -> None:
-    """Write all input, in the way that the plan of the run names."""
-    count = len(run.feed.left)
+    """Write the input in the way that the plan names, and then any further records."""
+    further = run.plan.further
+    count = len(run.feed.left) - further
     if run.plan.feed == "paced":
         probes = (
             PROBES if count > 2 * PROBES and run.view.located and run.view.subscribed else 0
@@ -33,7 +34,26 @@ async def feed_calmly(run: ProgramRun) -> None:
             run.recorder.usage.commit_s = await _commit_interval_s(run)
     elif run.plan.feed == "single" and count <= SINGLE_RECORDS_MAX:
         await _feed_singly(run)
-    await run.feed.write(len(run.feed.left))
+    await run.feed.write(len(run.feed.left) - further)
+    if further:
+        await _feed_further(run, count)
+
+
+async def _feed_further(run: ProgramRun, portion: int) -> None:
+    """Write portions of further records, for as long as the program finishes them quickly."""
+    baseline = run.plan.baseline
+    assert baseline is not None
+    end_s = run.clock.now() + LONG_S
+
+    def unfinished() -> set[str]:
+        return set(run.feed.latest) - baseline.names_in(baseline.relevant(run.results.results))
+
+    while True:
+        await run.until(lambda: not unfinished() or run.is_over())
+        if not run.feed.left or run.clock.now() > end_s or len(unfinished()) == portion:
+            break
+        await run.feed.write(portion)
+    run.feed.end_input()
 
 
 async def trickle(run: ProgramRun, count: int, seconds: float) -> None:

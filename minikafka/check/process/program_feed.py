@@ -95,6 +95,11 @@ class ProgramFeed:
             batches[record.topic, record.partition].append(record)
         await asyncio.gather(*map(self._write_judged, batches.values()))
 
+    def end_input(self) -> None:
+        """Judge no further records. The next ones take the place of the spare records."""
+        self._spare = deque([*self.left, *self._spare][: len(self._spare)])
+        self.left.clear()
+
     async def write_spare(self) -> None:
         """Write more records, for a program that waits until it has a whole batch."""
         while self._spare:

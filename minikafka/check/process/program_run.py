@@ -1,11 +1,12 @@
-"""One run of a program: a cluster, input records, a fault, and what became of the records."""
+"""One run of a program: a cluster, input records, episodes, and what became of the records."""
 
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Callable, Sequence
 
-from minikafka.check.application_run import KafkaUsage, Position, RunStep
+from minikafka.check.application_run import KafkaUsage, PlayedEpisode, Position, RunStep
 from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
 from minikafka.check.input_records import CheckInput, record_names
 from minikafka.check.observed_run import ObservedRun
@@ -47,14 +48,14 @@ FRUITLESS_EXITS_MAX = 3
 
 
 class ProgramRun:
-    """One run of a program. A script feeds it and causes its fault, and the run keeps it running.
+    """One run of a program. A player feeds it and causes its faults, and the run keeps it running.
 
     Attributes:
         has_given_up: True if the program has ended, and is not started again.
         before: the results that existed before the first input record.
-        owners: the record after which each result appeared, if the script knows it.
-        faults: the faults that took place.
-        not_covered: why the fault did not take place, if the script knows it.
+        owners: the record after which each result appeared, if that is known.
+        episode: the one that is being played; None in a run without faults.
+        played: the reports of the episodes that have begun.
     """
 
     def __init__(
@@ -102,18 +103,19 @@ class ProgramRun:
             context.timeout_s,
             self.clock,
             options.late or 0,
+            is_shared=plan.is_shared,
         )
         self._limit_s = _limit_s(context, plan)
         self._start_limit_s = context.start_timeout_s
-        self._exits: list[tuple[int, int, int]] = []
+        self._exits: list[tuple[int, ...]] = []
         self._hurried_s = 0.0
         self._ends_when_idle = False
         self._has_committed: set[Position] = set()
         self.has_given_up = False
         self.before: list[AppResult] = []
         self.owners: list[tuple[str, AppResult]] = []
-        self.faults: list[str] = []
-        self.not_covered = ""
+        self.episode = next(iter(plan.episodes), None)
+        self.played: list[PlayedEpisode] = []
 
     def _sources(self) -> list[ResultSource]:
         baseline, outputs = self.plan.baseline, self.context.options.output
@@ -157,7 +159,7 @@ class ProgramRun:
             return
         self.view.note_activity()
 
-    # --- for scripts ---------------------------------------------------------------------------
+    # --- for episodes --------------------------------------------------------------------------
 
     @property
     def is_idle(self) -> bool:
@@ -179,7 +181,7 @@ class ProgramRun:
         return sum(log.errors for log in self._logs.values())
 
     def sink(self, name: str) -> Sink:
-        """Return the sink with the name that a `ProgramFault` has."""
+        """Return the sink with the name that an `Episode` has."""
         stores = (self.receiver, self._sqlite, *self.context.relays.values())
         named = (store for store in stores if store is not None and store.name == name)
         return next(named, None) or TopicSink(self.cluster, name)
@@ -240,14 +242,14 @@ class ProgramRun:
 
     async def finish(self) -> ObservedRun:
         """Wait until the program does nothing more, end it, and return what was observed."""
-        await self.until(self._is_over)
-        if self.plan.fault is not None and self.progress.is_unsure and not self.has_given_up:
+        await self.until(self.is_over)
+        if self.episode is not None and self.progress.is_unsure and not self.has_given_up:
             # A member that has died may still have partitions, or a batch may be incomplete.
             await self.supervisor.expire()
             if self.plan.baseline is not None and self.plan.baseline.compare == "ids":
                 await self.feed.write_spare()
             self.view.note_activity()
-            await self.until(self._is_over)
+            await self.until(self.is_over)
         await self._await_saved()
         usage = self.recorder.usage
         sinks = self._measure(usage) if self.plan.baseline is None else []
@@ -259,11 +261,13 @@ class ProgramRun:
         await self._reading_after_the_end(usage)
         run = await self.recorder.observed(self.results.results, self._decoder)
         usage.step_s = self.results.step_s
-        run.before, run.owners, run.faults = self.before, self.owners, self.faults
+        run.before = self.before
+        run.owners = self.owners
+        run.episodes = self.played
         run.overwrites, run.sinks = self.results.overwrites, sinks
         run.output = self.supervisor.output()
         run.unreached, run.is_unsure = self.progress.unreached(), self.progress.is_unsure
-        run.errors, run.not_covered = self.errors, self.not_covered
+        run.errors = self.errors
         return run
 
     async def close(self) -> None:
@@ -311,7 +315,7 @@ class ProgramRun:
         """Refuse a program that accepts no request without faults."""
         is_late = self.clock.since(self.supervisor.started_s) > self.context.start_timeout_s
         is_over = is_late or not (feed.left or feed.is_busy)
-        if is_over and self.plan.fault is None and not self.recorder.inputs:
+        if is_over and self.episode is None and not self.recorder.inputs:
             raise CheckImpossible(
                 f"the program accepted no request; the last one {feed.last_failure or 'got no response'}: "
                 "correct --request, --header or --input, and give the program its {free_port}",
@@ -336,16 +340,16 @@ class ProgramRun:
         exits, recorder = self.supervisor.exits, self.recorder
         if len(exits) == len(self._exits):
             return True  # the check has ended it
-        self._exits.append(
-            (len(recorder.inputs), len(self._has_committed), len(self.progress.lacking()))
-        )
+        progress = len(recorder.inputs), len(self._has_committed), len(self.progress.lacking())
+        # A program that exits at each failed write is not in a crash loop.
+        self._exits.append((*progress, recorder.disturbed_writes if exits[-1] else 0))
         is_loop = self._exits[-FRUITLESS_EXITS_MAX:] == self._exits[-1:] * FRUITLESS_EXITS_MAX
         if self._places and not exits[-1] and self.view.connected_s is not None:
             # It ends when it has no input left. It has finished if a whole start found none.
             self._ends_when_idle = True
             self.has_given_up = not self.feed.left and self.is_idle
             return not self.has_given_up
-        is_calm = self.plan.fault is None
+        is_calm = self.episode is None
         if is_calm and (sum(map(bool, exits)) > 1 or (self._places and not recorder.inputs)):
             raise crash_error(
                 self.context, self.supervisor, self.view, has_input=bool(recorder.inputs)
@@ -353,12 +357,12 @@ class ProgramRun:
         if (
             is_loop
             and exits[-1]
-            and self.plan.fault is not None
-            and self.plan.fault.name != "bad-record"
+            and self.episode is not None
+            and self.episode.fault != "bad-record"
         ):
             raise CheckImpossible(
-                f"after {self.plan.fault.words}, the program ends with exit code {exits[-1]} at "
-                f"each start: correct that, or add --skip-fault {self.plan.fault.name}",
+                f"after {self.episode.words}, the program ends with exit code {exits[-1]} at "
+                f"each start: correct that, or add --skip-fault {self.episode.fault}",
                 self.supervisor.output(),
             )
         self.has_given_up = is_loop or not (exits[-1] or self._places)
@@ -379,7 +383,7 @@ class ProgramRun:
     async def _await_saved(self) -> None:
         """Wait for records that the program has saved in its own database, as an inbox or outbox does."""
         baseline, progress = self.plan.baseline, self.progress
-        if baseline is None or self.plan.fault is None or not progress.lacking():
+        if baseline is None or self.episode is None or not progress.lacking():
             return
         saved = set(record_names(self._topics, self._sqlite.contents()))
         if not self.context.options.late:  # otherwise the run has waited already
@@ -390,7 +394,8 @@ class ProgramRun:
         for name in filter(saved.__contains__, progress.lacking()):
             self.recorder.add("saved", (name,), text=f"{progress.unfinished_s:g}")
 
-    def _is_over(self) -> bool:
+    def is_over(self) -> bool:
+        """Return True if the program has been silent for so long that nothing more will come."""
         if self.feed.is_busy:
             return False
         is_reading = not self.supervisor.is_ending and (self.view.located or not self._places)
@@ -405,6 +410,17 @@ class ProgramRun:
         usage.located = sorted(self.view.ever_located)
         relays = [each for each in dict.fromkeys(self.context.relays.values()) if each.is_used]
         usage.stores = [relay.name for relay in relays] + [SQLITE] * bool(self._sqlite.files())
+        usage.known_protocols = [relay.name for relay in relays if relay.knows_protocol]
+        writes = {
+            topic: self.view.produced[topic]
+            for topic in usage.written
+            if not is_own_topic(topic)
+        }
+        writes |= {sink.name: sink.writes for sink in (self.receiver, *relays) if sink}
+        records = len(self.recorder.inputs) or math.inf
+        usage.writes_per_record = {
+            name: max(1, round(n / records)) for name, n in writes.items()
+        }
         usage.keeps_files = bool(self.context.program_files())
         committed = {
             place[0] for place, offset in self.view.group_offsets.items() if offset >= 0
@@ -447,9 +463,9 @@ class ProgramRun:
 def _limit_s(context: RunContext, plan: RunPlan) -> float:
     """Return the time for the work of a run, with the waits that the check itself adds.
 
-    A script waits for a step or a commit of the program in each of its four portions, and `finish`
+    An episode waits for a step or a commit of the program in each of its four portions, and `finish`
     can wait twice for a late result.
     """
-    usage = KafkaUsage() if plan.baseline is None or plan.fault is None else plan.baseline.usage
+    usage = KafkaUsage() if plan.baseline is None or not plan.episodes else plan.baseline.usage
     waits_s = 4 * (usage.step_s + (usage.commit_s or 0)) + 2 * (context.options.late or 0)
     return context.timeout_s + waits_s

@@ -114,10 +114,10 @@ class ProgramSupervisor:
             self._lines[fd].append(line[:500])
         self._on_line(fd, line)
 
-    def kill(self) -> None:
-        """Kill the program now."""
+    def kill(self, why: str = "") -> None:
+        """Kill the program now. `why` completes the line of the story."""
         self._signal(ProcessTree.kill_program, WRAPPER_S)
-        self._recorder.ended("killed")
+        self._recorder.ended("killed", why)
 
     def terminate(self, delay_s: float = 0.0) -> None:
         """Send SIGTERM, and SIGKILL if the program does not end in time.

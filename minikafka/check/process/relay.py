@@ -1,20 +1,23 @@
 """The TCP relay of `{via:HOST:PORT}`, which makes any server a sink.
 
-The relay knows no protocol. Each piece of data that the program sends counts as a write.
+Holding and cutting need no protocol: each piece of data that the program sends counts as a write.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from contextlib import closing, suppress
 from functools import partial
 
 from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.process.error_replies import ErrorReplies, protocol_of
 from minikafka.check.process.program_engines import end_tasks, gather_all
-from minikafka.check.process.sinks import GatedSink
+from minikafka.check.process.sinks import Action, GatedSink
 
 CHUNK_BYTES = 1 << 16
+GREETINGS_MAX = 3
+"""A client of PostgreSQL may ask for GSSAPI and for TLS before it sends its startup message."""
 
 
 def relay_name(host: str, port: int) -> str:
@@ -30,6 +33,7 @@ class Relay(GatedSink):
         command_port: for the user's commands, which no fault may disturb.
         names_record: returns True if data contains the id of an input record.
         is_used: True if the program has sent data through the relay.
+        knows_protocol: True if the relay can answer the program's writes with an error.
         error: why the last attempt to connect to the server failed, or None.
     """
 
@@ -39,7 +43,8 @@ class Relay(GatedSink):
         self._servers: list[asyncio.Server] = []
         self._connections: dict[asyncio.Task[None], None] = {}
         self._has_seen_ids = False
-        self._armed_rule: object = None
+        self._armed_gate: object = None
+        self.knows_protocol = False
         self.port = self.command_port = 0
         self.names_record: Callable[[bytes], object] = lambda _: False
         self.is_used = False
@@ -70,7 +75,14 @@ class Relay(GatedSink):
     async def _serve(
         self, client: asyncio.StreamReader, to_client: asyncio.StreamWriter, *, is_program: bool
     ) -> None:
-        if is_program and self.is_down:
+        gate = self._gate
+        if (
+            is_program
+            and gate
+            and gate.has_met()
+            and gate.upcoming == "down"
+            and not gate.is_open
+        ):
             return
         try:
             server, to_server = await asyncio.open_connection(*self._target)
@@ -78,36 +90,97 @@ class Relay(GatedSink):
             self.error = f"{{via}} cannot connect to {self.name}: {error}"
             return
         self.error = None
-        may_send = self._may_send if is_program else None
-        may_respond = (lambda _: self.may_respond()) if is_program else None
+        if is_program:
+            connection = _ProgramConnection(self, client, to_client, to_server)
+            copies = [connection.copy_requests(), connection.copy_responses(server)]
+        else:
+            copies = [_copy(client, to_server), _copy(server, to_client)]
         # A fault or one side cuts the connection. The run itself reports errors of --results.
         with closing(to_server), suppress(OSError, CheckImpossible):
-            await gather_all(
-                [_copy(client, to_server, may_send), _copy(server, to_client, may_respond)]
-            )
+            await gather_all(copies)
 
-    async def _may_send(self, data: bytes) -> bool:
+    async def action_for(
+        self, data: bytes, protocol: ErrorReplies | None, has_left: Callable[[], bool]
+    ) -> Action:
+        """Return what happens to data from the program, after any time for which it is held."""
+        gate = self._gate
         self.is_used = True
+        self.knows_protocol |= protocol is not None
         # If ids can be seen in the data, a fault begins at a record, and not at a health check.
-        if self.names_record(data):
-            self._has_seen_ids, self._armed_rule = True, self._rule
-        is_armed = not self._has_seen_ids or self._armed_rule is self._rule
-        return not is_armed or await self.admit() == "pass"
+        has_record = bool(self.names_record(data))
+        if has_record:
+            self.writes += 1
+            self._has_seen_ids = True
+            self._armed_gate = gate
+        if gate is None:
+            return "pass"
+        is_lasting = gate.has_met() and gate.upcoming in ("hold", "delay", "down")
+        follows_record = gate.counts_round_trips and self._armed_gate is gate
+        if self._has_seen_ids and not (has_record or follows_record or is_lasting):
+            return "pass"
+        if gate.upcoming == "error" and not gate.skip and not gate.is_open:
+            if protocol is None or protocol.spoil(data) is None:
+                return "pass"
+            gate.recorder.add(
+                "failed", text=f"{self.name} answered a write with {protocol.error}"
+            )
+        return await self.admit(has_left)
 
 
-async def _copy(
-    source: asyncio.StreamReader,
-    target: asyncio.StreamWriter,
-    may_pass: Callable[[bytes], Awaitable[bool]] | None,
-) -> None:
-    """Copy one direction of a connection until its end.
+class _ProgramConnection:
+    """A connection of the program. Its copying ends with an `OSError` if a fault cuts it."""
 
-    Raises:
-        OSError: the connection is broken, or a fault cuts it.
-    """
+    def __init__(
+        self,
+        relay: Relay,
+        client: asyncio.StreamReader,
+        to_client: asyncio.StreamWriter,
+        to_server: asyncio.StreamWriter,
+    ) -> None:
+        self._relay = relay
+        self._client = client
+        self._to_client = to_client
+        self._to_server = to_server
+        self._failed_with: ErrorReplies | None = None
+
+    async def copy_requests(self) -> None:
+        protocol = None
+        count = 0
+        while data := await self._client.read(CHUNK_BYTES):
+            count += 1
+            if protocol is None and count <= GREETINGS_MAX:
+                protocol = protocol_of(data)
+            action = await self._relay.action_for(data, protocol, self._client.at_eof)
+            if action == "error" and protocol is not None:
+                self._failed_with = protocol
+                if protocol.own_reply:
+                    await self._answer(protocol.own_reply)
+                    return
+                data = protocol.spoil(data) or data
+            elif action != "pass":
+                raise ConnectionAbortedError
+            self._to_server.write(data)
+            await self._to_server.drain()
+        self._to_server.write_eof()
+
+    async def _answer(self, reply: bytes) -> None:
+        """Answer in place of the server, which never gets the whole request."""
+        self._to_server.transport.abort()
+        self._to_client.write(reply)
+        while await self._client.read(CHUNK_BYTES):
+            pass  # closing with unread data would reset the connection, and lose the reply
+
+    async def copy_responses(self, server: asyncio.StreamReader) -> None:
+        while data := await server.read(CHUNK_BYTES):
+            if not await self._relay.may_respond():
+                raise ConnectionAbortedError
+            self._to_client.write(self._failed_with.reword(data) if self._failed_with else data)
+            await self._to_client.drain()
+        self._to_client.write_eof()
+
+
+async def _copy(source: asyncio.StreamReader, target: asyncio.StreamWriter) -> None:
     while data := await source.read(CHUNK_BYTES):
-        if may_pass is not None and not await may_pass(data):
-            raise ConnectionAbortedError
         target.write(data)
         await target.drain()
     target.write_eof()

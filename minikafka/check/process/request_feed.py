@@ -13,6 +13,7 @@ from minikafka.check.process.run_context import RunContext
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.core.base.placeholders import expand
 from minikafka.harness.record_reader import InputRecord
+from minikafka.harness.template import from_template
 
 RETRY_S = 0.02
 
@@ -68,7 +69,10 @@ class RequestFeed(ProgramFeed):
 
         target = self._context.options.request_target
         assert target is not None
-        method, url = target[0], expand(target[1], self._context.values_of(0))
+        method, template = target
+        number = int(record.name.rpartition("-")[2])
+        url = from_template(template.encode(), number, record.name).decode()
+        url = expand(url, self._context.values_of(0))
         headers = {
             name: (value or b"").decode(errors="replace") for name, value in record.headers
         }

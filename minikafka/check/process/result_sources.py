@@ -114,13 +114,17 @@ class HttpReceiver(GatedSink):
         for value in elements(body) or [""]:
             result = AppResult(Position(RECEIVER, -1, len(recorder.sent) + 1), key, value)
             sent[recorder.send(RECEIVER, result)] = result
-        if (fate := await self.admit()) != "pass":
-            for number in sent if fate == "refuse" else ():
+        self.writes += 1
+        action = await self.admit(lambda: request.transport is None)
+        if action in ("error", "down"):
+            for number in sent:
                 recorder.add("refused", text="503", number=number)
             return web.json_response({"error": "unavailable"}, status=503)
-        self._results += sent.values()
-        if not await self.may_respond() and request.transport is not None:
-            request.transport.close()
+        if action == "pass":
+            self._results += sent.values()
+        if action == "cut" or not await self.may_respond():
+            if request.transport is not None:
+                request.transport.close()
             return web.Response(status=503)  # never sent
         for number, result in sent.items():
             recorder.add("acknowledged", (), result.position, "the receiver", number)

@@ -15,6 +15,7 @@ from minikafka.check.input_records import record_names
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.process.run_results import RunResults
 from minikafka.check.process.work_clock import WorkClock
+from minikafka.check.result_fields import fingerprint
 from minikafka.check.results import LOGS, AppResult, is_own_topic
 from minikafka.check.step_recorder import StepRecorder
 
@@ -43,6 +44,7 @@ class RunProgress:
         baseline: None for the first run.
         timeout_s: for the work of the run.
         late_s: the value of `--late`.
+        is_shared: True if the run may end before it has all records of the baseline.
 
     Attributes:
         canaries: the records that were written after the fault was over.
@@ -57,7 +59,10 @@ class RunProgress:
         timeout_s: float,
         clock: WorkClock,
         late_s: float = 0.0,
+        *,
+        is_shared: bool = False,
     ) -> None:
+        self._is_shared = is_shared
         self._clock = clock
         self._late_s = late_s
         self._recorder = recorder
@@ -131,6 +136,10 @@ class RunProgress:
             names = [name for name in self._inputs() if name not in found]
             return names if self._recorder.inputs else [SOME_RESULT], True
         lacking = baseline.lacking(results.results, self._inputs())
+        if self._is_shared:
+            if lacking:
+                return lacking, False
+            baseline = baseline.limited_to(self._recorder.inputs)
         is_same = baseline.is_log or not baseline.differences(results.results)[0]
         return lacking, is_same and not baseline.changed_sums(results.results)[0]
 
@@ -139,6 +148,19 @@ class RunProgress:
         """True if the program has nothing left to write."""
         lacking, is_same = self._compared()
         return is_same and not lacking
+
+    def has_new_values(self) -> bool:
+        """Return True if a judged record has a result that no run without faults had."""
+        baseline = self._baseline
+        if baseline is None or baseline.is_log:
+            return False
+        known = {fingerprint(result, baseline.ignored) for result in baseline.results}
+        judged = self._inputs().keys()
+        return any(
+            fingerprint(result, baseline.ignored) not in known
+            and judged & baseline.names(result)
+            for result in baseline.relevant(self._results.results)
+        )
 
     @property
     def is_unsure(self) -> bool:

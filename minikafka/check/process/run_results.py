@@ -33,6 +33,7 @@ class RunResults:
         results: of the last reading.
         counted: those of them that show progress.
         read_s: when the last reading began.
+        quickest_s: the duration of the quickest reading.
         version: counts the readings that found a change.
         changes: for each of them, the earliest and the latest time at which the change happened.
         delivered_s: when the program last got an input record.
@@ -62,6 +63,7 @@ class RunResults:
         self.results: list[AppResult] = []
         self.counted: list[AppResult] = []
         self.read_s = self.delivered_s = self.step_s = 0.0
+        self.quickest_s = float("inf")
         self.version = 0
         self.changes: list[tuple[float, float]] = []
         self.overwrites = False
@@ -98,6 +100,7 @@ class RunResults:
                 self._note_change()
             now_s = self._recorder.now()
             self.read_s = began_s
+            self.quickest_s = min(self.quickest_s, now_s - began_s)
             self._due_s = now_s + max(PAUSE_S, PAUSE_FACTOR * min(now_s - began_s, 1.0))
 
     def _note_change(self) -> None:

@@ -1,29 +1,98 @@
-"""The places to which a program writes, with the operations by which a fault disturbs them.
-
-Each operation is a context manager. Its value returns True once the fault has met a write.
-"""
+"""The places to which a program writes, and the gate at which a fault meets their writes."""
 
 from __future__ import annotations
 
 import asyncio
-import math
-from collections.abc import Awaitable, Callable, Iterator
-from contextlib import AbstractContextManager, ExitStack, contextmanager
-from dataclasses import dataclass, field
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager
 from functools import partial
-from itertools import product
 from typing import Any, Literal, TypeAlias
 
 from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.broker.requests.fault_rules import ActiveFault
+from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 
+Action: TypeAlias = Literal["pass", "hold", "delay", "error", "cut", "down", "lose-response"]
+"""What happens to one write. `delay` is a `hold` that leaves the write in the program if it can."""
 Disturbance: TypeAlias = AbstractContextManager[Callable[[], bool]]
-IsStored: TypeAlias = Callable[[], Awaitable[bool]]
-"""Returns True if the results show that a write has been stored since the fault began."""
+"""A fault that lasts for a block. Its value returns True once the fault has met a request."""
+
+
+class WriteGate:
+    """Gives each write to a sink the next of some actions.
+
+    Args:
+        read_results: shows a sink whether a write has been stored.
+
+    Attributes:
+        skip: the number of writes that pass before the first action.
+        counts_round_trips: True if each round trip to a server is a write, even without a record.
+        announcement: the line of the story for the first action, or "".
+        upcoming: the next action.
+        count: the number of writes that did not pass.
+        ends_before: how often the program had ended before the fault.
+        discards: True if the held writes are never stored, because their program has ended.
+        on_open: called when the gate opens.
+    """
+
+    def __init__(
+        self,
+        actions: Iterable[Action],
+        recorder: StepRecorder,
+        read_results: Callable[[], Awaitable[object]] | None = None,
+    ) -> None:
+        self._actions = iter(actions)
+        self._opened = asyncio.Event()
+        self.recorder = recorder
+        self.read_results = read_results
+        self.skip = 0
+        self.counts_round_trips = False
+        self.announcement = ""
+        self.upcoming: Action = next(self._actions)
+        self.count = 0
+        self.ends_before = recorder.ends
+        self.discards = False
+        self.on_open: list[Callable[[], None]] = []
+
+    @property
+    def is_open(self) -> bool:
+        """True if the fault is over."""
+        return self._opened.is_set()
+
+    def has_met(self) -> bool:
+        """Return True once a write has been disturbed."""
+        return self.count > 0
+
+    def next_action(self) -> Action:
+        """Return the action for a write that has arrived."""
+        if self.skip or self.is_open:
+            self.skip = max(0, self.skip - 1)
+            return "pass"
+        action = self.upcoming
+        self.upcoming = next(self._actions, "pass")
+        if self.announcement and not self.count:
+            self.recorder.add("event", text=self.announcement)
+        if action != "pass":
+            self.count += 1
+            self.recorder.disturbed_writes += action != "down"
+        return action
+
+    def open(self, *, discard: bool = False) -> None:
+        """End the fault. Further calls do nothing."""
+        if not self.is_open:
+            self.discards = discard
+            self._opened.set()
+            for callback in self.on_open:
+                callback()
+
+    async def until_open(self) -> None:
+        """Wait for the end of the fault."""
+        await self._opened.wait()
 
 
 class Sink:
-    """A place to which the program writes. `run_plan.py` knows which kind has which operation.
+    """A place to which the program writes.
 
     Args:
         name: for stories, for example `the topic invoices`.
@@ -32,28 +101,8 @@ class Sink:
     def __init__(self, name: str) -> None:
         self.name = name
 
-    def hold(self, *, skip: int = 0, only_one: bool = False) -> Disturbance:
-        """Let writes wait until the end of the block.
-
-        Args:
-            skip: the number of writes that pass first, if the sink can count them.
-            only_one: let later writes pass.
-        """
-        raise NotImplementedError
-
-    def delay(self, *, skip: int = 0) -> Disturbance:
-        """Like `hold`, but a program that outlives the block can complete its writes."""
-        return self.hold(skip=skip)
-
-    def discard_held(self) -> None:
-        """Never store the writes that are held now, because their program has ended."""
-
-    def refuse(self, *, skip: int = 0, only_one: bool = False) -> Disturbance:
-        """Let writes fail during the block."""
-        raise NotImplementedError
-
-    def lose_response(self, is_stored: IsStored, *, skip: int = 0) -> Disturbance:
-        """Store one write, and close its connection instead of confirming it."""
+    def apply(self, gate: WriteGate) -> AbstractContextManager[None]:
+        """Send the writes through a gate, which opens at the end of the block at the latest."""
         raise NotImplementedError
 
 
@@ -66,113 +115,115 @@ def fault_rule(
         yield lambda: fault.fired > 0
 
 
+_PRODUCE_RULES: Mapping[Action, Mapping[str, Any]] = {
+    "hold": {"hold": True},
+    "delay": {"error": "NOT_LEADER_OR_FOLLOWER"},  # producers retry this
+    "error": {"error": "TOPIC_AUTHORIZATION_FAILED"},  # but not this
+    "down": {"error": "TOPIC_AUTHORIZATION_FAILED"},
+    "lose-response": {"drop": True, "after": True},
+}
+
+
 class TopicSink(Sink):
-    """A topic. Responses on a connection keep their order, so only other brokers can pass a write."""
+    """A topic. A connection serves one request at a time, so only other brokers can pass a write."""
 
     def __init__(self, cluster: AsyncCluster, topic: str) -> None:
         super().__init__(f"the topic {topic}")
         self._cluster = cluster
         self.topic = topic
 
-    def _rule(self, **action: Any) -> Disturbance:
-        return fault_rule(self._cluster, "Produce", topic=self.topic, **action)
-
     @contextmanager
-    def hold(self, *, skip: int = 0, only_one: bool = False) -> Iterator[Callable[[], bool]]:
-        """Hold the produce requests to all brokers or to the first one, and drop them at the end."""
-        reached: dict[int, None] = {}
+    def apply(self, gate: WriteGate) -> Iterator[None]:
+        """Add a fault rule for each action."""
+        chosen: Action = "pass"
+        faults: list[ActiveFault] = []
 
-        def is_held(broker: int) -> bool:
-            reached[broker] = None
-            return not only_one or broker == next(iter(reached))
+        def is_chosen(action: Action) -> bool:
+            nonlocal chosen
+            if action == "hold":  # the brokers ask the oldest rule first
+                chosen = gate.next_action()
+            return action == chosen
 
-        with ExitStack() as rules:
-            for broker, action in product(self._cluster.brokers, ("hold", "drop")):
-                when = partial(is_held, broker)
-                rules.enter_context(self._rule(broker=broker, when=when, **{action: True}))
-            yield lambda: bool(reached)
+        def remove_rules() -> None:
+            for fault in faults:
+                fault.drops_held = gate.discards
+                fault.remove()
 
-    def delay(self, *, skip: int = 0) -> Disturbance:
-        """Answer as during an election. Producers retry, so the results wait in the program."""
-        return self._rule(error="NOT_LEADER_OR_FOLLOWER")
-
-    def refuse(self, *, skip: int = 0, only_one: bool = False) -> Disturbance:
-        """Answer with an error that producers do not retry."""
-        nth = skip + 1 if only_one else None
-        return self._rule(nth=nth, error="TOPIC_AUTHORIZATION_FAILED")
-
-    def lose_response(self, is_stored: IsStored, *, skip: int = 0) -> Disturbance:
-        """Close the connection after the broker has appended the records."""
-        return self._rule(nth=skip + 1, drop=True, after=True)
-
-
-@dataclass
-class _Rule:
-    action: Literal["hold", "refuse", "cut"]
-    skip: int
-    count_max: float
-    is_stored: IsStored | None = None
-    count: int = 0
-    discards: bool = False
-    ended: asyncio.Event = field(default_factory=asyncio.Event)
+        for action, arguments in _PRODUCE_RULES.items():
+            when = partial(is_chosen, action)
+            rule = FaultRule("Produce", topic=self.topic, when=when, **arguments)
+            faults.append(self._cluster.faults.add(rule))
+        gate.on_open.append(remove_rules)
+        try:
+            yield
+        finally:
+            gate.open()
 
 
 class GatedSink(Sink):
-    """A sink whose writes pass through a server of the check."""
+    """A sink whose writes pass through a server of the check.
 
-    _rule: _Rule | None = None
+    Attributes:
+        writes: the number of the program's writes so far.
+    """
+
+    def __init__(self, name: str) -> None:
+        super().__init__(name)
+        self._gate: WriteGate | None = None
+        self._results_before: object = None
+        self.writes = 0
 
     @contextmanager
-    def _applying(self, rule: _Rule) -> Iterator[Callable[[], bool]]:
-        self._rule = rule
+    def apply(self, gate: WriteGate) -> Iterator[None]:
+        """Let `admit` and `may_respond` follow the gate."""
+        self._gate = gate
         try:
-            yield lambda: rule.count > 0
+            yield
         finally:
-            self._rule = None
-            rule.ended.set()
+            self._gate = None
+            self._results_before = None
+            gate.open()
 
-    def hold(self, *, skip: int = 0, only_one: bool = False) -> Disturbance:
-        """Let writes wait in `admit`."""
-        return self._applying(_Rule("hold", skip, 1 if only_one else math.inf))
+    async def admit(self, has_left: Callable[[], bool]) -> Action:
+        """Return `pass`, `error`, `cut` or `down` for a write, after any time for which it is held.
 
-    def discard_held(self) -> None:
-        """Let `admit` drop the writes that wait in it."""
-        if self._rule is not None:
-            self._rule.discards = True
-
-    def refuse(self, *, skip: int = 0, only_one: bool = False) -> Disturbance:
-        """Let `admit` refuse writes."""
-        return self._applying(_Rule("refuse", skip, 1 if only_one else math.inf))
-
-    def lose_response(self, is_stored: IsStored, *, skip: int = 0) -> Disturbance:
-        """Let `may_respond` return False once."""
-        return self._applying(_Rule("cut", 0, 1, is_stored))
-
-    @property
-    def is_down(self) -> bool:
-        """True if the sink has begun to refuse all writes."""
-        rule = self._rule
-        return rule is not None and rule.action == "refuse" and 0 < rule.count < rule.count_max
-
-    async def admit(self) -> Literal["pass", "refuse", "drop"]:
-        """Return the fate of a write, after any time for which a fault holds it."""
-        rule = self._rule
-        if rule is None or rule.action == "cut" or rule.count >= rule.count_max:
+        Args:
+            has_left: returns True if the program no longer waits for the response.
+        """
+        gate = self._gate
+        if gate is None:
             return "pass"
-        if rule.skip:
-            rule.skip -= 1
+        if gate.upcoming == "lose-response" and not gate.skip and gate.read_results:
+            if self._results_before is None:
+                self._results_before = await gate.read_results()
             return "pass"
-        rule.count += 1
-        if rule.action == "refuse":
-            return "refuse"
-        await rule.ended.wait()
-        return "drop" if rule.discards else "pass"
+        action = gate.next_action()
+        if action == "cut":
+            gate.recorder.add(
+                "failed", text=f"the connection to {self.name} was cut at a write"
+            )
+        elif action == "down" and gate.count == 1:
+            gate.recorder.add("failed", text=f"{self.name} went down")
+        elif action in ("hold", "delay"):
+            ends = gate.recorder.ends
+            await gate.until_open()
+            if gate.recorder.ends > ends:
+                return "cut"
+            if has_left():
+                gate.recorder.add("failed", text="the program stopped waiting for a held write")
+            return "pass"
+        return action
 
     async def may_respond(self) -> bool:
         """Return False if a response must be lost, because it confirms a stored write."""
-        rule = self._rule
-        if rule is None or rule.is_stored is None or rule.count:
+        gate = self._gate
+        before = self._results_before
+        if gate is None or gate.read_results is None or before is None or gate.has_met():
             return True
-        is_stored = await rule.is_stored()
-        rule.count += is_stored
-        return not is_stored
+        if await gate.read_results() == before or gate.has_met() or gate.is_open:
+            return True
+        gate.next_action()
+        gate.recorder.add(
+            "failed", text=f"{self.name} stored a write, and its response was lost"
+        )
+        return False

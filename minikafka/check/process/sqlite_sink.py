@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import sqlite3
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager, suppress
 from itertools import islice
 from pathlib import Path
 
-from minikafka.check.process.sinks import Disturbance, Sink
+from minikafka.check.process.sinks import Sink, WriteGate
 
 SQLITE = "the SQLite database"
 FILES_MAX = 1_000
@@ -27,6 +27,7 @@ class SqliteSink(Sink):
     def __init__(self, folder: str) -> None:
         super().__init__(SQLITE)
         self._folder = Path(folder)
+        self._unlocked: list[Path] = []
         self._locked: list[sqlite3.Connection] = []
 
     def files(self) -> list[Path]:
@@ -49,30 +50,36 @@ class SqliteSink(Sink):
         return "\n".join(lines)
 
     @contextmanager
-    def hold(self, *, skip: int = 0, only_one: bool = False) -> Iterator[Callable[[], bool]]:
-        """Take the write locks, which block no reader.
+    def apply(self, gate: WriteGate) -> Iterator[None]:
+        """Take the write locks, which block no reader, until the gate opens.
 
-        SQLite does not show who waits for a lock. So the value only returns True once the check has
-        all locks, and tries again for those that were busy.
+        A write waits for a lock, and fails when the program's busy timeout ends.
         """
-        unlocked, self._locked = self.files(), []
-        with ExitStack() as locks:
+        self._unlocked = self.files()
+        gate.on_open.append(self._unlock)
+        try:
+            self.try_lock()
+            yield
+        finally:
+            gate.open()
 
-            def has_locks() -> bool:
-                for path in tuple(unlocked):
-                    with suppress(sqlite3.Error), ExitStack() as attempt:
-                        attempt.enter_context(closing(database := _connect(path)))
-                        database.execute("BEGIN IMMEDIATE")
-                        locks.enter_context(attempt.pop_all())
-                        unlocked.remove(path)
-                        self._locked.append(database)
-                return not unlocked
+    def try_lock(self) -> bool:
+        """Try again for the locks that were busy; return True if the check has all of them."""
+        for path in tuple(self._unlocked):
+            with suppress(sqlite3.Error), ExitStack() as attempt:
+                attempt.enter_context(closing(database := _connect(path)))
+                database.execute("BEGIN IMMEDIATE")
+                attempt.pop_all()
+                self._unlocked.remove(path)
+                self._locked.append(database)
+        return not self._unlocked
 
-            has_locks()
-            yield has_locks
+    def _unlock(self) -> None:
+        while self._locked:
+            self._locked.pop().close()
 
     def let_one_pass(self) -> bool:
-        """Open the locks of `hold` for one transaction; return True if the program wrote one.
+        """Open the locks for one transaction; return True if the program wrote one.
 
         This blocks the event loop, because the next transaction may begin within microseconds.
         """
@@ -87,10 +94,6 @@ class SqliteSink(Sink):
                         database.execute("BEGIN IMMEDIATE")
             has_passed |= _version(database) != before
         return has_passed
-
-    def refuse(self, *, skip: int = 0, only_one: bool = False) -> Disturbance:
-        """Take the locks. A write fails when the program's busy timeout ends."""
-        return self.hold()
 
 
 def _version(database: sqlite3.Connection) -> object:

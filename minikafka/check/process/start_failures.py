@@ -40,7 +40,10 @@ def crash_error(
     elif view.connected_s is None:
         why = f"{ended} before it read a record: {_address_fix(context, output)}"
     elif supervisor.exits[-1]:
-        why = f"{ended} before it read a record: correct the error in its last output"
+        why = (
+            f"{ended} before it read a record: correct the error in its last output; "
+            "if it misses a topic, name that topic with --topic"
+        )
     else:
         why = f"{ended} before it read a record: if it ends without input, add --topic"
     return CheckImpossible(why, output)

@@ -21,7 +21,8 @@ from minikafka.check.findings import Finding, RunOutcome, TriedCure
 from minikafka.check.input_records import CheckInput, input_of, input_sources
 from minikafka.check.input_schemas import encoded_input
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.verdict import Drive, Progress, Verdict, verdict_of
+from minikafka.check.verdict import Drive, JudgedRun, Progress, Verdict, verdict_of
+from minikafka.core.base.extras import install_advice
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
@@ -43,7 +44,7 @@ class ApplicationCheck:
         self._drive = drive
         self._setup: dict[str, object] = {"options": options}
         self._baseline: Baseline
-        self._runs: list[tuple[int, list[str], list[Finding]]] = []
+        self._runs: list[JudgedRun] = []
         self._broken: list[str] = []
 
     def verdict_so_far(self) -> Verdict | None:
@@ -60,13 +61,13 @@ class ApplicationCheck:
             CheckImpossible: the application cannot be simulated, or does nothing to check.
         """
         if find_spec(CLIENTS) is None:
-            message = f"{CLIENTS} is not installed; run: pip install 'minikafka[sim]'"
+            message = f"{CLIENTS} is not installed; {install_advice('sim')}"
             raise CheckImpossible(message)
         options = self._options
         if options.folder not in sys.path:
             sys.path.insert(0, options.folder)  # for the workers
         try:
-            self._progress("without faults", 0)
+            self._progress.advance("without faults", 0)
             given = self._setup["input"] = self._input()
             calm = self._run_without_faults("run_application", [0, 1], ObservedRun)
             self._baseline = baseline_of(options, list(given.topics), calm)
@@ -123,22 +124,22 @@ class ApplicationCheck:
 
     def _run_seeds(self) -> None:
         """Store the faults and findings of each seed, or the reason why it has no verdict."""
-        seeds, accepts = self._options.seeds, self._options.at_least_once
+        seeds = self._options.seeds
         runs, broken = self._runs, self._broken
         causes: set[tuple[str, str]] = set()
         new_at = 0
         with closing(self._reports("run_application", seeds)) as reports:
             for report in _in_order(seeds, reports):
-                self._progress("with faults", 1)
+                self._progress.advance("with faults", 1)
                 if not report.ok:
                     broken.append(f"seed {report.seed} has no verdict: {_last_line(report)}")
                     continue
                 outcome = msgspec.json.decode(report.text, type=RunOutcome)
-                runs.append((report.seed, outcome.faults, outcome.findings))
+                runs.append(JudgedRun(report.seed, outcome.faults, outcome.findings))
                 found = {
                     (e.anomaly, e.cause)
                     for e in outcome.findings
-                    if not (accepts and e.is_repeat)
+                    if not e.is_accepted(self._options.accepted_repeats)
                 }
                 new_at = len(runs) if found - causes else new_at
                 causes |= found
@@ -148,7 +149,7 @@ class ApplicationCheck:
     def _with_trial(self, finding: Finding) -> Finding:
         """Return the finding, with the first settings that prevent it if there are any."""
         for settings in SETTINGS_AGAINST.get(finding.cause, ()):
-            self._progress("trying a setting", 0)
+            self._progress.advance("trying a setting", 0)
             if runs := self._runs_without(finding, settings):
                 named = ", ".join(f"{name}={value}" for name, value in settings.items())
                 return structs.replace(finding, tried=TriedCure(named, runs))

@@ -38,7 +38,7 @@ def test_totals_among_results_with_ids_are_compared_or_said_to_be_ignored() -> N
     """A header that the command prints from the start is no result."""
     rows = run(["id|count", *INPUTS, "north|20", "south|30"], COMMAND)
     rows.before = rows.results[:1]
-    remark = "the check ignores 2 results without an id; add --compare all"
+    remark = "the check ignores 2 results without an id; add --compare all [no-id]"
     other = run([*INPUTS, "north|21", "south|29"], COMMAND)
     steady = baseline(rows, rows, results="cat")
     assert steady.basis.endswith("the check also compares 2 totals without an id")

@@ -171,3 +171,11 @@ def test_dumps_of_other_tools_are_records(tmp_path: Path, fields: str) -> None:
     (tmp_path / "in").write_text(f"{{{PLACE}, {fields}}}\n" * 2)
     first, _ = records(folder=tmp_path, input="@in")
     assert first == InputRecord("order-1", "orders", 1, None, b'{"a": 1.10}', (("h", b"x"),), 5)
+
+
+@pytest.mark.parametrize("spelling", [str, str.upper, lambda text: text.replace("-", "")])
+def test_uuid_identifies_its_record(spelling):
+    options = CheckOptions(input=("{uuid}",))
+    record = input_of(options, input_sources(options), {"orders": 1}).records[6]
+    text = f"{spelling(record.value.decode())}|00000000-0000-4000-8000-000000000000"
+    assert record_names(["orders"], text) == ("order-7",)

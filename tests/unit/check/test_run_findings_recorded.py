@@ -23,7 +23,7 @@ def test_recorded_run_gets_its_known_verdict(name: str) -> None:
     baseline = baseline_of(options_of(name), ["orders"], [calm])
     findings = run_findings(faulty, baseline, "worker", 0)
     findings = [f for f in findings if not (f.is_repeat and options_of(name).at_least_once)]
-    assert faulty.faults
+    assert faulty.episodes[0].faults
     assert not run_findings(calm, baseline, "worker", 0)
     assert {each.cause for each in findings} == {AnomalyCause[c].sentence for c in check.causes}
     assert all(check.line in "\n".join(each.story) for each in findings)
@@ -147,3 +147,24 @@ def test_options_leave_a_total_without_an_id_out(options: dict[str, Any]) -> Non
 def test_spare_records_excuse_a_total_without_an_id() -> None:
     """The run has more input than the runs without faults."""
     assert not causes_of_rows(COMMAND, "a|10", "a|10", "a|11 order-11")
+
+
+@pytest.mark.parametrize(
+    ("kind", "cause", "is_avoidable"),
+    [
+        ("killed", AnomalyCause.COMMIT_LATE, False),
+        ("disrupted", AnomalyCause.READ_AGAIN, False),
+        ("failed", AnomalyCause.READ_AGAIN, False),
+        ("rebalanced", AnomalyCause.REBALANCED, True),
+        ("fault", AnomalyCause.SENT_AGAIN, True),  # the producer is idempotent
+    ],
+)
+def test_fault_that_took_place_decides_whether_a_repeat_is_avoidable(kind, cause, is_avoidable):
+    calm, faulty = recorded_runs("commit-last")
+    steps = [step for step in faulty.steps if step.kind != "started"]
+    faulty.steps = [
+        step._replace(kind=kind) if step.kind == "killed" else step for step in steps
+    ]
+    baseline = baseline_of(options_of("commit-last"), ["orders"], [calm])
+    (finding,) = run_findings(faulty, baseline, "worker", 0)
+    assert (finding.cause, finding.is_avoidable) == (cause, is_avoidable)

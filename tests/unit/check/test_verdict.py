@@ -7,13 +7,16 @@ import pytest
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
-from minikafka.check.verdict import Verdict, verdict_of
+from minikafka.check.verdict import JudgedRun, Verdict, verdict_of
 
 
 def verdict(*findings: Finding, at_least_once: bool = False) -> Verdict:
     """Return the verdict of two runs with a kill."""
     options = CheckOptions(application="shop:main", at_least_once=at_least_once)
-    runs = [(0, ["a kill after a commit"], findings), (1, ["a kill before a fetch"], ())]
+    runs = [
+        JudgedRun(0, ["a kill after a commit"], findings),
+        JudgedRun(1, ["a kill before a fetch"], ()),
+    ]
     return verdict_of(options, "The basis", runs, ["a remark"], {"SIGTERM": "a reason"})
 
 
@@ -65,3 +68,40 @@ def test_json_names_a_finding_as_bench_does(anomaly: str, kind: str) -> None:
     """The released key keeps its value."""
     fields = Finding(anomaly, "order-1", 0, [], "why", []).as_dict()
     assert (fields["kind"], fields["anomaly"]) == (kind, anomaly)
+
+
+@pytest.mark.parametrize(("repeats", "failing"), [("none", 2), ("unavoidable", 1), ("any", 0)])
+def test_only_an_avoidable_repeat_gets_a_story(repeats, failing):
+    findings = [
+        Finding("duplicated", "order-1", 0, ["a bug"], AnomalyCause.REBALANCED, []),
+        Finding(
+            "duplicated",
+            "order-2",
+            0,
+            ["bad luck"],
+            AnomalyCause.COMMIT_LATE,
+            [],
+            is_avoidable=False,
+        ),
+    ]
+    options = CheckOptions(program=("worker",), repeats=repeats)
+    judged = verdict_of(options, "", [JudgedRun(0, ["a kill"], findings)], [], {})
+    assert [finding.record for finding in judged.findings] == ["order-1", "order-2"][:failing]
+    assert ("a bug" in judged.text()) == (failing > 0)
+    assert "bad luck" not in judged.text()
+
+
+def test_finding_is_named_after_the_episode_with_the_fewest_faults():
+    episodes = {"error-middle+rebalance": ["a 503", "a rebalance"], "error-middle": ["a 503"]}
+    trials = [
+        JudgedRun(
+            None,
+            faults,
+            [Finding("lost", "order-1", 0, [], "why", [], episode=name, faults=faults)],
+            name,
+        )
+        for name, faults in episodes.items()
+    ]
+    text = verdict_of(CheckOptions(program=("worker",)), "", trials, [], {}).text()
+    assert "Lost: order-1 (a 503)" in text
+    assert "Again: minikafka check --episode error-middle -- worker" in text

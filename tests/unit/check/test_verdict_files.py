@@ -9,7 +9,7 @@ from xml.etree.ElementTree import Element, parse
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
-from minikafka.check.verdict import verdict_of
+from minikafka.check.verdict import JudgedRun, verdict_of
 from minikafka.check.verdict_files import write_files
 
 MARKUP = '<em a="1">é &amp; ]]></em>'
@@ -36,7 +36,7 @@ def test_text_of_users_stays_text(tmp_path: Path) -> None:
     """Each fault is a test, which fails if one of its runs has a finding."""
     options = options_in(tmp_path)
     finding = Finding("lost", TEXT, 0, [TEXT], TEXT, [TEXT], marks=[(1.0, "stored", True)])
-    runs = [(0, ["a kill"], [finding]), (1, ["SIGTERM"], [])]
+    runs = [JudgedRun(0, ["a kill"], [finding]), JudgedRun(1, ["SIGTERM"], [])]
     write_files(options, verdict_of(options, TEXT, runs, [TEXT], {"a pause": TEXT}))
     suite = suite_in(tmp_path)
     assert [suite.get(name) for name in ("tests", "failures", "skipped")] == ["3", "1", "1"]

@@ -173,7 +173,7 @@ def test_log_shows_progress(
     monkeypatch.setattr(check_command, "time", SimpleNamespace(monotonic=lambda: next(times)))
     with check_command._progress(24) as progress:
         for stage, ended in [("", 1), ("", 1), ("", 1), ("SIGTERM", 0)]:
-            progress(stage, ended)
+            progress.advance(stage, ended)
     assert capsys.readouterr().err.splitlines() == [
         "minikafka check: 2 of 24 runs done",
         "minikafka check: 3 of 24 runs done; now: SIGTERM",

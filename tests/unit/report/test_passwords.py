@@ -9,7 +9,7 @@ import pytest
 
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
-from minikafka.check.verdict import verdict_of
+from minikafka.check.verdict import JudgedRun, verdict_of
 from minikafka.check.verdict_files import write_files
 from minikafka.report.passwords import password_mask
 
@@ -23,6 +23,13 @@ from minikafka.report.passwords import password_mask
         {"header": ("Authorization=Bearer s3cr3t",)},
         {"results": "psql 'host=db password=s3cr3t' -c 'table payments'"},
         {"results": "redis-cli -p 6379 -a s3cr3t keys '*'"},
+        {"header": ("Authorization=Token s3cr3t",)},
+        {"header": ("Cookie=theme=dark; session=s3cr3t",)},
+        {"env": ("DSN=app:s3cr3t@tcp(db:3306)/shop",)},
+        {"env": ('SETTINGS={"db": {"password": "s3cr3t"}}',)},
+        {"env": ("BASIC_AUTH_USER_INFO=app:s3cr3t",)},
+        {"env": ("REDISCLI_AUTH=s3cr3t",)},
+        {"env": ("URL=postgresql://app:my/s3cr3t@db/shop",)},
         {"before": "mysql -u app -ps3cr3t"},
         {"program": ("worker", "--db-password", "s3cr3t")},
         {"program": ("worker", "--url=redis://:s3cr3t@db")},
@@ -33,11 +40,26 @@ def test_reports_have_no_password(given: dict[str, Any], tmp_path: Path) -> None
     files = {"folder": str(tmp_path), "junit": "a.xml", "report": "a.html"}
     options = CheckOptions(**{"program": ("worker",), **files, **given})
     finding = Finding("lost", "order-1", 0, ["a story"], "why", [])
-    verdict = verdict_of(options, "The basis", [(0, ["a kill"], [finding])], [], {})
+    verdict = verdict_of(options, "The basis", [JudgedRun(0, ["a kill"], [finding])], [], {})
     write_files(options, verdict)
     for text in (verdict.text(), *(path.read_text("utf-8") for path in tmp_path.iterdir())):
         assert "***" in text
         assert "s3cr3t" not in text
+
+
+@pytest.mark.parametrize("option", ["env", "header"])
+@pytest.mark.parametrize("value", ["s3cr3t", "it's\ns3cr3t", "{http}/hooks/s3cr3t"])
+def test_files_leave_out_a_value_that_is_not_known_to_be_harmless(option, value, tmp_path):
+    pairs = (f"ANYTHING={value}", "BROKER={address}", "DATABASE={dir}/shop.db")
+    files = {"folder": str(tmp_path), "junit": "a.xml", "report": "a.html"}
+    options = CheckOptions(program=("worker",), **files, **{option: pairs})
+    output = value.replace("{http}", "http://127.0.0.1:80").splitlines()
+    finding = Finding("lost", "order-1", 0, ["a story"], "why", [], output=output)
+    write_files(options, verdict_of(options, "", [JudgedRun(0, ["a kill"], [finding])], [], {}))
+    for name in ("a.xml", "a.html"):
+        text = (tmp_path / name).read_text("utf-8")
+        assert "s3cr3t" not in text
+        assert all(pair in text for pair in ("ANYTHING=***", *pairs[1:]))
 
 
 def test_other_text_stays() -> None:

@@ -5,11 +5,14 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections.abc import AsyncIterator, Callable
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack, contextmanager, suppress
+from itertools import repeat
 
 import pytest
 
 from minikafka.check.process.relay import Relay
+from minikafka.check.process.sinks import WriteGate
+from minikafka.check.step_recorder import StepRecorder
 
 pytestmark = pytest.mark.realtime
 
@@ -21,6 +24,13 @@ class Store:
         self._stack = stack
         self.rows: list[bytes] = []
         self.relay: Relay
+
+    @contextmanager
+    def gated(self, actions, read_results=None):
+        """Apply actions to the program's writes."""
+        gate = WriteGate(actions, StepRecorder(float, ()), read_results)
+        with self.relay.apply(gate):
+            yield gate
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         """Serve one connection."""
@@ -65,23 +75,24 @@ async def test_one_write_is_held_while_later_ones_pass(
     store: Store, discards: bool, rows: list[bytes]
 ) -> None:
     """The write of a program that has ended never arrives."""
-    with store.relay.hold(only_one=True) as has_met:
+    with store.gated(["hold"]) as gate:
         slow = asyncio.create_task(store.write(b"slow"))
-        await until(has_met)
+        await until(gate.has_met)
         assert await store.write(b"fast") == b"OK"
         if discards:
-            store.relay.discard_held()
+            gate.recorder.ended("killed")
     assert (await slow, store.rows) == (b"" if discards else b"OK", rows)
 
 
 async def test_store_is_down_for_the_program_only(store: Store) -> None:
     """The commands of the user have a port of their own."""
-    with store.relay.refuse(skip=1) as has_met:
+    with store.gated(repeat("down")) as gate:
+        gate.skip = 1
         assert await store.write(b"command", store.relay.command_port) == b"OK"
         assert not store.relay.is_used
-        assert (await store.write(b"first"), has_met()) == (b"OK", False)
+        assert (await store.write(b"first"), gate.has_met()) == (b"OK", False)
         assert [await store.write(b"refused") for _ in range(2)] == [b"", b""]
-        assert has_met()
+        assert gate.has_met()
     assert await store.write(b"later") == b"OK"
     assert store.rows == [b"command", b"first", b"later"]
 
@@ -92,7 +103,7 @@ async def test_only_the_response_to_a_stored_write_is_lost(store: Store) -> None
     async def is_stored() -> bool:
         return b"commit" in store.rows
 
-    with store.relay.lose_response(is_stored):
+    with store.gated(["lose-response"], is_stored):
         responses = [await store.write(row) for row in (b"begin", b"commit", b"next")]
     assert responses == [b"OK", b"", b"OK"]
     assert store.rows == [b"begin", b"commit", b"next"]
@@ -102,7 +113,7 @@ async def test_fault_begins_at_a_record(store: Store) -> None:
     """A health check does not use it up, if the ids of records can be seen in the data."""
     store.relay.names_record = lambda data: b"order" in data
     await store.write(b"order-1")
-    with store.relay.refuse(only_one=True):
+    with store.gated(["cut"]):
         assert [await store.write(row) for row in (b"ping", b"order-2")] == [b"OK", b""]
 
 
@@ -115,3 +126,11 @@ async def test_server_that_cannot_be_reached_is_reported(store: Store) -> None:
         assert await store.write(b"row", relay.port) == b""
         await relay.stop()
     assert f"cannot connect to {relay.name}" in str(relay.error)
+
+
+async def test_http_request_gets_an_error_and_never_reaches_the_server(store):
+    with store.gated(["error"]):
+        assert await store.write(b"another protocol") == b"OK"
+        assert not store.relay.knows_protocol
+        assert (await store.write(b"POST / HTTP/1.1\r\n\r")).startswith(b"HTTP/1.1 503 ")
+    assert store.rows == [b"another protocol"]

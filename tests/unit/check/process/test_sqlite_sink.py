@@ -9,7 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from minikafka.check.process.sinks import WriteGate
 from minikafka.check.process.sqlite_sink import SqliteSink
+from minikafka.check.step_recorder import StepRecorder
 
 
 @pytest.mark.parametrize("journal", ["delete", "wal"])
@@ -24,10 +26,10 @@ def test_lock_blocks_writers_and_no_reader(journal: str, tmp_path: Path) -> None
         database.execute("CREATE TABLE jobs (id)")
         assert sink.files() == [path]
         database.execute("INSERT INTO jobs VALUES ('order-1')")
-        with sink.hold() as has_locks:
-            assert not has_locks()
+        with sink.apply(WriteGate(["hold"], StepRecorder(float, ()))):
+            assert not sink.try_lock()
             database.commit()
-            assert has_locks()
+            assert sink.try_lock()
             assert database.execute("SELECT id FROM jobs").fetchall() == [("order-1",)]
             with pytest.raises(sqlite3.OperationalError, match="locked"):
                 database.execute("INSERT INTO jobs VALUES ('order-2')")
@@ -52,7 +54,7 @@ def test_waiting_write_passes_and_the_lock_returns(journal: str, tmp_path: Path)
     with closing(connection) as database, ThreadPoolExecutor() as pool:
         database.execute(f"PRAGMA journal_mode={journal}")
         database.execute("CREATE TABLE jobs (id)")
-        with sink.hold():
+        with sink.apply(WriteGate(["hold"], StepRecorder(float, ()))):
             assert not sink.let_one_pass()
             write = pool.submit(database.execute, "INSERT INTO jobs VALUES ('order-1')")
             assert any(sink.let_one_pass() for _ in range(1000))

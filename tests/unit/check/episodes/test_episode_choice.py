@@ -1,4 +1,4 @@
-"""Which fault a run has."""
+"""Which episodes a program gets, and how they are distributed over runs."""
 
 from __future__ import annotations
 
@@ -8,10 +8,12 @@ import pytest
 
 from minikafka.check.application_run import KafkaUsage
 from minikafka.check.baseline import Baseline
+from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import FAULTS, CheckOptions
+from minikafka.check.episode import Episode
+from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.episodes.schedule import schedule_runs
 from minikafka.check.input_records import input_of
-from minikafka.check.process.program_faults import script_of
-from minikafka.check.process.run_plan import FaultChoice, ProgramFault
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.results import COMMAND, LOGS, RECEIVER
 
@@ -21,35 +23,86 @@ STORE_FAULTS = {"slow-result", "store-down", "store-cut"}
 
 def choice(
     *places: str, fault: tuple[str, ...] = (), env: tuple[str, ...] = (), **usage: Any
-) -> FaultChoice:
+) -> EpisodeChoice:
     """Return the faults for a member of a group with results in these places."""
     options = CheckOptions(program=("worker",), fault=fault, env=env)
     known = KafkaUsage(**{"groups": ["shop"], "commits": 9, **usage})
     baseline = Baseline(["orders"], list(places), usage=known)
-    return FaultChoice(options, input_of(options, [], {"orders": 1}), baseline, is_single=False)
+    return EpisodeChoice(
+        options, input_of(options, [], {"orders": 1}), baseline, is_single=False
+    )
 
 
-def names(faults: FaultChoice) -> set[str]:
+def names(faults: EpisodeChoice) -> set[str]:
     """Return the names of the planned faults."""
-    return {plan.name for plan in faults.plans}
+    return {plan.fault for plan in faults.named}
 
 
-def test_default_seeds_have_all_faults() -> None:
-    """A kill comes before and after each kind of step, and each fault has a script."""
+def test_seeds_select_the_same_faults_as_in_release_0_4():
     faults = choice("invoices", RECEIVER, keeps_files=True, changelogs=["totals"])
-    plans = [faults.fault_of(seed) for seed in CheckOptions(program=("worker",)).seeds]
-    assert {plan.name for plan in plans} == FAULTS.keys()
-    assert {plan[1:3] for plan in plans if plan.name == "kill"} == {
-        (step, after) for step in ("fetch", "result", "commit") for after in (False, True)
-    }
-    assert len({script_of(plan) for plan in plans}) == 18
+    assert " ".join(faults.episode_of(seed).name for seed in range(24)) == (
+        "kill-after-commit stop lose-response kill-after-result refuse store-down kill-after-fetch "
+        "abort-input kill-before-result slow-result kill-before-commit http-503 store-cut lost-disk "
+        "power second-instance pause refuse-commit bad-record rolling-restart kill-before-fetch "
+        "kill-after-commit.2 stop.2 lose-response.2"
+    )
     assert not faults.left_out
+
+
+def test_name_of_each_episode_selects_that_episode():
+    faults = choice("invoices", RECEIVER)
+    for episode in (*faults.generated, *map(faults.episode_of, range(80))):
+        assert faults.episode_named(episode.name) == episode
+    with pytest.raises(CheckImpossible, match=r"error-middle\+rebalance"):
+        faults.episode_named("error-middle+rebalanse")
+
+
+def test_default_check_combines_an_error_with_each_position_and_second_event():
+    default = {episode.name for episode in choice(RECEIVER).default_episodes()}
+    assert default >= {"http-503", "error-start", "error-middle", "error-last"}
+    assert default >= {
+        f"error-middle+{e}" for e in ("refuse-commit", "rebalance", "stop", "error")
+    }
+
+
+def test_generated_episodes_contain_only_the_chosen_faults():
+    generated = choice(RECEIVER, fault=("http-503", "stop")).generated
+    assert {(e.fate, e.event) for e in generated} == {
+        ("error", e) for e in ("", "stop", "error")
+    }
+
+
+def test_error_reply_is_not_covered_for_an_unknown_protocol():
+    faults = choice(COMMAND, stores=[SERVER])
+    assert all("error" not in episode.name for episode in faults.generated)
+    assert "without TLS" in faults.left_out[f"an error from {SERVER}"]
+
+
+@pytest.mark.parametrize("capacity", [1, 2, 16])
+@pytest.mark.parametrize("jobs", [1, 8])
+def test_each_episode_is_scheduled_once_in_a_run_that_suits_it(capacity, jobs):
+    episodes = choice("invoices", RECEIVER).default_episodes()
+    runs = schedule_runs(episodes, capacity, jobs)
+    assert sorted(e.name for run in runs for e in run) == sorted(e.name for e in episodes)
+    assert len(runs) <= max(jobs, 5, -(-len(episodes) // capacity))
+    for run in runs:
+        assert len(run) <= capacity
+        assert all(episode.position != "start" for episode in run[1:])
+        assert all(
+            episode.event not in ("pause", "power", "bad-record") for episode in run[:-1]
+        )
+
+
+def test_later_refusal_at_a_topic_outlasts_retries():
+    faults = choice("invoices", fault=("refuse",))
+    assert [faults.episode_of(seed).fate for seed in (0, 1)] == ["error", "outage"]
 
 
 def test_fault_fits_the_program() -> None:
     """Without output topics no produce request can fail, and without commits none can come."""
     faults = choice(LOGS["stdout"], commits=0)
     assert FAULTS.keys() - names(faults) == STORE_FAULTS | {
+        "store-error",
         "lose-response",
         "refuse",
         "power",
@@ -57,14 +110,14 @@ def test_fault_fits_the_program() -> None:
         "refuse-commit",
         "lost-disk",
     }
-    assert {plan.step for plan in faults.plans} == {"", "fetch", "result"}
+    assert {plan.step for plan in faults.named} == {"", "fetch", "result"}
     assert "did not commit" in faults.left_out["a kill after a commit"]
 
 
 def test_seeds_take_the_sinks_in_turn() -> None:
     """A topic that the program reads back is a sink, too."""
     faults = choice("paid", "failed", fault=("refuse",), written=["retry"], fetched=["retry"])
-    plans = [faults.fault_of(seed) for seed in range(4)]
+    plans = [faults.episode_of(seed) for seed in range(4)]
     assert [(plan.sink and plan.sink.name, plan.turn) for plan in plans] == [
         ("paid", 0),
         ("failed", 0),
@@ -75,7 +128,9 @@ def test_seeds_take_the_sinks_in_turn() -> None:
 
 def test_store_that_the_check_controls_gets_its_faults() -> None:
     """The lock of SQLite cannot lose a response."""
-    relayed = choice(COMMAND, stores=[SERVER], env=("URL={via:db:5432}",))
+    relayed = choice(
+        COMMAND, stores=[SERVER], known_protocols=[SERVER], env=("URL={via:db:5432}",)
+    )
     assert names(relayed) >= STORE_FAULTS
     assert list(relayed.left_out) == ["a kill after a result"]
     assert names(choice(COMMAND, stores=[SQLITE])) & STORE_FAULTS == {
@@ -112,10 +167,10 @@ def test_disk_is_lost_only_if_the_program_can_restore_it() -> None:
 
 def test_bad_input_must_be_survived_only_on_request() -> None:
     """Otherwise it gives a remark."""
-    assert choice("invoices").must_survive(ProgramFault("kill"))
+    assert choice("invoices").must_survive(Episode("kill"))
     for name in ("bad-record", "abort-input"):
-        assert not choice("invoices").must_survive(ProgramFault(name))
-        assert choice("invoices", fault=(name,)).must_survive(ProgramFault(name))
+        assert not choice("invoices").must_survive(Episode(name))
+        assert choice("invoices", fault=(name,)).must_survive(Episode(name))
 
 
 def test_slow_result_needs_a_topic_whose_partitions_the_check_chooses() -> None:

@@ -7,35 +7,44 @@ import asyncio
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_run import KafkaUsage
+from minikafka.check.application_run import KafkaUsage, PlayedEpisode
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
+from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.episodes.search import EpisodeSearch
 from minikafka.check.findings import Finding
 from minikafka.check.input_records import CheckInput
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.process.program_check import ProgramCheck
-from minikafka.check.process.run_plan import FaultChoice
+from minikafka.check.program_check import ProgramCheck
+from minikafka.check.verdict import Progress
 
-MISSING = Finding("lost", "7", 0, [], AnomalyCause.NOT_SENT_AGAIN, [])
+MISSING = Finding("lost", "7", 0, [], AnomalyCause.NOT_SENT_AGAIN, [], episode="lose-response")
 
 
-def check_after(run: ObservedRun, *findings: Finding, serves: bool = False) -> ProgramCheck:
+def check_after(
+    report: PlayedEpisode, *findings: Finding, serves: bool = False
+) -> ProgramCheck:
     """Return the check of a program without input, whose first seed has ended."""
-    options = CheckOptions(program=("worker",))
-    check = ProgramCheck(options, lambda *_: None, asyncio.run)
+    options = CheckOptions(program=("worker",), runs=1, skip_fault=("stop",))
+    check = ProgramCheck(options, Progress(), asyncio.run)
     check._baseline = Baseline([], ["orders"], usage=KafkaUsage(serves_requests=serves))
-    check._choice = FaultChoice(options, CheckInput(), check._baseline, is_single=False)
-    check._runs[0] = run, list(findings)
+    choice = EpisodeChoice(options, CheckInput(), check._baseline, is_single=False)
+
+    async def play(*_):
+        return ObservedRun([], {}, [], episodes=[report]), list(findings)
+
+    check._search = EpisodeSearch(options, choice, play, Progress())
+    asyncio.run(check._search.run(check._schedule(choice), 1))
     return check
 
 
 def test_fault_that_met_nothing_is_not_covered() -> None:
     """The verdict has the reason that the run saw. Without any fault there is no pass."""
-    check = check_after(ObservedRun([], {}, [], not_covered="it never wrote"))
+    check = check_after(PlayedEpisode("lose-response", 0, not_covered="it never wrote"))
     verdict = check.verdict_so_far()
     assert verdict is not None
-    assert verdict.not_covered[check._choice.fault_of(0).words] == "it never wrote"
+    assert verdict.not_covered["a lost response"] == "it never wrote"
     assert verdict.not_covered["a refused result"] == "too few runs"
     with pytest.raises(CheckImpossible, match="no fault took place: it never wrote"):
         check._final_verdict()
@@ -43,7 +52,7 @@ def test_fault_that_met_nothing_is_not_covered() -> None:
 
 def test_service_with_unknown_clients_is_not_accused() -> None:
     """The requests behind its missing results may never have been accepted."""
-    run = ObservedRun([], {}, [], faults=["a kill"])
+    run = PlayedEpisode("lose-response", 0, faults=["a kill"])
     assert len(check_after(run, MISSING)._final_verdict().findings) == 1
     assert not check_after(run, serves=True)._final_verdict().findings
     with pytest.raises(CheckImpossible, match="--request"):

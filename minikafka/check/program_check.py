@@ -1,11 +1,12 @@
-"""Checks a program: runs without faults, and then many runs with one fault each."""
+"""Checks a program: runs without faults, and then the episodes with faults."""
 
 from __future__ import annotations
 
+import dataclasses
 import os
 import re
-from collections import deque
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from itertools import count, pairwise
 from pathlib import PurePath
 from typing import Literal
@@ -18,14 +19,25 @@ from minikafka.check.baseline import Baseline
 from minikafka.check.baseline_reading import SHARED_STATE, baseline_of, refuse_old_results
 from minikafka.check.check_impossible import CheckImpossible, SharedState, TopicsMissing
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.findings import Finding, findings_summary, merged_findings
+from minikafka.check.episode import Episode
+from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.episodes.run_program import run_program
+from minikafka.check.episodes.schedule import schedule_runs
+from minikafka.check.episodes.search import EpisodeSearch
+from minikafka.check.episodes.stage import shared_portions
+from minikafka.check.findings import Finding
 from minikafka.check.input_records import CheckInput, input_of, input_sources
 from minikafka.check.input_schemas import encoded_input
 from minikafka.check.observed_run import ObservedRun
+from minikafka.check.process.further_input import (
+    RECORDS_WITH_FURTHER,
+    can_share_runs,
+    with_further,
+    without_further,
+)
 from minikafka.check.process.program_engines import ProgramEngine, gather_all, program_engine
-from minikafka.check.process.program_faults import run_program
 from minikafka.check.process.program_input import fed_input, input_topics
-from minikafka.check.process.run_plan import FaultChoice, RunPlan
+from minikafka.check.process.run_plan import RunPlan
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.run_findings import run_findings
 from minikafka.check.verdict import Drive, Progress, Verdict, verdict_of
@@ -35,8 +47,6 @@ JOBS_PER_CORE = 3
 """Programs wait most of the time: for their group, for a timer, or for a new connection."""
 JOBS_MAX = 8
 """All brokers run in one process, which more runs would overload."""
-TIMEOUT_FACTOR = 1.5
-"""The factor for the waits of a run that is repeated because the program may have been slow."""
 
 _RUNS = count(1)
 _WRAPPERS = (
@@ -59,13 +69,14 @@ class ProgramCheck:
         self._jobs = 1
         self._is_single = False
         self._remarks: list[str] = []
-        self._runs: dict[int, tuple[ObservedRun, list[Finding]]] = {}
+        self._capacity = 1
+        self._missed: dict[str, str] = {}
+        self._search: EpisodeSearch | None = None
         self._first: ObservedRun
         self._baseline: Baseline
-        self._choice: FaultChoice
 
     def run(self) -> Verdict:
-        """Run the program without faults and with each seed, and return the verdict.
+        """Run the program without faults and with each episode, and return the verdict.
 
         Raises:
             CheckImpossible: the program cannot be checked.
@@ -81,7 +92,8 @@ class ProgramCheck:
     def _final_verdict(self) -> Verdict:
         verdict = self.verdict_so_far()
         if verdict is None or not (verdict.covered or verdict.findings):
-            reasons = dict.fromkeys(run.not_covered for run, _ in self._runs.values())
+            outcomes = self._search.outcomes.values() if self._search else ()
+            reasons = dict.fromkeys(outcome.report.not_covered for outcome in outcomes)
             why = "; ".join(filter(None, reasons)) or "raise --runs, or choose other faults"
             raise CheckImpossible(f"no fault took place: {why}")
         self._refuse_unknown_requests(verdict)
@@ -93,41 +105,38 @@ class ProgramCheck:
             raise CheckImpossible(
                 "--fault stop needs SIGTERM, which this system lacks: choose other faults"
             )
-        self._progress("finding the input", 0)
-        self._input = _stamped(await self._find_input())
-        self._progress("without faults", 0)
+        self._progress.advance("finding the input", 0)
+        self._input = _stamped(await self._find_input(), wall_ms())
+        self._progress.advance("without faults", 0)
         self._baseline = await self._find_baseline()
-        self._choice = FaultChoice(
-            options, self._input, self._baseline, is_single=self._is_single
-        )
-        if not self._choice.plans:
-            why = "; ".join(f"{name}: {why}" for name, why in self._choice.left_out.items())
+        if self._may_share(self._baseline):
+            size = shared_portions(len(self._baseline.usage.located))
+            self._capacity = max(1, (len(self._input.records) - size.during) // size.total)
+        choice = EpisodeChoice(options, self._input, self._baseline, is_single=self._is_single)
+        if not (choice.named or choice.generated):
+            why = "; ".join(f"{name}: {why}" for name, why in choice.left_out.items())
             raise CheckImpossible(
                 f"no chosen fault fits the program ({why}): choose other faults"
             )
-        await self._run_seeds()
-        await self._confirm()
+        self._missed = dict(choice.left_out)
+        self._search = EpisodeSearch(options, choice, self._play, self._progress)
+        await self._search.run(self._schedule(choice), self._jobs)
 
     def verdict_so_far(self) -> Verdict | None:
-        """Return the verdict of the runs that have ended, or None if there are none."""
-        if not self._runs:
+        """Return the verdict of the episodes that have ended, or None if there are none."""
+        search = self._search
+        if search is None or not search.outcomes:
             return None
-        options, judged, own_remarks = self._options, [], list(self._remarks)
-        missed = {p.words: "too few runs" for p in self._choice.plans if options.seed is None}
-        for seed, (run, findings) in sorted(self._runs.items()):
-            fault = self._choice.fault_of(seed)
-            must_survive = self._choice.must_survive(fault)
-            missed[fault.words] = run.not_covered or "its moment did not come"
-            judged.append((seed, run.faults, findings if must_survive else []))
-            own_remarks += [] if must_survive else self._side_remarks(seed, findings)
+        judged = list(search.judged_runs())
         remarks = [
             *self._baseline.remarks,
-            *dict.fromkeys(own_remarks),
-            *self._late_remark(each for _, _, findings in judged for each in findings),
+            *self._remarks,
+            *dict.fromkeys(search.remarks()),
+            *self._late_remark(finding for run in judged for finding in run.findings),
         ]
-        return verdict_of(
-            options, self._baseline.basis, judged, remarks, {**self._choice.left_out, **missed}
-        )
+        missed = self._missed | search.not_covered
+        verdict = verdict_of(self._options, self._baseline.basis, judged, remarks, missed)
+        return dataclasses.replace(verdict, runs=search.runs)
 
     # --- without faults ------------------------------------------------------------------------
 
@@ -154,18 +163,18 @@ class ProgramCheck:
                 return CheckInput()
         return await encoded_input(options, input_of(options, sources, topics))
 
-    async def _run(self, plan: RunPlan) -> ObservedRun:
+    async def _run(self, plan: RunPlan, given: CheckInput) -> ObservedRun:
         plan = replace(
             plan, number=_run_number(), topics=self._topics, is_single=self._is_single
         )
-        return await self._engine.call(run_program, self._options, self._input, plan)
+        return await self._engine.call(run_program, self._options, given, plan)
 
     async def _find_baseline(self) -> Baseline:
         """Run the program without faults: once alone, and then in other orders at the same time."""
         options, topics = self._options, list(self._input.topics)
         while True:
             try:
-                self._first = first = await self._run(RunPlan(""))
+                self._first = first = await self._run(RunPlan(""), self._input)
                 break
             except TopicsMissing as error:
                 self._topics = [*self._topics, *error.args[0]]
@@ -180,23 +189,69 @@ class ProgramCheck:
                 "into a field of --input that the results keep, and leave out --compare"
             )
         self._jobs = self._jobs_for(first.usage.load)
+        sources = input_sources(options)
+        is_endless = not options.feed and all(source.template is not None for source in sources)
+        if self._may_share(rough) and is_endless and options.records is None:
+            with suppress(CheckImpossible):  # the program may know only the usual records
+                return await self._baseline_with_further(rough)
+        return (await self._run_in_other_orders(rough, self._input))[0]
+
+    def _may_share(self, baseline: Baseline) -> bool:
+        """Return True if several episodes may take place in one run."""
+        options = self._options
+        is_selected = (options.runs, options.seed, options.episode) != (None, None, None)
+        return not is_selected and can_share_runs(baseline, self._first)
+
+    async def _baseline_with_further(self, rough: Baseline) -> Baseline:
+        """Return the baseline, and extend the input with the further records that it covers."""
+        usual = self._input.records
+        options = replace(self._options, records=RECORDS_WITH_FURTHER)
+        plain = input_of(options, input_sources(options), self._input.topics)
+        longer = _stamped(await encoded_input(options, plain), usual[0].timestamp_ms)
+        baseline, runs = await self._run_in_other_orders(rough, longer)
+        if not self._may_share(baseline):
+            return baseline
+        further = [record.name for record in longer.records[len(usual) :]]
+        baseline = with_further(baseline, runs, further)
+        count = len(baseline.counts)
+        spare = [*longer.records[count:], *longer.spare][: len(longer.spare)]
+        self._input = replace(longer, records=longer.records[:count], spare=spare)
+        return baseline
+
+    async def _run_in_other_orders(
+        self, rough: Baseline, given: CheckInput
+    ) -> tuple[Baseline, list[ObservedRun]]:
+        """Return the baseline for the usual records, and the later runs without faults."""
         feeds: list[Literal["burst", "single"]] = ["burst"]
-        if self._jobs > 1 or (rough.compare != "ids" and topics):
+        if self._jobs > 1 or (rough.compare != "ids" and rough.topics):
             feeds.append("burst" if rough.compare == "ids" else "single")
-        plans = [RunPlan("", feed=each, baseline=rough) for each in feeds]
+        further = len(given.records) - len(self._input.records)
+        plans = [RunPlan("", feed=feed, further=further, baseline=rough) for feed in feeds]
+
+        def with_baseline(runs: list[ObservedRun]) -> tuple[Baseline, list[ObservedRun]]:
+            usual = (
+                [without_further(run, rough, self._first.inputs) for run in runs]
+                if further
+                else runs
+            )
+            return baseline_of(self._options, rough.topics, [self._first, *usual]), runs
+
         if self._jobs > 1:
             try:
-                runs = await gather_all(map(self._run, plans))
-                return baseline_of(options, topics, [first, *runs])
+                return with_baseline(await gather_all(self._run(plan, given) for plan in plans))
             except SharedState:
                 raise
             except CheckImpossible:
-                self._jobs, self._is_single = 1, True
-                self._remarks.append(
-                    "two runs disturb each other, so one run took place at a time; for more speed, "
-                    f"give the program {{free_port}}, and {SHARED_STATE}"
-                )
-        return baseline_of(options, topics, [first, *[await self._run(each) for each in plans]])
+                pass  # the runs below show whether the program fails by itself, too
+        outcome = with_baseline([await self._run(plan, given) for plan in plans])
+        if self._jobs > 1:
+            self._jobs = 1
+            self._is_single = True
+            self._remarks.append(
+                "two runs disturb each other, so one run took place at a time; for more speed, "
+                f"give the program {{free_port}}, and {SHARED_STATE}"
+            )
+        return outcome
 
     def _jobs_for(self, load: float) -> int:
         """Return the number of runs that can take place at a time."""
@@ -219,100 +274,40 @@ class ProgramCheck:
 
     # --- with faults ---------------------------------------------------------------------------
 
-    async def _run_seed(self, seed: int, wait_factor: float = 1.0) -> None:
-        fault = self._choice.fault_of(seed)
-        self._progress(fault.words, 0)
-        run = await self._run(
-            RunPlan("", seed, fault, baseline=self._baseline, wait_factor=wait_factor)
-        )
-        refuse_old_results(self._baseline, run, self._first)
-        findings = run_findings(run, self._baseline, self._name, seed)
-        if fault.name in ("bad-record", "abort-input"):
-            # The additional record has results of its own, and changes offsets and totals.
-            findings = [each for each in findings if each.anomaly != "different"]
-        self._progress("", int(seed not in self._runs))
-        self._runs[seed] = run, findings
+    def _schedule(self, choice: EpisodeChoice) -> list[list[Episode]]:
+        """Return the episodes of each run, and note those for which there are too few runs."""
+        options = self._options
+        if options.episode is not None:
+            return [[choice.episode_named(options.episode)]]
+        if options.seed is not None:
+            return [[choice.episode_of(options.seed)]]
+        wanted = choice.default_episodes()
+        if options.runs is None:
+            episodes = wanted[: len(options.seeds) * self._capacity]
+            why = (
+                "episodes share runs only with enough input, ids in each result, and no totals"
+            )
+        else:
+            episodes = list(map(choice.episode_of, options.seeds))
+            why = "--runs selects only seeds"
+        for episode in wanted:
+            reason = why if episode.is_generated and episode not in episodes else "too few runs"
+            self._missed = dict.fromkeys(episode.faults, reason) | self._missed
+        if any(episode.is_generated and episode not in episodes for episode in wanted):
+            self._missed["some combinations of faults"] = why
+        return schedule_runs(episodes, self._capacity, self._jobs)
 
-    async def _run_seeds(self) -> None:
-        """Run all seeds. A run that fails is repeated alone, because other runs may be the cause."""
-        waiting, failed = deque(self._options.seeds), list[tuple[int, CheckImpossible]]()
-
-        async def work() -> None:
-            while waiting and not failed:
-                seed = waiting.popleft()
-                try:
-                    await self._run_seed(seed)
-                except CheckImpossible as error:
-                    failed.append((seed, error))
-
-        while waiting:
-            await gather_all(work() for _ in range(self._jobs))
-            for seed, error in sorted(failed, key=lambda each: each[0]):
-                if not await self._run_again(seed, error):
-                    return
-            self._jobs = max(1, self._jobs // 2) if failed else self._jobs
-            failed.clear()
-
-    async def _run_again(self, seed: int, error: CheckImpossible) -> bool:
-        """Repeat a run that failed; return False if the check ends here.
-
-        Raises:
-            CheckImpossible: it fails again, and nothing was found so far.
-        """
-        fault = self._choice.fault_of(seed)
-        must_survive = self._choice.must_survive(fault)
-        if must_survive and self._jobs > 1:
-            try:
-                await self._run_seed(seed)
-                return True
-            except CheckImpossible as again:
-                error = again
-        why = f"the run with {fault.words} (seed {seed}) has no verdict: {error}"
-        if must_survive and not any(map(self._accuses, self._runs)):
-            raise CheckImpossible(why, error.output) from error
-        self._remarks.append(why)
-        return not must_survive
-
-    def _accuses(self, seed: int) -> bool:
-        run, findings = self._runs[seed]
-        counts = self._choice.must_survive(self._choice.fault_of(seed)) and not run.is_unsure
-        return counts and any(
-            not (self._options.at_least_once and e.is_repeat) for e in findings
-        )
-
-    async def _confirm(self) -> None:
-        """Repeat, alone and with longer waits, a run whose program may only have been slow.
-
-        Raises:
-            CheckImpossible: the repeated run fails.
-        """
-        confirmed: set[str] = set()
-        for seed, (run, findings) in sorted(self._runs.items()):
-            fault = self._choice.fault_of(seed)
-            causes = {each.cause for each in findings if not each.is_repeat}
-            if not run.is_unsure or causes <= confirmed or not self._choice.must_survive(fault):
-                continue
-            await self._run_seed(seed, TIMEOUT_FACTOR)
-            confirmed |= {each.cause for each in self._runs[seed][1]}
-            if causes - confirmed:
-                self._remarks.append(
-                    f"after {fault.words} (seed {seed}), the program fell silent once with results "
-                    "missing; it did not when the run was repeated alone"
-                )
-
-    def _side_remarks(self, seed: int, findings: Sequence[Finding]) -> list[str]:
-        """Return the remark for a fault that the program need not survive."""
-        fault = self._choice.fault_of(seed)
-        merged = merged_findings(finding for finding in findings if not finding.is_repeat)
-        if not merged:
-            return []
-        what = findings_summary(merged, with_runs=False)
-        cure = merged[0].cures[0]
-        if fault.name == "bad-record":
-            cure = "catch the error, and write the record to a topic for dead letters"
-        return [
-            f"with {fault.words}: {what}; {cure}. To make this a finding, add --fault {fault.name}"
-        ]
+    async def _play(
+        self, episodes: Sequence[Episode], wait_factor: float
+    ) -> tuple[ObservedRun, list[Finding]]:
+        baseline = self._baseline
+        is_shared = self._capacity > 1
+        plan = RunPlan("", episodes, is_shared, baseline=baseline, wait_factor=wait_factor)
+        run = await self._run(plan, self._input)
+        refuse_old_results(baseline, run, self._first)
+        if is_shared:
+            baseline = baseline.limited_to(run.inputs)
+        return run, run_findings(run, baseline, self._name, episodes[0].seed)
 
     def _late_remark(self, findings: Iterable[Finding]) -> list[str]:
         """Return the limit of a loss in a program that may keep unfinished work in a server."""
@@ -340,9 +335,8 @@ def _run_number() -> str:
     return f"{os.getpid()}{next(_RUNS):04}"
 
 
-def _stamped(given: CheckInput) -> CheckInput:
+def _stamped(given: CheckInput, now_ms: int) -> CheckInput:
     """Return the input with the same timestamps for all runs, so that windows are the same."""
-    now_ms = wall_ms()
     records = [
         replace(each, timestamp_ms=now_ms) if each.timestamp_ms < 0 else each
         for each in given.records

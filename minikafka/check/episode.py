@@ -1,0 +1,141 @@
+"""An episode and its parts, and the episodes that the seeds select."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Literal, NamedTuple
+
+from minikafka.check.check_options import FAULTS
+
+ALL_SINKS = ("topic", "receiver", "relay", "sqlite")
+POSITIONS = ("middle", "first", "last", "start")
+"""The write that a fault meets. `start` is in the middle of the batch before the first commit."""
+
+FATES: Mapping[str, Mapping[str, str]] = {
+    "error": {"topic": "refuse", "receiver": "http-503", "relay": "store-error"},
+    "hold": dict.fromkeys(ALL_SINKS, "slow-result"),
+    "lose-response": {"topic": "lose-response", "receiver": "store-cut", "relay": "store-cut"},
+    "cut": {"receiver": "store-down", "relay": "store-down"},
+    "slow": dict.fromkeys(ALL_SINKS, "slow-result"),
+    "outage": dict.fromkeys(ALL_SINKS, "store-down") | {"topic": "refuse"},
+}
+"""What can happen to a write, and for each kind of sink the `--fault` that this belongs to.
+
+`hold` and `outage` also apply to all later writes, whereas `slow` and `cut` let them pass.
+"""
+SECOND_EVENTS: Mapping[str, tuple[str, str]] = {
+    "refuse-commit": ("refuse-commit", FAULTS["refuse-commit"]),
+    "rebalance": ("second-instance", "a rebalance"),
+    "stop": ("stop", FAULTS["stop"]),
+    "error": ("", "another failed write"),
+    "kill": ("kill", "a kill before a result"),
+}
+"""The events that can follow a fate, each with its `--fault` and its words in a verdict."""
+
+_FATE_WORDS = {"hold": "held writes", "cut": "a cut connection"}
+
+
+class SinkName(NamedTuple):
+    """A sink that the program used without faults."""
+
+    kind: Literal["topic", "receiver", "relay", "sqlite"]
+    name: str
+
+
+class Episode(NamedTuple):
+    """A backlog of records, and the faults that the program meets while it works on them.
+
+    Args:
+        name: for `--episode`.
+        fate: one of `FATES`, or "" if the writes are left alone.
+        event: happens after the write has met its fate.
+        position: one of `POSITIONS`.
+        sink: the sink whose write is disturbed.
+        turn: the number of earlier seeds with the same fault at the same sink.
+        seed: selects this episode. A generated episode has the first seed with a related fault.
+        is_generated: True if no seed selects it.
+    """
+
+    name: str
+    fate: str = ""
+    event: str = ""
+    position: str = "first"
+    sink: SinkName | None = None
+    turn: int = 0
+    seed: int = 0
+    is_generated: bool = False
+
+    @property
+    def fault(self) -> str:
+        """The `--fault` of its first fault."""
+        if self.is_generated:
+            return FATES[self.fate][self.sink.kind] if self.sink else "kill"
+        return "kill" if self.name.startswith("kill-") else self.name.partition(".")[0]
+
+    @property
+    def step(self) -> str:
+        """`fetch`, `result` or `commit` for a kill that is aimed at such a step, and otherwise ""."""
+        return (
+            self.name.partition(".")[0].split("-")[2] if self.name.startswith("kill-") else ""
+        )
+
+    @property
+    def faults(self) -> list[str]:
+        """Its faults in the words of a verdict, such as `a kill after a commit`."""
+        if self.step:
+            return [f"{FAULTS['kill']} {self.name.split('-')[1]} a {self.step}"]
+        if not self.is_generated:
+            return [FAULTS[self.fault]]
+        if not self.fate:
+            return ["input that arrives during commits"]
+        first = _FATE_WORDS.get(self.fate, FAULTS[self.fault])
+        return [first, SECOND_EVENTS[self.event][1]] if self.event else [first]
+
+    @property
+    def words(self) -> str:
+        """For example `a refused result and a rebalance`."""
+        return " and ".join(self.faults)
+
+
+def _event(name: str) -> Episode:
+    return Episode(name, event=name)
+
+
+NAMED: Mapping[Episode, tuple[str, ...]] = {
+    _event("kill-after-commit"): (),
+    Episode("stop", "hold", "stop"): ALL_SINKS,
+    Episode("lose-response", "lose-response"): ("topic",),
+    _event("kill-after-result"): ("topic", "receiver"),
+    Episode("refuse", "error"): ("topic",),
+    Episode("store-down", "outage"): ("receiver", "relay", "sqlite"),
+    _event("kill-after-fetch"): (),
+    _event("abort-input"): (),
+    Episode("kill-before-result", "hold", "kill"): ALL_SINKS,
+    Episode("slow-result", "slow", "kill"): ALL_SINKS,
+    _event("kill-before-commit"): (),
+    Episode("http-503", "error"): ("receiver",),
+    Episode("store-cut", "lose-response"): ("receiver", "relay"),
+    _event("lost-disk"): (),
+    _event("power"): ("topic",),
+    _event("second-instance"): (),
+    _event("pause"): (),
+    _event("refuse-commit"): (),
+    _event("bad-record"): (),
+    _event("rolling-restart"): (),
+    Episode("kill-before-fetch", event="kill-before-fetch", position="start"): (),
+}
+"""The episodes that consecutive seeds select, with the kinds of sink that each one needs.
+
+The order is fixed, because users keep seeds in their scripts.
+"""
+STEADY_INPUT = Episode("steady-input", event="steady-input", is_generated=True)
+
+
+def generated_episode(fate: str, position: str, event: str) -> Episode:
+    """Return the episode that consists of three parts.
+
+    >>> generated_episode("error", "middle", "rebalance").name
+    'error-middle+rebalance'
+    """
+    name = f"{fate}-{position}+{event}".removesuffix("+")
+    return Episode(name, fate, event, position, is_generated=True)

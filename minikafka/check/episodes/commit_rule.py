@@ -1,0 +1,101 @@
+"""The rule that is tested at every commit: each record below the offset has its durable result."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+
+from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.check.application_run import Position
+from minikafka.check.process.program_run import POLL_S, ProgramRun
+from minikafka.core.base.errors import KafkaError
+
+READING_MAX_S = 0.1
+"""If reading the results takes longer, commits do not wait for it, and are tested afterwards."""
+
+
+class CommitRule:
+    """Finds the committed records of an episode that have no result.
+
+    Attributes:
+        on_commit: awaited while the response to a commit is held, before the rule is tested.
+    """
+
+    def __init__(self, run: ProgramRun) -> None:
+        assert run.plan.baseline is not None
+        self._run = run
+        self._baseline = run.plan.baseline
+        self._earlier = set(run.recorder.inputs)
+        self._offsets: dict[tuple[str, int], int] = {}
+        self.on_commit: Callable[[], Awaitable[None]] | None = None
+
+    def excuse_earlier_records(self) -> None:
+        """Apply the rule only to records that are written from now on."""
+        self._earlier = set(self._run.recorder.inputs)
+
+    def suspects(self) -> list[str]:
+        """Return the committed records that had no result at the last reading.
+
+        If results have no ids, these are all committed records of the episode.
+        """
+        inputs = self._run.recorder.inputs
+        progress = self._run.progress
+        waiting = progress.lacking() if self._baseline.compare == "ids" else inputs
+        new = (name for name in waiting if name not in self._earlier)
+        committed = [name for name in new if self._is_committed(inputs[name])]
+        if not committed:
+            return []
+        in_retry_topic = self._baseline.names_in(progress.forwarded())
+        return [name for name in committed if name not in in_retry_topic]
+
+    def _is_committed(self, position: Position) -> bool:
+        # A program may accept a request long before it writes the result of that request.
+        return position.partition >= 0 and (
+            self._offsets.get(position[:2], 0) > position.offset
+            or self._run.recorder.is_committed(position)
+        )
+
+    async def is_broken(self) -> bool:
+        """Return True if a record was committed before a reading that lacks its result."""
+        suspects = set(self.suspects())
+        if suspects:
+            await self._run.results.read()
+        return not suspects.isdisjoint(self.suspects())
+
+    async def watch(self, is_armed: Callable[[], bool], on_broken: Callable[[], None]) -> None:
+        """Test the rule at each commit until it is broken.
+
+        The response to the commit waits, so that the program cannot outrun `on_broken`.
+        """
+        run = self._run
+        arrived = asyncio.Event()
+
+        def holds_response() -> bool:
+            if is_armed() and run.results.quickest_s < READING_MAX_S:
+                arrived.set()
+            return arrived.is_set()
+
+        rule = FaultRule("OffsetCommit", hold=True, after=True, when=holds_response)
+        while True:
+            arrived.clear()
+            with run.cluster.faults.add(rule) as hold:
+                with suppress(TimeoutError):  # a commit that was not held is tested now
+                    async with asyncio.timeout(READING_MAX_S):
+                        await arrived.wait()
+                if arrived.is_set():
+                    end_s = run.recorder.now() + READING_MAX_S
+                    while not hold.on_release and run.recorder.now() < end_s:  # noqa: ASYNC110
+                        await asyncio.sleep(POLL_S / 20)  # the commit has not taken effect yet
+                    self._read_offsets()
+                    if self.on_commit is not None:
+                        await self.on_commit()
+                if is_armed() and await self.is_broken() and is_armed():
+                    on_broken()
+                    return
+
+    def _read_offsets(self) -> None:
+        """Ask the coordinator, because the steps show a commit only with its response."""
+        for group in self._baseline.usage.groups:
+            with suppress(KafkaError):  # the steps will show the commit
+                self._offsets.update(self._run.cluster.group(group).committed.items())

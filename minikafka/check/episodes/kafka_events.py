@@ -1,0 +1,109 @@
+"""The events at the brokers, and the unusual input records."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from minikafka.check.episodes.stage import WORK_S, Stage
+from minikafka.check.process.run_context import BROKERS
+from minikafka.check.process.sinks import Disturbance, fault_rule
+from minikafka.cluster.internals import image_of
+
+
+def refusing_commit(stage: Stage, is_due: Callable[[], bool] = lambda: True) -> Disturbance:
+    """Refuse one commit during the block, as a coordinator does when the group rebalances."""
+    is_transactional = stage.usage.transactional
+    api = "TxnOffsetCommit" if is_transactional else "OffsetCommit"
+    error = "ILLEGAL_GENERATION" if is_transactional else "REBALANCE_IN_PROGRESS"
+
+    def refuses() -> bool:
+        if not is_due():
+            return False
+        stage.run.recorder.add(
+            "disrupted", text=f"the coordinator refused a commit with {error}"
+        )
+        return True
+
+    return fault_rule(stage.run.cluster, api, error=error, times=1, when=refuses)
+
+
+async def refuse_commit(stage: Stage) -> bool:
+    """Refuse a commit, and let the program react."""
+    with refusing_commit(stage) as has_met:
+        stage.has_met = has_met
+        await stage.write_until(has_met, waits_s=(stage.usage.commit_s or 0.0) + 1)
+    await stage.until_idle()
+    return has_met()
+
+
+async def cut_power_of_leader(stage: Stage) -> bool:
+    """Let the leader of a partition with results lose power before its followers have them."""
+    assert stage.episode.sink is not None
+    run = stage.run
+    cluster = run.cluster
+    topic = stage.episode.sink.name
+    known = image_of(cluster).topics.get(topic)
+    indexes = range(len(known.partitions) if known else 0)
+    partition = next((n for n in indexes if cluster.leader(topic, n) not in (1, None)), None)
+    if partition is None:
+        return False
+    leader = cluster.leader(topic, partition)
+    cluster.isolate(leader)
+    with fault_rule(
+        cluster,
+        "Produce",
+        topic=topic,
+        partition=partition,
+        broker=leader,
+        delay=0.001,
+        after=True,
+    ) as has_met:
+        is_met = await stage.write_until(has_met)
+        await run.sleep(WORK_S)
+    await cluster.crash(leader, "power")
+    text = f"broker {leader}, the leader of {topic}-{partition}, lost power"
+    run.recorder.add("disrupted", text=text)
+    cluster.network.heal()
+    await run.until(lambda: cluster.leader(topic, partition) not in (leader, None))
+    run.recorder.add(
+        "event", text=f"broker {cluster.leader(topic, partition)} became the leader"
+    )
+    await cluster.restart(leader)
+    await cluster.wait_in_sync(timeout=run.context.timeout_s)
+    run.view.note_activity()
+    return is_met
+
+
+async def restart_brokers(stage: Stage) -> bool:
+    """Shut each broker down cleanly and start it again, while the program works."""
+    run = stage.run
+    if not stage.has_input:
+        await stage.write_until_step("sent")
+    for broker in run.cluster.brokers:
+        await run.feed.write(max(1, stage.portions.backlog // BROKERS), at_once=False)
+        await run.cluster.stop(broker)
+        await run.cluster.restart(broker)
+        run.recorder.add("disrupted", text=f"broker {broker} was shut down and started again")
+        await run.cluster.wait_in_sync(timeout=run.context.timeout_s)
+        run.view.note_activity()
+        await run.sleep(WORK_S)
+    return True
+
+
+async def write_aborted_record(stage: Stage) -> bool:
+    """Begin the backlog with a record that only a consumer with `read_uncommitted` receives."""
+    await stage.run.feed.write_aborted()
+    await stage.run.feed.write(stage.portions.backlog)
+    return True
+
+
+async def write_bad_record(stage: Stage) -> bool:
+    """Begin the backlog with a record that the program cannot parse."""
+    feed = stage.run.feed
+    if not feed.left:
+        return False
+    stage.run.view.awaits_retries = False  # no retry can parse it
+    await feed.write_bad(feed.left[0])
+    await feed.write(stage.portions.backlog)
+    await stage.until_idle()
+    return True

@@ -1,0 +1,137 @@
+"""Plays the episodes of a run, one after the other, for as long as the program recovers."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping
+from functools import partial
+
+from minikafka.check.application_run import CONFIRMING_KILL
+from minikafka.check.episodes import kafka_events, process_events
+from minikafka.check.episodes.stage import Stage
+from minikafka.check.episodes.write_faults import disturb_writes, join_second_instance
+from minikafka.check.process.calm_feed import FEED_S, trickle
+from minikafka.check.process.program_engines import end_tasks
+from minikafka.check.process.program_run import ProgramRun
+
+EVENTS: Mapping[str, Callable[[Stage], Awaitable[bool]]] = {
+    "kill-before-fetch": process_events.kill_before_fetch,
+    "kill-after-fetch": process_events.kill_after_fetch,
+    "kill-after-result": process_events.kill_after_result,
+    "kill-before-commit": partial(process_events.kill_at_commit, after=False),
+    "kill-after-commit": partial(process_events.kill_at_commit, after=True),
+    "steady-input": process_events.feed_at_commits,
+    "stop": process_events.stop_at_work,
+    "lost-disk": process_events.lose_disk,
+    "pause": process_events.pause_past_session,
+    "second-instance": join_second_instance,
+    "refuse-commit": kafka_events.refuse_commit,
+    "power": kafka_events.cut_power_of_leader,
+    "rolling-restart": kafka_events.restart_brokers,
+    "abort-input": kafka_events.write_aborted_record,
+    "bad-record": kafka_events.write_bad_record,
+}
+"""The episodes without a fate. Each function writes the backlog, and returns True if its fault took
+place.
+"""
+
+
+class EpisodePlayer:
+    """Plays the episodes of one run, and adds a report of each to `run.played`."""
+
+    def __init__(self, run: ProgramRun) -> None:
+        self._run = run
+        self._survived_fates: set[str] = set()
+
+    async def play(self) -> None:
+        """Play episodes until one leaves a result missing or changed, or the input is used up."""
+        run = self._run
+        waiting = list(run.plan.episodes)
+        while waiting:
+            run.episode = waiting[0]
+            stage = Stage(run, waiting[0])
+            if run.played and len(run.feed.left) < stage.portions.total:
+                break
+            run.played.append(stage.report)
+            await self._play(stage)
+            if not run.plan.is_shared or not await self._await_recovery(stage):
+                break
+            run.allow(run.clock.since(stage.report.began_s))
+            if stage.report.faults != [CONFIRMING_KILL] or not stage.episode.fate:
+                waiting.pop(0)  # otherwise the kill came before the fault, which is still due
+            else:
+                stage.report.is_complete = False
+        run.feed.end_input()
+
+    async def _play(self, stage: Stage) -> None:
+        run = self._run
+        episode = stage.episode
+        if stage.portions.before:
+            await trickle(run, stage.portions.before, FEED_S / 3)
+            await stage.until_idle()
+            stage.rule.excuse_earlier_records()
+        watching = asyncio.create_task(self._watch_commits(stage))
+        try:
+            if episode.fate:
+                await disturb_writes(stage)
+            elif await EVENTS[episode.event](stage):
+                stage.report.faults.insert(0, episode.words)
+            await run.feed.write(stage.portions.during, at_once=False)
+            if not watching.done():
+                await stage.until_idle(lambda: not run.progress.lacking())
+            if watching.done():
+                watching.result()
+        finally:
+            await end_tasks([watching])
+        stage.report.output = stage.report.output or run.supervisor.output()
+        await run.until_located()
+        count = stage.portions.during if run.plan.is_shared else len(run.feed.left)
+        await run.feed.write(count, at_once=False)
+        run.progress.canaries = run.feed.latest
+
+    async def _watch_commits(self, stage: Stage) -> None:
+        """Kill the program at a commit that breaks the rule, to see whether the record is lost."""
+        episode = stage.episode
+        if not stage.baseline.shows_early_commits or episode.fault == "stop":
+            return  # a kill would take the place of SIGTERM
+
+        def fate_in_force() -> str:
+            return episode.fate if stage.has_met() else ""
+
+        def is_armed() -> bool:
+            # The fault of a seed keeps its moment, and a run of its own has no second chance.
+            is_due = stage.has_met() or (episode.is_generated and self._run.plan.is_shared)
+            # A program with an outbox breaks the rule at each commit. One kill for each fate
+            # is enough to show that it does no harm.
+            is_open = fate_in_force() not in self._survived_fates
+            return is_due and is_open and not stage.is_ended
+
+        def confirm() -> None:
+            self._survived_fates.add(fate_in_force())  # the run ends if it does not survive
+            if episode.event == "kill" and stage.has_met():
+                stage.kill()
+            elif "kill" in self._run.context.options.faults:
+                stage.kill("at this commit")
+                stage.report.faults.append(CONFIRMING_KILL)
+            else:
+                stage.report.has_suspicion = True
+
+        await stage.rule.watch(is_armed, confirm)
+
+    async def _await_recovery(self, stage: Stage) -> bool:
+        """Return True when the program has all its results, and can meet the next episode."""
+        run = self._run
+        progress = run.progress
+
+        def has_recovered() -> bool:
+            if run.supervisor.is_ending or not (progress.is_whole and progress.has_caught_up):
+                return False
+            return progress.is_committed or (
+                stage.usage.commit_s is not None and stage.is_idle()
+            )
+
+        await run.until(lambda: has_recovered() or run.is_over())
+        await run.results.read()
+        stage.report.repeated = stage.baseline.repeated(run.results.results)
+        is_alone = run.supervisor.instances == 1 and not run.has_given_up
+        return is_alone and progress.is_whole and not progress.has_new_values()

@@ -1,0 +1,243 @@
+"""Runs the episodes of a check, and keeps the outcome of each."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from typing import NamedTuple, TypeAlias
+
+from msgspec.structs import replace
+
+from minikafka.check.anomaly_cause import AFTER_ERROR, EARLY_COMMITS
+from minikafka.check.application_run import CONFIRMING_KILL, PlayedEpisode
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.episode import Episode
+from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.findings import Finding, findings_summary, merged_findings
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.process.program_engines import gather_all
+from minikafka.check.verdict import JudgedRun, Progress
+
+TIMEOUT_FACTOR = 1.5
+"""The factor for the waits of a run that is repeated because the program may have been slow."""
+
+Play: TypeAlias = Callable[
+    [Sequence[Episode], float], Awaitable[tuple[ObservedRun, list[Finding]]]
+]
+"""Runs the program with some episodes and a factor for its waits, and judges the run."""
+
+
+class _Outcome(NamedTuple):
+    report: PlayedEpisode
+    findings: list[Finding]
+    is_unsure: bool
+
+
+class EpisodeSearch:
+    """The episodes of one check.
+
+    Attributes:
+        runs: the number of judged runs, without those that repeat an episode.
+        outcomes: of the episodes that have ended.
+        not_covered: why a fault did not take place, by its words.
+    """
+
+    def __init__(
+        self, options: CheckOptions, choice: EpisodeChoice, play: Play, progress: Progress
+    ) -> None:
+        self._options = options
+        self._choice = choice
+        self._play = play
+        self._progress = progress
+        self._remarks: list[str] = []
+        self._announced: set[tuple[str, str]] = set()
+        self.runs = 0
+        self.outcomes: dict[Episode, _Outcome] = {}
+        self.not_covered: dict[str, str] = {}
+
+    async def run(self, schedule: Sequence[Sequence[Episode]], jobs: int) -> None:
+        """Play all episodes. One that fails is repeated alone, because others may be the cause.
+
+        Raises:
+            CheckImpossible: an episode has no verdict, and nothing was found so far.
+        """
+        waiting = deque(schedule)
+        failed: list[tuple[Episode, CheckImpossible]] = []
+        self._progress.expect(sum(map(len, schedule)))
+
+        async def work() -> None:
+            while waiting and not failed:
+                episodes = list(filter(self._is_needed, waiting.popleft()))
+                if not episodes:
+                    continue
+                try:
+                    await self._run(episodes)
+                except CheckImpossible as error:
+                    culprit = next(
+                        (e for e in episodes if e.name == error.episode), episodes[0]
+                    )
+                    failed.append((culprit, error))
+                    episodes.remove(culprit)
+                waiting.append(
+                    [episode for episode in episodes if episode not in self.outcomes]
+                )
+
+        while waiting:
+            await gather_all(work() for _ in range(jobs))
+            was_alone = jobs == 1 and all(len(run) == 1 for run in schedule)
+            for episode, error in sorted(failed, key=lambda failure: failure[0].seed):
+                if not await self._run_again(episode, error, was_alone=was_alone):
+                    waiting.clear()
+                    break
+            jobs = max(1, jobs // 2) if failed else jobs
+            failed.clear()
+        await self._confirm()
+
+    def _is_needed(self, episode: Episode) -> bool:
+        """Return False for a generated episode if some of its faults already lose records."""
+        for outcome in self.outcomes.values() if episode.is_generated else ():
+            losses = [finding for finding in outcome.findings if finding.anomaly == "lost"]
+            faults = set(outcome.report.faults) - {CONFIRMING_KILL}
+            is_early = any(finding.cause in EARLY_COMMITS for finding in losses)
+            if losses and not outcome.is_unsure and (is_early or faults <= set(episode.faults)):
+                why = "left out after a loss; check again when that is fixed"
+                self.not_covered |= dict.fromkeys(episode.faults, why)
+                self._progress.advance("", 1)
+                return False
+        return True
+
+    async def _run(self, episodes: Sequence[Episode], wait_factor: float = 1.0) -> None:
+        self._progress.advance(episodes[0].words, 0)
+        run, findings = await self._play(episodes, wait_factor)
+        self.runs += episodes[0] not in self.outcomes
+        reports = {report.name: report for report in run.episodes}
+        for episode in episodes:
+            report = reports.get(episode.name)
+            if report is None or not (report.is_complete or episode == episodes[0]):
+                continue
+            own = [replace(f, seed=episode.seed) for f in findings if f.episode == episode.name]
+            if episode.fault in ("bad-record", "abort-input"):
+                # The additional record has results of its own, and changes offsets and totals.
+                own = [finding for finding in own if finding.anomaly != "different"]
+            why = report.not_covered or "its moment did not come"
+            self.not_covered |= dict.fromkeys(episode.faults, why)
+            self._progress.advance("", episode not in self.outcomes)
+            is_unsure = run.is_unsure and report is run.episodes[-1]
+            self.outcomes[episode] = _Outcome(report, own, is_unsure)
+            self._announce(episode)
+
+    def _accusations(self, episode: Episode) -> list[Finding]:
+        outcome = self.outcomes[episode]
+        if outcome.is_unsure or not self._choice.must_survive(episode):
+            return []
+        return [
+            f for f in outcome.findings if not f.is_accepted(self._options.accepted_repeats)
+        ]
+
+    def _announce(self, episode: Episode) -> None:
+        for finding in self._accusations(episode):
+            if (finding.anomaly, finding.cause) not in self._announced:
+                self._announced.add((finding.anomaly, finding.cause))
+                text = f"{finding.title}; for its story, add --episode {episode.name}"
+                self._progress.announce(self._options.password_mask()(text))
+
+    async def _run_again(
+        self, episode: Episode, error: CheckImpossible, *, was_alone: bool
+    ) -> bool:
+        """Repeat an episode that failed; return False if the check ends here.
+
+        Raises:
+            CheckImpossible: it fails again, and nothing was found so far.
+        """
+        must_survive = self._choice.must_survive(episode)
+        if must_survive and not was_alone:
+            try:
+                await self._run([episode])
+                return True
+            except CheckImpossible as again:
+                error = again
+        why = f"the run with {episode.words} (episode {episode.name}) has no verdict: {error}"
+        # A program that passes the named episodes keeps its verdict, with this gap in it.
+        is_fatal = must_survive and not (episode.is_generated and self._options.episode is None)
+        if is_fatal and not any(map(self._accusations, self.outcomes)):
+            raise CheckImpossible(why, error.output) from error
+        self._remarks.append(why)
+        self.not_covered[f"the episode {episode.name}"] = "its run has no verdict"
+        return not is_fatal
+
+    async def _confirm(self) -> None:
+        """Repeat, alone and with longer waits, an episode whose program may only have been slow.
+
+        Raises:
+            CheckImpossible: the repeated run fails.
+        """
+        confirmed = {f.cause for episode in self.outcomes for f in self._accusations(episode)}
+        for episode, outcome in self._in_order():
+            causes = {finding.cause for finding in outcome.findings if not finding.is_repeat}
+            if (
+                not outcome.is_unsure
+                or causes <= confirmed
+                or not self._choice.must_survive(episode)
+            ):
+                continue
+            await self._run([episode], TIMEOUT_FACTOR)
+            confirmed |= {finding.cause for finding in self.outcomes[episode].findings}
+            if causes - confirmed:
+                self._remarks.append(
+                    f"after {episode.words} (episode {episode.name}), the program fell silent once "
+                    "with results missing; it did not when the episode was repeated alone"
+                )
+
+    # --- for the verdict -------------------------------------------------------------------------
+
+    def _in_order(self) -> list[tuple[Episode, _Outcome]]:
+        items = self.outcomes.items()
+        return sorted(
+            items, key=lambda item: (item[0].is_generated, item[0].seed, item[0].name)
+        )
+
+    def judged_runs(self) -> Iterator[JudgedRun]:
+        """Yield the episodes that have ended, with the findings that count."""
+        findings = (f for episode, _ in self._in_order() for f in self._accusations(episode))
+        early = next((finding for finding in findings if finding.cause in EARLY_COMMITS), None)
+
+        def with_simplest_cause(finding: Finding) -> Finding:
+            """A program that commits early without any error also does so after one."""
+            if early and finding.cause in AFTER_ERROR and CONFIRMING_KILL in finding.faults:
+                return replace(finding, cause=early.cause, cures=early.cures)
+            return finding
+
+        for episode, outcome in self._in_order():
+            counted = outcome.findings if self._choice.must_survive(episode) else []
+            seed = None if episode.is_generated else episode.seed
+            yield JudgedRun(
+                seed, outcome.report.faults, [*map(with_simplest_cause, counted)], episode.name
+            )
+
+    def remarks(self) -> Iterator[str]:
+        """Yield what a reader should know about the episodes, besides their findings."""
+        yield from self._remarks
+        for episode, (report, findings, _) in self._in_order():
+            harms = merged_findings(finding for finding in findings if not finding.is_repeat)
+            if harms and not self._choice.must_survive(episode):
+                cure = harms[0].cures[0]
+                if episode.fault == "bad-record":
+                    cure = "catch the error, and write the record to a topic for dead letters"
+                yield (
+                    f"with {episode.words}: {findings_summary(harms, unit=None)}; {cure}. "
+                    f"To make this a finding, add --fault {episode.fault}"
+                )
+            if report.has_suspicion and not harms:
+                yield (
+                    f"with {episode.words}, the program committed a record before it had a result; "
+                    "to see whether a kill then loses the record, allow the fault kill"
+                )
+            if report.outage is not None and report.faults:
+                sink, seconds, has_given_up = report.outage
+                ending = (
+                    ", until the program exited or gave up a write"
+                    if has_given_up
+                    else "; the program may lose records in a longer outage"
+                )
+                yield f"{sink} was down for {max(1, round(seconds))} s{ending}"

@@ -1,0 +1,164 @@
+"""The state of an episode that is being played, and the waits that all faults share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from minikafka.check.application_run import PlayedEpisode, StepKind
+from minikafka.check.episode import Episode
+from minikafka.check.episodes.commit_rule import CommitRule
+from minikafka.check.process.program_run import ProgramRun
+from minikafka.core.base.seeds import Seeds
+
+WORK_S = 0.25
+"""The silence after which the program has worked off a portion, besides its time for a step."""
+TIMER_S = 5.0
+"""The longest default interval of a client's heartbeats and of its auto-commit."""
+
+
+class Portions(NamedTuple):
+    """The numbers of records that an episode writes.
+
+    Args:
+        before: the program finishes these before the fault.
+        backlog: the fault meets these.
+        during: these arrive while the program recovers, or while it is down.
+    """
+
+    before: int
+    backlog: int
+    during: int
+
+    @property
+    def total(self) -> int:
+        """The records of a shared episode, with those that show that the program has gone on."""
+        return self.before + self.backlog + 2 * self.during
+
+
+def shared_portions(partitions: int) -> Portions:
+    """Return the portions of an episode that shares its run with others."""
+    return Portions(0, max(12, 2 * partitions), max(3, partitions))
+
+
+class Stage:
+    """One episode in a run.
+
+    Attributes:
+        report: what has taken place so far.
+        has_met: returns True once the first fault has taken place.
+        is_ended: True if the check has killed the program or sent it SIGTERM.
+    """
+
+    def __init__(self, run: ProgramRun, episode: Episode) -> None:
+        assert run.plan.baseline is not None
+        self.run = run
+        self.episode = episode
+        self.baseline = run.plan.baseline
+        self.usage = self.baseline.usage
+        self.draws = Seeds(episode.seed).generator("program")
+        self.has_input = bool(run.feed.left or run.recorder.inputs)
+        self.portions = self._portions()
+        self.rule = CommitRule(run)
+        self.report = PlayedEpisode(episode.name, run.recorder.now())
+        self.has_met: Callable[[], bool] = lambda: bool(self.report.faults)
+        self.is_ended = False
+
+    def _portions(self) -> Portions:
+        count = len(self.run.feed.left)
+        partitions = len(self.usage.located)
+        if self.run.plan.is_shared:
+            _, backlog, during = shared_portions(partitions)
+            before = 0 if self.run.recorder.inputs else during
+        else:
+            before = self.draws.randint(count // 10, count * 2 // 5)
+            backlog = max(1, count * 3 // 10)
+            during = min(count - 1, max(3, count // 10)) if count else 0
+        if self.episode.fate == "slow":  # each partition needs a record behind the slow one
+            backlog = max(backlog, 2 * partitions)
+            before = min(before, during)
+        return Portions(0 if self.episode.position == "start" else before, backlog, during)
+
+    @property
+    def spare_count(self) -> int:
+        """The number of records that the fault can use without taking the last two portions."""
+        count = max(0, len(self.run.feed.left) - 2 * self.portions.during)
+        return min(count, 2 * self.portions.backlog) if self.run.plan.is_shared else count
+
+    def kill(self, why: str = "") -> None:
+        """Kill the program, unless the check has ended it already."""
+        if not self.is_ended:
+            self.is_ended = True
+            self.report.output = self.run.supervisor.output()
+            self.run.supervisor.kill(why)
+
+    def terminate(self, delay_s: float = 0.0) -> None:
+        """Send SIGTERM. `delay_s` is the time for which a fault will keep the program waiting."""
+        self.is_ended = True
+        self.run.supervisor.terminate(delay_s)
+
+    def is_idle(self) -> bool:
+        """Return True if the program has done what it is going to do with the records so far."""
+        run = self.run
+        progress = run.progress
+        if not self.has_input:
+            # No offsets show the progress of such a program, so its silence must be long.
+            return progress.is_whole or progress.quiet_s > run.context.start_timeout_s / 4
+        if run.feed.is_busy:
+            return False
+        if not progress.has_caught_up:
+            return progress.quiet_s > TIMER_S + 2 * self.usage.step_s
+        is_finished = not progress.lacking() or progress.is_committed
+        return progress.quiet_s > (
+            WORK_S / 2 if is_finished else WORK_S + 2 * self.usage.step_s
+        )
+
+    async def until_idle(self, condition: Callable[[], object] = lambda: False) -> bool:
+        """Wait until a condition holds, and return True, or until the program is idle or ended."""
+        await self.run.until(
+            lambda: condition() or self.is_ended or self.run.is_idle or self.is_idle()
+        )
+        return bool(condition())
+
+    async def until(self, condition: Callable[[], object], seconds: float) -> bool:
+        """Wait until a condition holds, and return True, or until the check ends the program."""
+        await self.run.until(lambda: condition() or self.is_ended, seconds)
+        return bool(condition())
+
+    async def sleep(self, seconds: float) -> None:
+        """Give the program some time, unless the check ends it."""
+        await self.until(lambda: False, seconds)
+
+    async def until_commit_is_due(self, lead_s: float) -> None:
+        """If a timer commits, learn its phase from one commit, and return shortly before the next."""
+        run = self.run
+        interval_s = self.usage.commit_s
+        if interval_s is None:
+            return
+        await run.until(lambda: run.progress.is_committed, 2 * interval_s)
+        commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
+        if commits:
+            await run.sleep((commits[-1] - lead_s - run.recorder.now()) % interval_s)
+
+    async def write_until(self, has_met: Callable[[], object], *, waits_s: float = 0.0) -> bool:
+        """Write the backlog; return True if the fault has met it.
+
+        Args:
+            waits_s: the time for which the step may come after the program's work.
+        """
+        await self.run.feed.write(self.portions.backlog)
+        return await self.until_idle(has_met) or await self.until(has_met, waits_s + WORK_S)
+
+    async def write_until_step(self, kind: StepKind) -> bool:
+        """Write the backlog; return True after the next step of a kind."""
+        with self.run.recorder.at_step(kind, lambda: None) as has_met:
+            return await self.write_until(has_met)
+
+    def draw_nth_write(self) -> int:
+        """Draw the write at which the fault of a seed comes, counted from 1."""
+        per_run = len(self.baseline.results)
+        if not self.has_input:
+            return self.draws.randint(1, max(1, min(per_run // 2, 3)))
+        # Unless each record has several results, the whole backlog may take only one write.
+        has_several = per_run > 10 * self.portions.backlog and not self.run.plan.is_shared
+        return self.draws.randint(1, 3) if has_several else 1

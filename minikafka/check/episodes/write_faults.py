@@ -1,0 +1,400 @@
+"""Gives one write of a backlog its fate, and causes the second event during the recovery."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import ExitStack
+from itertools import chain, repeat
+
+from minikafka.check.episodes.kafka_events import refusing_commit
+from minikafka.check.episodes.stage import TIMER_S, WORK_S, Stage
+from minikafka.check.process.program_supervisor import GRACE_S
+from minikafka.check.process.sinks import Action, WriteGate, fault_rule
+from minikafka.check.process.sqlite_sink import SqliteSink
+
+HOLD_S = 1.5
+"""How long a write is held for the program to commit it, besides its commit interval and its time
+for a step. A right program never commits it, so only time can end this wait. The time covers the
+timers that are too quick for the run without faults to show.
+"""
+OUTAGE_S = 7.0
+"""How long a store stays down, unless the program gives up earlier. This outlasts the 5 s for which
+Python waits for the lock of SQLite, and three retries with a back-off of 1, 2 and 4 s.
+"""
+ROUND_TRIPS_MAX = 3
+"""A record often takes several round trips: a check, a write and a commit. Later seeds with the
+same fault begin at the later ones.
+"""
+
+_ACTIONS: Mapping[str, Action] = {
+    "error": "error",
+    "hold": "hold",
+    "lose-response": "lose-response",
+    "cut": "cut",
+    "slow": "hold",
+    "outage": "down",
+}
+
+
+async def disturb_writes(stage: Stage) -> None:
+    """Play an episode that has a fate, and add the faults that took place to its report."""
+    count = 0
+    if not stage.episode.is_generated or stage.episode.fate == "outage":
+        count = await _disturb_detour(stage)
+    if stage.episode.name == "kill-before-result":
+        # A program that times out quickly would exit before its timer commits the held record.
+        await stage.until_commit_is_due(2 * WORK_S)
+    count = max(count, await _WriteFault(stage, stage.portions.backlog).cause())
+    stage.report.faults[:0] = stage.episode.faults[:count]
+
+
+async def _disturb_detour(stage: Stage) -> int:
+    """Let a record that goes through a retry topic meet the fault alone, if there is one.
+
+    Otherwise the write that the fault meets never comes from the consumer of that topic.
+    """
+    run = stage.run
+    names = [record.name for record in run.feed.left]
+    names = names[: max(0, stage.spare_count - stage.portions.backlog)]
+    detour = next(filter(stage.baseline.detours.__contains__, names), None)
+    if detour is None:
+        return 0
+    await run.feed.write(names.index(detour))
+    await stage.until_idle()
+    with ExitStack() as rules:
+        if stage.usage.commit_s is not None:
+            # Let the timer commit the input first. Otherwise a restart would repair any loss.
+            topic = next(
+                t for t in stage.baseline.intermediate_topics if t in stage.usage.written
+            )
+            late = {"delay": stage.usage.commit_s, "after": True, "times": 1}
+            rules.enter_context(fault_rule(run.cluster, "Produce", topic=topic, **late))
+        count = await _WriteFault(stage, 1).cause()
+    await run.until_located()
+    stage.is_ended = False
+    stage.has_met = lambda: False
+    await stage.until_idle()
+    stage.rule.excuse_earlier_records()
+    return count
+
+
+async def join_second_instance(stage: Stage) -> bool:
+    """Let another instance join the group while the first one has a backlog."""
+    run = stage.run
+    members = len(run.view.members)
+    await _start_second_instance(stage)
+    stage.has_met = lambda: True
+
+    def is_over() -> bool:
+        return len(run.view.members) > members or run.supervisor.instances < 2
+
+    notices = run.view.rebalance_notices
+    gate = WriteGate(repeat("hold"), run.recorder)
+    with ExitStack() as holds:
+        # A lock would also stop the new instance, which may create its tables.
+        sinks = list(stage.usage.writes_per_record)
+        for name in sinks:
+            holds.enter_context(run.sink(name).apply(gate))
+        for _ in range(stage.portions.backlog):
+            await run.feed.write(1)
+            # The records span the heartbeat from which the old member learns of the rebalance.
+            if not (is_over() or run.view.rebalance_notices > notices or stage.is_ended):
+                await run.sleep(0.7 * TIMER_S / stage.portions.backlog)
+        await stage.until(is_over, WORK_S)
+        await _release(stage, gate)
+    await stage.until(is_over, run.context.start_timeout_s)
+    await stage.until_idle()
+    return len(run.view.members) > members
+
+
+async def _start_second_instance(stage: Stage) -> None:
+    """Start another instance, and return when it is about to join the group."""
+    run = stage.run
+    with fault_rule(run.cluster, "FindCoordinator", delay=0.001) as joins:
+        await run.supervisor.start()
+        await run.until(
+            lambda: joins() or run.supervisor.instances < 2, run.context.start_timeout_s
+        )
+    run.recorder.add("rebalanced", text="a second instance joins the group")
+
+
+async def _release(stage: Stage, gate: WriteGate) -> None:
+    """Let the held writes go on, or discard them if their program was killed."""
+    supervisor = stage.run.supervisor
+    if stage.is_ended and stage.run.recorder.has_ended and supervisor.is_ending:
+        await supervisor.until_ended()
+    gate.open(discard=stage.run.recorder.ends > gate.ends_before)
+    stage.run.view.note_activity()
+
+
+class _WriteFault:
+    """One fate and its second event.
+
+    Args:
+        count: the number of records in the backlog.
+    """
+
+    def __init__(self, stage: Stage, count: int) -> None:
+        assert stage.episode.sink is not None
+        self._stage = stage
+        self._run = stage.run
+        self._episode = stage.episode
+        self._count = count
+        self._kind = stage.episode.sink.kind
+        self._sink_name = stage.episode.sink.name
+        self._sink = stage.run.sink(self._sink_name)
+        self._exits = len(stage.run.supervisor.exits)
+        self._rows: list[str] = []
+        self._gate = WriteGate(self._actions(), stage.run.recorder, self._read_results)
+        self._gate.skip = self._writes_to_skip()
+        self._gate.counts_round_trips = not stage.episode.is_generated
+        self._gate.announcement = self._announcement()
+
+    def _actions(self) -> Iterable[Action]:
+        """Return what happens to the write that the fault meets, and to the writes after it."""
+        fate = self._episode.fate
+        event = self._episode.event
+        # Held writes have left the program, but a flush at its end must have something to do.
+        waiting: Action = "delay" if event == "stop" else "hold"
+        if fate == "hold":
+            return repeat(waiting)
+        if fate == "outage":
+            return repeat("down")
+        if event == "error":
+            return (_ACTIONS[fate], "pass", "error")
+        if event and event != "refuse-commit" and fate != "slow":
+            return chain(
+                [_ACTIONS[fate]], repeat(waiting)
+            )  # the recovery lasts until the event
+        return (_ACTIONS[fate],)
+
+    def _announcement(self) -> str:
+        one = {"topic": "the writes to one broker", "sqlite": "each write in turn"}
+        texts = {
+            "hold": "began to hold all writes",
+            "slow": f"began to hold {one.get(self._kind, 'one write')}",
+        }
+        return f"{self._sink.name} {texts[f]}" if (f := self._episode.fate) in texts else ""
+
+    def _writes_to_skip(self) -> int:
+        episode = self._episode
+        if episode.is_generated:
+            records = {"first": 1, "last": self._count}.get(episode.position, self._count // 2)
+            # Of a record's statements, the last one is the likeliest to store the result.
+            per_record = self._stage.usage.writes_per_record.get(self._sink_name, 1)
+            return max(1, records) * per_record - 1
+        if (
+            episode.fault in ("refuse", "http-503", "lose-response")
+            and episode.fate != "outage"
+        ):
+            return self._stage.draw_nth_write() - 1
+        is_counted = self._kind == "relay" and episode.fate != "lose-response"
+        return episode.turn % ROUND_TRIPS_MAX if is_counted else 0
+
+    async def _read_results(self) -> list[str]:
+        """Return the results. Dead letters and forwarded records show nothing about the sink."""
+        results = self._run.results
+        await results.read()
+        return sorted(result.text for result in self._stage.baseline.relevant(results.results))
+
+    async def cause(self) -> int:
+        """Write the backlog, and return how many of the episode's faults took place."""
+        stage = self._stage
+        gate = self._gate
+        event = self._episode.event
+        stage.has_met = gate.has_met
+        if event == "rebalance" and not stage.usage.has_classic_group:
+            await _start_second_instance(stage)
+        with ExitStack() as rules:
+            has_refused: Callable[[], bool] = bool
+            if event == "refuse-commit":
+                has_refused = rules.enter_context(refusing_commit(stage, gate.has_met))
+            with self._sink.apply(gate):
+                is_met = await (
+                    self._meet_lock() if self._kind == "sqlite" else self._meet_write()
+                )
+                if not is_met and (event != "stop" or self._episode.is_generated):
+                    await _release(stage, gate)
+                    return 0
+                has_followed = await self._cause_event()
+                is_effective = await self._is_blocked()
+                await _release(stage, gate)
+            if event == "refuse-commit":
+                has_followed = await stage.until_idle(has_refused) or await stage.until(
+                    has_refused, stage.usage.commit_s or 0
+                )
+        if self._episode.fate == "outage":
+            self._run.recorder.add("event", text=f"{self._sink.name} accepted writes again")
+        if event != "stop" and (not is_effective or stage.report.not_covered):
+            return 0
+        return 2 if has_followed else 1
+
+    async def _meet_write(self) -> bool:
+        stage = self._stage
+        gate = self._gate
+        await self._run.feed.write(self._count)
+        if await stage.until_idle(gate.has_met):
+            return True
+        if gate.skip and self._episode.is_generated and not stage.is_ended:
+            # The program has combined the backlog into fewer writes than expected.
+            gate.skip = 0
+            await self._run.feed.write(min(stage.portions.during, stage.spare_count))
+            await stage.until_idle(gate.has_met)
+        return await stage.until(gate.has_met, (stage.usage.commit_s or 0) + WORK_S)
+
+    async def _cause_event(self) -> bool:
+        """Keep the fate in force for its time; return True if the second event took place."""
+        stage = self._stage
+        episode = self._episode
+        if episode.event == "kill":
+            await self._hold_for_commit()
+            stage.kill()
+            return True
+        if stage.is_ended:
+            return False
+        if episode.event == "stop":
+            return await self._terminate()
+        if episode.event == "rebalance":
+            return await self._rebalance()
+        if episode.fate == "outage":
+            await self._outlast_retries()
+        else:
+            await stage.until_idle(lambda: self._gate.count > 1 and episode.fate != "hold")
+        if episode.event == "error" and episode.fate != "slow":
+            await stage.until(  # the program may back off before its next write
+                lambda: self._gate.count > 1 or not self._run.progress.lacking(), HOLD_S
+            )
+        return episode.event == "error" and self._gate.count > 1
+
+    async def _terminate(self) -> bool:
+        """Let the writes wait until the program exits, or for as long as it usually has to exit."""
+        run = self._run
+        if run.supervisor.is_ending or len(run.supervisor.exits) > self._exits:
+            return False
+        # One long wait is enough, so other episodes let a patient program finish sooner.
+        delay_s = HOLD_S if self._episode.turn or self._episode.is_generated else GRACE_S
+        run.allow(delay_s)
+        self._stage.terminate(delay_s)
+        await run.supervisor.until_ended(delay_s)
+        return True
+
+    async def _rebalance(self) -> bool:
+        """Make the group rebalance, and keep the writes waiting while the program reacts."""
+        run = self._run
+        stage = self._stage
+        if not stage.usage.has_classic_group:
+            await stage.sleep(HOLD_S)
+            return run.supervisor.instances > 1
+
+        def announce() -> bool:
+            run.recorder.add("rebalanced", text="the group began a rebalance")
+            return True
+
+        joins = run.view.joins
+        # This is all that a member sees if another one joins and leaves at once.
+        notice = {"error": "REBALANCE_IN_PROGRESS", "times": 1, "when": announce}
+        with fault_rule(run.cluster, "Heartbeat", **notice) as has_met:
+            if await stage.until(has_met, 0.7 * TIMER_S):
+                await stage.sleep(WORK_S)
+            await _release(stage, self._gate)
+            await stage.until(has_met, WORK_S)  # kafkajs sends heartbeats between records
+        if has_met():
+            await stage.until(lambda: run.view.joins > joins, TIMER_S)
+        return has_met()
+
+    async def _hold_for_commit(self) -> None:
+        """Give the program the time to commit a record whose write is held."""
+        episode = self._episode
+        usage = self._stage.usage
+        is_slow = episode.fate == "slow"
+        # A program that also commits by itself hides auto-commit from the runs without faults.
+        may_hide_timer = usage.commits and not (is_slow or episode.turn or episode.is_generated)
+        timer_s = usage.commit_s or (TIMER_S if may_hide_timer else 0.0)
+        if is_slow:
+            timer_s *= 2  # the first commit may stop at the slow record, and the next pass it
+        if is_slow and isinstance(self._sink, SqliteSink):
+            await self._pass_singly(self._sink, max(WORK_S / 2, timer_s / self._count))
+        else:
+            await self._until_given_up(HOLD_S + timer_s + usage.step_s)
+
+    async def _outlast_retries(self) -> None:
+        """Keep the sink down until the program gives up a write, or for the time of an outage."""
+        run = self._run
+        stage = self._stage
+        is_sqlite = self._kind == "sqlite"
+        outage_s = OUTAGE_S + stage.usage.step_s
+        if is_sqlite and run.context.options.asks_for("store-down"):
+            outage_s = max(outage_s, run.progress.unfinished_s)
+        began_s = run.recorder.now()
+        errors = run.errors
+        has_given_up = await self._until_given_up(outage_s)
+        stage.report.outage = self._sink.name, run.recorder.now() - began_s, has_given_up
+        if has_given_up and stage.baseline.shows_early_commits:
+            await stage.sleep(WORK_S)  # the rule's kill must come before the sink is back
+        if is_sqlite and not has_given_up and run.errors == errors:
+            stage.report.not_covered = (
+                f"the program showed no error while SQLite was locked for {outage_s:.0f} s; "
+                "shorten its busy timeout, or add --fault store-down for a longer lock"
+            )
+
+    async def _until_given_up(self, seconds: float) -> bool:
+        """Return True once the program has ended, or has committed a record without its result."""
+        run = self._run
+        rule = self._stage.rule
+        run.allow(seconds)
+        end_s = run.clock.now() + seconds
+        # Without ids, the records before the position cannot be told from the blocked ones.
+        can_tell = self._stage.baseline.compare == "ids" or self._episode.position == "first"
+
+        def has_ended() -> bool:
+            return self._stage.is_ended or len(run.supervisor.exits) > self._exits
+
+        while await run.until(
+            lambda: has_ended() or (can_tell and rule.suspects()), end_s - run.clock.now()
+        ):
+            if has_ended() or await rule.is_broken():
+                return True
+        return False
+
+    # --- SQLite, whose lock shows no write ---------------------------------------------------------
+
+    async def _meet_lock(self) -> bool:
+        """Return True if the program got a record under the lock, which must cause a write."""
+        run = self._run
+        assert isinstance(self._sink, SqliteSink)
+        if not await run.until(self._sink.try_lock, OUTAGE_S):
+            return False
+        self._gate.next_action()
+        if self._episode.fate == "outage":
+            run.recorder.add("failed", text=f"{self._sink.name} was locked")
+        self._rows = await self._read_results()
+        began_s = run.recorder.now()
+        await run.feed.write(self._count)
+        await self._stage.until_idle(lambda: run.results.delivered_s > began_s)
+        await self._stage.sleep(WORK_S)
+        is_delivered = run.results.delivered_s > began_s or not self._stage.has_input
+        return is_delivered and await self._is_blocked()
+
+    async def _is_blocked(self) -> bool:
+        """Return False if results appear in spite of the lock, so that they are somewhere else."""
+        is_locked = self._kind == "sqlite" and not self._gate.is_open
+        if is_locked and await self._read_results() != self._rows:
+            why = "results appeared while the SQLite files in {dir} were locked"
+            self._stage.report.not_covered = why
+            return False
+        return True
+
+    async def _pass_singly(self, sink: SqliteSink, gap_s: float) -> None:
+        """Let one transaction pass at a time, until a kill could lose a record.
+
+        SQLite cannot hold one thread, but gives its lock to the waiting threads in any order. A
+        transaction that stores no result may have marked a record as done.
+        """
+        for _ in range(self._count):
+            if await self._until_given_up(gap_s) or self._run.progress.is_whole:
+                return
+            before = self._rows
+            has_passed = sink.let_one_pass()
+            self._rows = await self._read_results()
+            if has_passed and before == self._rows:
+                return

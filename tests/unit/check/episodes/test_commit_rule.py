@@ -1,0 +1,55 @@
+"""Which committed records the rule suspects."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from minikafka.check.application_run import Position
+from minikafka.check.baseline import Baseline
+from minikafka.check.episodes.commit_rule import CommitRule
+from minikafka.check.results import AppResult
+from minikafka.check.step_recorder import StepRecorder
+
+
+@pytest.fixture
+def run():
+    """A run in which neither order-0 nor order-1 has a result, and order-0 is committed."""
+
+    async def read():
+        run.during_reading()
+
+    run = SimpleNamespace(
+        plan=SimpleNamespace(baseline=Baseline(["orders"], ["invoices"])),
+        recorder=StepRecorder(float, ["orders"]),
+        progress=SimpleNamespace(lacking=lambda: ["order-0", "order-1"], forwarded=list),
+        results=SimpleNamespace(read=read),
+        during_reading=lambda: None,
+    )
+    run.rule = CommitRule(run)
+    run.recorder.inputs = {f"order-{n}": Position("orders", 0, n) for n in (0, 1)}
+    run.recorder.committed["orders", 0] = 1
+    return run
+
+
+async def test_committed_record_without_a_result_breaks_the_rule(run):
+    assert run.rule.suspects() == ["order-0"]
+    assert await run.rule.is_broken()
+
+
+async def test_record_that_is_committed_during_the_reading_is_not_suspected(run):
+    def go_on():
+        run.progress.lacking = lambda: ["order-1"]
+        run.recorder.committed["orders", 0] = 2
+
+    run.during_reading = go_on
+    assert not await run.rule.is_broken()
+
+
+async def test_record_that_waits_in_a_retry_topic_is_not_suspected(run):
+    run.progress.forwarded = lambda: [AppResult(Position("retry", 0, 0), None, "order-0")]
+    assert not await run.rule.is_broken()
+
+
+async def test_loss_of_an_earlier_fault_does_not_end_the_next_one(run):
+    run.rule.excuse_earlier_records()
+    assert not await run.rule.is_broken()

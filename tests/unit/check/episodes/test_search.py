@@ -1,0 +1,64 @@
+"""What the search does after an episode has lost a record, or has no verdict."""
+
+import pytest
+
+from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.application_run import KafkaUsage, PlayedEpisode
+from minikafka.check.baseline import Baseline
+from minikafka.check.check_impossible import CheckImpossible
+from minikafka.check.check_options import CheckOptions
+from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.episodes.search import EpisodeSearch
+from minikafka.check.findings import Finding
+from minikafka.check.input_records import input_of
+from minikafka.check.observed_run import ObservedRun
+from minikafka.check.verdict import Progress
+
+
+async def search_with(names, *, loses="", crashes=""):
+    """Play one run's episodes; return the search, and its runs and announcements in order."""
+    options = CheckOptions(program=("worker",))
+    baseline = Baseline(["orders"], ["invoices"], usage=KafkaUsage(groups=["shop"], commits=9))
+    choice = EpisodeChoice(
+        options, input_of(options, [], {"orders": 1}), baseline, is_single=False
+    )
+    log = []
+    progress = Progress()
+    progress.announce = lambda text: log.append(text.partition(";")[0])
+
+    async def play(episodes, _):
+        run = ObservedRun([], {}, [])
+        log.append([])
+        for episode in episodes:
+            log[-1].append(episode.name)
+            run.episodes.append(PlayedEpisode(episode.name, 0, episode.faults))
+            if episode.name == crashes:
+                error = CheckImpossible("a crash loop")
+                error.episode = crashes
+                raise error
+            if episode.name == loses:
+                cause = AnomalyCause.ERROR_SWALLOWED
+                return run, [Finding("lost", "order-1", 0, [], cause, [], episode=loses)]
+        return run, []
+
+    search = EpisodeSearch(options, choice, play, progress)
+    await search.run([list(map(choice.episode_named, names))], 1)
+    return search, log
+
+
+async def test_loss_is_announced_at_once_and_its_larger_sets_of_faults_are_left_out():
+    names = ["error-middle", "error-middle+rebalance", "hold-last", "refuse"]
+    search, log = await search_with(names, loses="error-middle")
+    assert log == [["error-middle"], "Lost: order-1 (error-middle)", ["hold-last", "refuse"]]
+    assert "after a loss" in search.not_covered["a rebalance"]
+
+
+async def test_generated_episode_without_a_verdict_is_repeated_alone_and_not_covered():
+    search, log = await search_with(["refuse", "hold-last"], crashes="hold-last")
+    assert log == [["refuse", "hold-last"], ["hold-last"], ["refuse"]]
+    assert search.not_covered["the episode hold-last"] == "its run has no verdict"
+
+
+async def test_named_episode_without_a_verdict_ends_the_check():
+    with pytest.raises(CheckImpossible, match=r"episode refuse\) has no verdict: a crash loop"):
+        await search_with(["hold-last", "refuse"], crashes="refuse")
