@@ -57,8 +57,8 @@ class Client:
         """Return the next orders, or none after a short wait."""
         raise NotImplementedError
 
-    def commit(self, offsets: Offsets, *, wait: bool) -> None:
-        """Commit offsets. A commit that fails can only cause repeats, so its error is ignored."""
+    def commit(self, offsets: Offsets, *, wait: bool) -> bool:
+        """Commit offsets; return False if the commit is known to have failed."""
         raise NotImplementedError
 
     def send(self, topic: str, value: bytes) -> None:
@@ -102,10 +102,12 @@ class Confluent(Client):
     def _partitions(self, offsets: Offsets) -> list[Any]:
         return [self._library.TopicPartition(*place, at) for place, at in offsets.items()]
 
-    def commit(self, offsets: Offsets, *, wait: bool) -> None:
+    def commit(self, offsets: Offsets, *, wait: bool) -> bool:
         """See `Client`."""
         with suppress(self._library.KafkaException):
             self._consumer.commit(offsets=self._partitions(offsets), asynchronous=not wait)
+            return True
+        return False
 
     def commit_transaction(self, offsets: Offsets) -> None:
         """Commit the results of the open transaction together with offsets."""
@@ -144,7 +146,7 @@ class KafkaPython(Client):
         """See `Client`."""
         return _orders(self._consumer.poll(POLL_MS, count_max))
 
-    def commit(self, offsets: Offsets, *, wait: bool) -> None:
+    def commit(self, offsets: Offsets, *, wait: bool) -> bool:
         """See `Client`."""
         kafka = self._library
         named = {
@@ -152,6 +154,8 @@ class KafkaPython(Client):
         }
         with suppress(kafka.errors.KafkaError):
             (self._consumer.commit if wait else self._consumer.commit_async)(named)
+            return True
+        return False
 
     def send(self, topic: str, value: bytes) -> None:
         """See `Client`."""
@@ -192,12 +196,11 @@ class Aiokafka(Client):
         polling = self._consumer.getmany(timeout_ms=POLL_MS, max_records=count_max)
         return _orders(self._call(polling))
 
-    def commit(self, offsets: Offsets, *, wait: bool) -> None:
+    def commit(self, offsets: Offsets, *, wait: bool) -> bool:
         """See `Client`."""
         named = {self._library.TopicPartition(*place): at for place, at in offsets.items()}
         committing = self._submit(self._consumer.commit(named))
-        if wait:
-            committing.exception()
+        return not wait or committing.exception() is None
 
     def send(self, topic: str, value: bytes) -> None:
         """See `Client`."""

@@ -23,13 +23,17 @@ class Design(NamedTuple):
             (`unordered`), or each order that has started (`detached`).
         errors: after a failed write, the service ends (`crash`), tries until it succeeds (`retry`),
             drops the order at once (`ignore`) or after three attempts (`give-up`), or writes it to
-            a topic, which the check is told about (`dead-letter`) or not (`park`).
+            a topic, which the check is told about (`dead-letter`) or not (`park`). It can
+            also commit the finished orders and go back to the failed one: always (`rewind`), only if
+            that commit succeeds (`rewind-after-commit`), or only at the start of a batch
+            (`rewind-at-start`). `background` retries in a thread and goes on. `ignore-replies` drops
+            the order if the server answers with an error, and ends if the connection fails.
         retry_topic: every fifth order takes a detour through a second topic. The consumer of that
             topic works like the first (`careful`), `commits-first` or `ignores-errors`.
         state: `remembers` skips the ids that the process has seen. `marks-first` stores the id
             before the result, and skips known ids. `running-total` adds a total from memory to each
             result. `counter` adds to a total in the database, and `guarded-counter` stores the id
-            in the same transaction.
+            in the same transaction. `outbox` saves the result in a file, from which a thread writes it.
         shutdown: SIGTERM kills the service (`abrupt`), or lets it finish its work (`drains`).
             `commits` commits all polled orders in a `finally` block.
         start: the value of `auto.offset.reset`.
@@ -88,6 +92,14 @@ def _requirements(d: Design) -> Iterator[tuple[bool, bool]]:
     yield d.has_totals, d.sink in DATABASES and d.retry_topic == "none"
     yield d.state in ("running-total", "remembers", "marks-first"), is_plain
     yield d.state == "running-total", d.errors in ("crash", "retry")
+    is_serial = is_plain and (d.commit, d.state) == ("after", "none")
+    yield d.errors.startswith("rewind"), is_serial and d.batching == "batch"
+    # A lock can neither fail a chosen write nor tell an error reply from a lost connection.
+    yield d.errors.startswith(("rewind-", "ignore-")), d.sink != "sqlite"
+    yield d.errors == "ignore-replies", d.sink != "topic"
+    yield d.errors == "background", is_serial
+    yield d.state == "outbox", is_plain and d == d._replace(commit="after", errors="retry")
+    yield d.state == "outbox", d.sink != "sqlite" and d.shutdown == "abrupt"
     yield d.concurrency == "joined", d.batching != "single"
     yield d.acks == "1", d.sink == "topic"
     yield d.retry_topic != "none", d.start == "earliest" and not d.polls_during_work

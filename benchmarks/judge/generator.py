@@ -16,14 +16,14 @@ RIGHT_VALUES: Mapping[str, Mapping[str, int]] = {
     "write": {"append": 1, "upsert": 1},
     "batching": {"single": 2, "batch": 2, "buffer": 1},
     "concurrency": {"none": 2, "joined": 1, "ordered": 1},
-    "errors": {"crash": 2, "retry": 2, "dead-letter": 1},
+    "errors": {"crash": 2, "retry": 2, "dead-letter": 1, "rewind": 6},
     "retry_topic": {"none": 3, "careful": 1},
-    "state": {"none": 4, "remembers": 2, "counter": 2, "guarded-counter": 1},
+    "state": {"none": 4, "remembers": 2, "counter": 2, "guarded-counter": 1, "outbox": 10},
     "shutdown": {"abrupt": 1, "drains": 1},
     "repeats": {"accepted": 1, "forbidden": 1},
 }
-"""The values that a right service can have, with their weights. A check starts its program about
-35 times, so the client with the quickest start has the highest weight.
+"""The values that a right service can have, with their weights. A check starts its program often,
+so the client with the quickest start has a high weight. So do the values that fit few designs.
 """
 
 

@@ -94,7 +94,7 @@ def running_servers() -> Iterator[Servers]:
 
 def store_options(design: Design, servers: Servers) -> list[str]:
     """Return the options of the check that prepare, name and read the stores of a service."""
-    options = []
+    options = ["--env", "OUTBOX={dir}/outbox.db"] if design.state == "outbox" else []
     if design.sink == "redis" or (
         design.state == "marks-first" and design.sink in ("topic", "http")
     ):

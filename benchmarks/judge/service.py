@@ -11,7 +11,9 @@ import time
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
 from itertools import count, takewhile
+from threading import Thread
 from typing import Any
 
 from benchmarks.judge import stores
@@ -40,6 +42,22 @@ class Handler:
         self._database = kinds.get(design.sink, stores.Redis)()
         self._seen: set[str] = set()
         self._totals: Counter[str] = Counter()
+        self._outbox = stores.Outbox()
+        if design.state == "outbox":
+            Thread(target=self._empty_outbox, daemon=True).start()
+
+    def _empty_outbox(self) -> None:
+        while True:
+            for (body,) in self._outbox.execute("SELECT body FROM outbox ORDER BY rowid"):
+                self._write_until_stored(json.loads(body))
+                self._outbox.execute("DELETE FROM outbox WHERE body = ?", body)
+            time.sleep(BACKOFF_S / 3)
+
+    def _write_until_stored(self, fields: dict[str, Any]) -> None:
+        while True:
+            with suppress(Exception):
+                return self._write(fields)
+            time.sleep(BACKOFF_S)
 
     def handle(self, order: Order) -> None:
         """Handle an order, or raise the error that must end the service."""
@@ -60,6 +78,9 @@ class Handler:
         if design.state == "running-total":
             self._totals[fields["customer"]] += fields["cents"]
             fields["cents"] = self._totals[fields["customer"]]
+        if design.state == "outbox":
+            self._outbox.execute("INSERT OR IGNORE INTO outbox VALUES (?)", json.dumps(fields))
+            return
         self._write_or_fail(order, fields)
         if design.state == "remembers":
             self._seen.add(fields["id"])
@@ -72,8 +93,11 @@ class Handler:
             try:
                 self._write(fields)
             except Exception as error:
-                if errors == "crash":
+                is_fatal = errors == "ignore-replies" and not stores.is_error_reply(error)
+                if is_fatal or errors == "crash" or errors.startswith("rewind"):
                     raise
+                if errors == "background":
+                    Thread(target=self._write_until_stored, args=(fields,), daemon=True).start()
                 print(f"ERROR: a write failed: {type(error).__name__}", file=sys.stderr)
                 if errors == "retry" or (errors == "give-up" and attempt < ATTEMPTS):
                     time.sleep(BACKOFF_S)
@@ -143,12 +167,32 @@ class Service:
 
     def _flush(self) -> None:
         orders, self._buffer, self._flushed_s = self._buffer, [], time.monotonic()
+        if self._design.errors.startswith("rewind"):
+            self._handle_until_error(orders)
+            return
         for order in orders:
             if self._design.concurrency == "none":
                 self._handle(order)
                 self._finished.append(order)
             else:
                 self._running.append((order, self._pool.submit(self._handle_or_end, order)))
+
+    def _handle_until_error(self, orders: list[Order]) -> None:
+        """Commit the orders before a failed one, and keep the others for the next step."""
+        count = 0
+        with suppress(Exception):
+            for order in orders:
+                self._handle(order)
+                count += 1
+        is_committed = self._commit(orders[:count])
+        rewinds = {
+            "rewind": True,
+            "rewind-after-commit": is_committed,
+            "rewind-at-start": not count,
+        }
+        if orders[count:] and rewinds[self._design.errors]:
+            self._buffer = orders[count:]
+            time.sleep(BACKOFF_S)
 
     def _handle_or_end(self, order: Order) -> None:
         try:
@@ -178,11 +222,10 @@ class Service:
         elif self._design.commit in ("after", "after-async", "timer"):
             self._commit(orders)
 
-    def _commit(self, orders: Sequence[Order]) -> None:
+    def _commit(self, orders: Sequence[Order]) -> bool:
         is_last = self.is_stopping or sys.exception() is not None
-        if orders:
-            wait = is_last or not self._design.commit.endswith("-async")
-            self._client.commit(offsets_behind(orders), wait=wait)
+        wait = is_last or not self._design.commit.endswith("-async")
+        return not orders or bool(self._client.commit(offsets_behind(orders), wait=wait))
 
 
 def offsets_behind(orders: Iterable[Order]) -> Offsets:

@@ -17,6 +17,15 @@ _COUNT_ONCE = (
 )
 
 
+class ErrorReply(OSError):
+    """The server has answered with an error."""
+
+
+def is_error_reply(error: Exception) -> bool:
+    """Return True unless the connection has failed."""
+    return isinstance(error, ErrorReply) or bool(getattr(error, "pgcode", None))
+
+
 def post(body: bytes) -> None:
     """Send a result to the HTTP receiver."""
     from http.client import HTTPConnection
@@ -25,7 +34,7 @@ def post(body: bytes) -> None:
     try:
         connection.request("POST", "/payments", body)
         if (status := connection.getresponse().status) != 200:
-            raise OSError(f"the receiver answered {status}")
+            raise ErrorReply(f"the receiver answered {status}")
     finally:
         connection.close()
 
@@ -104,6 +113,23 @@ class Sqlite(_Sql):
         return sqlite3.connect(os.environ["SQLITE"], BUSY_TIMEOUT_S, 0, "IMMEDIATE")
 
 
+class Outbox(_Sql):
+    """The results that are still to be written, in a file of their own."""
+
+    def _connect(self) -> Any:
+        import sqlite3
+
+        connection = sqlite3.connect(os.environ["OUTBOX"], TIMEOUT_S)
+        connection.execute("PRAGMA synchronous=OFF")  # a kill loses nothing that is written
+        connection.execute("CREATE TABLE IF NOT EXISTS outbox (body TEXT PRIMARY KEY)")
+        return connection
+
+    def execute(self, statement: str, *values: str) -> list[Any]:
+        """Run a statement, and return its rows."""
+        with self._transaction() as cursor:
+            return list(cursor.execute(statement, values))
+
+
 class Postgres(_Sql):
     """A PostgreSQL server."""
 
@@ -124,7 +150,7 @@ class Redis(Database):
         with self._connected() as connection, connection.makefile("rb") as responses:
             connection.sendall(request.encode())
             if not (line := responses.readline()).startswith(b":"):
-                raise ConnectionError(f"Redis answered {line!r}")
+                raise (ErrorReply if line else ConnectionError)(f"Redis answered {line!r}")
             return int(line[1:])
 
     def pay(self, name: str, cents: int, *, once: bool) -> None:

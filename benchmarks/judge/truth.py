@@ -19,6 +19,10 @@ MISTAKES: Mapping[str, tuple[str, str]] = {
     "ignores errors": ("errors", "ignore"),
     "gives up after three attempts": ("errors", "give-up"),
     "parks failed orders": ("errors", "park"),
+    "skips its seek if the commit fails": ("errors", "rewind-after-commit"),
+    "skips the rest of a batch": ("errors", "rewind-at-start"),
+    "retries from memory": ("errors", "background"),
+    "ignores error replies": ("errors", "ignore-replies"),
     "commits retries first": ("retry_topic", "commits-first"),
     "ignores errors of retries": ("retry_topic", "ignores-errors"),
     "marks orders first": ("state", "marks-first"),
@@ -41,6 +45,10 @@ _CAUSES: Mapping[str, tuple[str, ...]] = {
     "ignores errors": _DROPPED,
     "gives up after three attempts": _DROPPED,
     "parks failed orders": ("SET_ASIDE",),
+    "skips its seek if the commit fails": (*_DROPPED, "SKIPPED_AFTER_ERROR"),
+    "skips the rest of a batch": (*_DROPPED, "SKIPPED_AFTER_ERROR"),
+    "retries from memory": (*_DROPPED, "COMMITTED_EARLY", "NOT_FLUSHED"),
+    "ignores error replies": _DROPPED,
     "commits retries first": ("LOST_ON_THE_WAY",),
     "ignores errors of retries": ("LOST_ON_THE_WAY", *_DROPPED),
     "marks orders first": ("TAKEN_FOR_DONE", "SAVED_ONLY"),
@@ -104,7 +112,7 @@ def _causes(design: Design, mistake: str) -> Iterator[str]:
         if design.has_totals:
             yield "STATE_LOST"  # its sentence covers lost records
         return
-    if design.errors == "retry":
+    if design.errors in ("retry", "rewind"):
         yield "SENT_AGAIN"
     if design.sink == "topic" and design.client != "confluent-kafka":
         yield "RETRY"  # only that producer is idempotent
