@@ -131,7 +131,10 @@ class Fault(Struct, frozen=True):
     def arguments(cls) -> list[tuple[structs.FieldInfo, str]]:
         """Return the fields that routes and commands offer: those in `Args`, with their lines."""
         lines = (line.strip().partition(": ") for line in (cls.__doc__ or "").splitlines())
-        common = {"broker": "id of the broker.", "timeout": "seconds to wait."}
+        common = {
+            "broker": "id of the broker.",
+            "timeout": "maximum number of seconds to wait.",
+        }
         texts = common | {name: text for name, _, text in lines}
         return [
             (field, _sentence(texts[field.name]))
@@ -191,9 +194,9 @@ class Restart(BrokerFault, frozen=True):
     """Start a broker that is down, with its stored data.
 
     Args:
-        port: another port for clients; 0 picks a free one.
-        version: another release of Apache Kafka, for example 4.0.
-        config: broker configs to change, by Kafka's names.
+        port: listen for clients on this port; 0 picks a free port.
+        version: emulate this release of Apache Kafka, for example 4.0.
+        config: broker configs to change.
     """
 
     name = "restart"
@@ -239,7 +242,7 @@ class Pause(BrokerFault, frozen=True):
 
 
 class Resume(BrokerFault, frozen=True):
-    """Continue a paused broker."""
+    """Resume a paused broker."""
 
     name = "resume"
 
@@ -257,7 +260,7 @@ class Isolate(BrokerFault, frozen=True):
 
 
 class ReplaceDisk(BrokerFault, frozen=True):
-    """Give a broker that is down an empty disk."""
+    """Replace a stopped broker's disk with an empty one."""
 
     name = "replace_disk"
 
@@ -266,7 +269,7 @@ class ReplaceDisk(BrokerFault, frozen=True):
 
 
 class FreezeMetadata(BrokerFault, frozen=True):
-    """Let a broker keep sending its present metadata to clients."""
+    """Make a broker serve stale metadata to clients."""
 
     name, repair = "freeze_metadata", "thaw_metadata"
 
@@ -275,7 +278,7 @@ class FreezeMetadata(BrokerFault, frozen=True):
 
 
 class ThawMetadata(BrokerFault, frozen=True):
-    """Let a broker send current metadata again."""
+    """Make a broker serve current metadata again."""
 
     name = "thaw_metadata"
 
@@ -284,11 +287,11 @@ class ThawMetadata(BrokerFault, frozen=True):
 
 
 class RotateCertificate(BrokerFault, frozen=True):
-    """Give a broker a new certificate for new connections of clients.
+    """Replace a broker's TLS certificate for new connections.
 
     Args:
-        expired: the certificate ended yesterday.
-        trusted: the cluster's authority signs it; otherwise an unknown one does.
+        expired: issue an expired certificate.
+        trusted: sign it with the cluster's certificate authority, instead of an unknown one.
     """
 
     name, needs_sockets = "rotate_certificate", True
@@ -412,7 +415,7 @@ class NetworkPartition(_Between, frozen=True):
 
 
 class SetLink(_Between, frozen=True):
-    """Delay the data on links, or limit their bandwidth.
+    """Add latency to links, or limit their bandwidth.
 
     A simulation also takes `loss`; see `SimNetwork.set_link`.
 
@@ -420,7 +423,7 @@ class SetLink(_Between, frozen=True):
         a: broker ids or client ids on one side.
         b: broker ids or client ids on the other side.
         latency: delay in seconds.
-        jitter: each delay is shorter or longer by up to so many seconds.
+        jitter: vary each delay by up to this many seconds.
         bandwidth: bytes per second in each direction.
         oneway: change only the direction from `a` to `b`.
     """
@@ -461,7 +464,7 @@ class SetLink(_Between, frozen=True):
 
 
 class Disconnect(LinkFault, frozen=True):
-    """End the open connections of a client; new ones work.
+    """Close a client's connections; it can reconnect.
 
     Args:
         client: the client's id, or "clients" for all.
@@ -490,10 +493,10 @@ class Disconnect(LinkFault, frozen=True):
 
 
 class DropIdle(LinkFault, frozen=True):
-    """Drop idle connections of clients silently, as a load balancer or NAT does.
+    """Silently drop idle client connections, as a load balancer or NAT does.
 
     Args:
-        after: seconds without data.
+        after: idle time in seconds after which a connection is dropped.
     """
 
     name, repair = "drop_idle", "heal"
@@ -510,7 +513,7 @@ class DropIdle(LinkFault, frozen=True):
 
 
 class DropConnects(LinkFault, frozen=True):
-    """Let new connections of clients to a broker get no answer; open ones work.
+    """Make a broker ignore new client connections.
 
     Args:
         broker: id of a running broker.
@@ -524,7 +527,7 @@ class DropConnects(LinkFault, frozen=True):
 
 
 class Heal(LinkFault, frozen=True):
-    """Repair all links: no cuts and no delays."""
+    """Remove all network faults."""
 
     name = "heal"
 
@@ -595,7 +598,7 @@ class MoveCoordinator(LeaderFault, frozen=True):
     Args:
         to: id of the broker.
         group: id of the group.
-        transactional_id: in place of a group.
+        transactional_id: the transactional id, instead of a group.
     """
 
     name = "move_coordinator"
@@ -640,12 +643,12 @@ class StartSchemaRegistry(RegistryFault, frozen=True):
 
 
 class FailSchemaRegistry(RegistryFault, frozen=True):
-    """Let the schema registry answer with an HTTP error, or late.
+    """Make schema registry requests fail or stall.
 
     Args:
         status: HTTP status, for example 401, 429 or 503.
-        delay: seconds that a request waits first.
-        times: number of requests; the default is all until the registry is healed.
+        delay: delay each request by this many seconds.
+        times: number of requests to affect; the default is no limit.
     """
 
     name, repair = "fail_schema_registry", "heal_schema_registry"
@@ -661,7 +664,7 @@ class FailSchemaRegistry(RegistryFault, frozen=True):
 
 
 class HealSchemaRegistry(RegistryFault, frozen=True):
-    """End the errors and delays of the schema registry."""
+    """Remove the schema registry's errors and delays."""
 
     name = "heal_schema_registry"
 

@@ -257,6 +257,17 @@ def detached() -> dict[str, Any]:
         return {"start_new_session": True}
 
 
+def in_background() -> dict[str, Any]:
+    """Return the arguments of `Popen` for a process that outlives the terminal."""
+    if sys.platform == "win32":
+        from subprocess import CREATE_NEW_PROCESS_GROUP, CREATE_NO_WINDOW
+
+        # With DETACHED_PROCESS, the launcher of a virtual environment would open a new window.
+        return {"creationflags": CREATE_NEW_PROCESS_GROUP | CREATE_NO_WINDOW}
+    else:
+        return detached()
+
+
 # --- a process with its descendants ------------------------------------------------------------
 
 EXIT_POLLS_MAX = 500
@@ -545,6 +556,24 @@ def expand_home(path: str | os.PathLike[str]) -> str:
     Releases up to 0.4.0 stored data in a folder named `~`, and that data must still open.
     """
     return os.fspath(path) if os.path.exists(path) else os.path.expanduser(path)
+
+
+def user_state_folder() -> str:
+    """Return the folder in which programs keep the state of this user."""
+    named = os.environ.get("LOCALAPPDATA" if IS_WINDOWS else "XDG_STATE_HOME", "")
+    return named if os.path.isabs(named) else os.path.expanduser("~/.local/state")
+
+
+def is_private(folder: Path) -> bool:
+    """Return True if a folder exists, and only this user can read or change it.
+
+    On Windows, the folders in a user's profile are private.
+    """
+    if sys.platform != "win32":
+        with suppress(OSError):
+            status = folder.stat()
+            return status.st_uid == os.geteuid() and not status.st_mode & 0o077
+    return os.path.isdir(folder)
 
 
 def open_file(path: Path | str, flags: int = os.O_CREAT) -> int:

@@ -6,9 +6,10 @@ than starting a broker, so `main` first tries a small parser for `up` and `broke
 accepts only valid command lines, and leaves help and mistakes to typer.
 
 Commands reach a cluster in three ways. `up` and `run` start one in this process. `topics`,
-`produce` and `consume` use Kafka's protocol, so they work with any Kafka cluster. `status` and
+`groups`, `produce` and `consume` use Kafka's protocol, so they work with any Kafka. `status` and
 the fault commands call the HTTP API of a running `minikafka up`. The fault commands are derived
 from `minikafka/faults.py`, as the routes are, so that both offer the same faults.
+`cluster_lookup.py` decides which cluster a command talks to.
 
 A command reports an expected failure by raising `CommandFailed`, or `UsageFailed` for invalid
 usage, and `main` turns it into a line on stderr and an exit code. `output.py` draws tables on a
@@ -50,10 +51,19 @@ def main(arguments: Sequence[str] | None = None) -> int:
     0: success, also if SIGINT or SIGTERM ended it; 1: the command failed; 2: invalid usage.
     An interrupted `bench`, `check` or `run` returns 128 plus the number of the signal.
     """
-    write_utf8()
     words = list(sys.argv[1:] if arguments is None else arguments)
     try:
-        code = _run(words)
+        return report_failures(lambda: _run(words))
+    except KeyboardInterrupt:
+        # The signal came before or after the time in which `running` handles signals.
+        return 130 if words[:1] in (["check"], ["run"], ["bench"], ["down"]) else 0
+
+
+def report_failures(command: Callable[[], int]) -> int:
+    """Return the exit code of a command; print an expected failure as one line."""
+    write_utf8()
+    try:
+        code = command()
         # Otherwise Python would flush at exit, and report a full disk in its own format.
         sys.stdout.flush()
         return code
@@ -63,9 +73,6 @@ def main(arguments: Sequence[str] | None = None) -> int:
         message = printable(" ".join(str(error).split()))
         sys.stderr.write(f"{error.command}: {message}\n")
         return 2 if isinstance(error, UsageFailed) else 1
-    except KeyboardInterrupt:
-        # The signal came before or after the time in which `running` handles signals.
-        return 130 if words[:1] in (["check"], ["run"], ["bench"]) else 0
     except MemoryError:
         sys.stderr.write("minikafka: out of memory\n")
         return 1
@@ -102,14 +109,19 @@ def _plain_command(arguments: list[str]) -> Callable[[], int] | None:
     name, options = arguments[:1], arguments[1:]
     if name == ["up"]:
         plain = read_plain_options(options)
-        return None if plain is None else lambda: _up(plain)
+        return None if plain is None else lambda: start_cluster(plain)
     if name == ["broker"]:
         values = plain_values(BrokerArguments, options)
         return None if values is None else lambda: _broker(BrokerArguments(**values))
     return None
 
 
-def _up(options: UpOptions) -> int:
+def start_cluster(options: UpOptions) -> int:
+    """Run `minikafka up`. With `--detach`, this process does not load the brokers."""
+    if options.detach:
+        from minikafka.cli.detach import up_detached
+
+        return up_detached(options)
     from minikafka.cli.up import up
 
     return up(options)

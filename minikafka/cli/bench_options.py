@@ -16,8 +16,8 @@ Faults = Annotated[
     str,
     typer.Option(
         metavar="kill,power,pause,isolate,cut-in,cut-out,alone",
-        help="Faults to inject. isolate cuts a broker off from the others, cut-in and cut-out "
-        "in one direction; alone cuts the power of the last in-sync replica.",
+        help="Faults to inject. isolate cuts a broker off from the others. cut-in and cut-out "
+        "do so in one direction. alone cuts the power of the last in-sync replica.",
     ),
 ]
 Lag = Annotated[
@@ -25,17 +25,19 @@ Lag = Annotated[
     typer.Option(
         min=0,
         max=900,
-        help="Latency of the leader's links before a fault, in ms each way. There is none "
+        help="One-way latency of the leader's links before a fault, in milliseconds. Not applied "
         "with --processes or --target controller, or if the leader is alone.",
     ),
 ]
 Acks = Annotated[
-    str, typer.Option(metavar="0,1,all", help="The producer's acks, one or several.")
+    str, typer.Option(metavar="0,1,all", help="Values of the producer's acks to compare.")
 ]
 Client = Annotated[
     str,
     typer.Option(
-        "--client", metavar="aiokafka|confluent-kafka|kafka-python", help="Client to use."
+        "--client",
+        metavar="aiokafka|confluent-kafka|kafka-python",
+        help="Client library to use.",
     ),
 ]
 Commits = Annotated[
@@ -48,34 +50,40 @@ Commits = Annotated[
     ),
 ]
 Rate = Annotated[int, typer.Option(min=1, max=20_000, help="Records per second.")]
-Rounds = Annotated[int, typer.Option(min=1, max=100, help="Faults per combination.")]
-Unclean = Annotated[str, typer.Option(metavar="on,off", help="Allow unclean leader elections.")]
-Seed = Annotated[int, typer.Option(help="Determines what is random.")]
+Rounds = Annotated[
+    int, typer.Option(min=1, max=100, help="Number of faults for each combination of settings.")
+]
+Unclean = Annotated[
+    str, typer.Option(metavar="on,off", help="Whether to allow unclean leader elections.")
+]
+Seed = Annotated[int, typer.Option(help="Random seed.")]
 Virtual = Annotated[
-    bool, typer.Option("--virtual", help="Run in the simulator; needs aiokafka as the client.")
+    bool, typer.Option("--virtual", help="Run in simulated time. Requires the aiokafka client.")
 ]
 JsonFile = Annotated[
-    str | None, typer.Option("--json", metavar="FILE", help="Write the results to FILE.")
+    str | None, typer.Option("--json", metavar="FILE", help="Write the results as JSON.")
 ]
 ChartFile = Annotated[
-    str | None, typer.Option("--chart", metavar="FILE.svg", help="Draw the results.")
+    str | None,
+    typer.Option("--chart", metavar="FILE.svg", help="Write a chart of the results."),
 ]
 ReportFile = Annotated[
-    str | None, typer.Option(metavar="FILE.html", help="Write a page with charts to FILE.")
+    str | None, typer.Option(metavar="FILE.html", help="Write an HTML report with charts.")
 ]
 Settings = Annotated[
     list[str] | None,
     typer.Option(
         "--set",
         metavar="KEY=VALUE",
-        help="Change a value of the file, for example producers.config.acks=1. Can be repeated.",
+        help="Override a setting of the experiment, such as producers.config.acks=1. "
+        "Can be repeated.",
     ),
 ]
 
 
 @bench_app.callback(invoke_without_command=True)
 def _bench(context: typer.Context) -> None:
-    """Run experiments: load, faults, and what they cost."""
+    """Measure how faults affect clients under load."""
     if context.invoked_subcommand is None:
         from minikafka.cli.bench_built_in import built_in_files, title_of
         from minikafka.cli.output import show_lines
@@ -93,22 +101,24 @@ def _bench(context: typer.Context) -> None:
 
 @bench_app.command("run")
 def bench_run(
-    file: Annotated[str, typer.Argument(metavar="FILE", help="The experiment, in TOML.")],
+    file: Annotated[str, typer.Argument(metavar="FILE", help="The experiment's TOML file.")],
     virtual: Virtual = False,
     settings: Settings = None,
     report: ReportFile = None,
     json_file: JsonFile = None,
     chart: ChartFile = None,
     engine: Annotated[
-        str | None, typer.Option(metavar="local|dask", help="Where the rows run.")
+        str | None,
+        typer.Option(metavar="local|dask", help="Run on this machine or on a Dask cluster."),
     ] = None,
     scheduler: Annotated[
         str | None, typer.Option(metavar="HOST:PORT", help="Address of the Dask scheduler.")
     ] = None,
 ) -> int:
-    """Run the experiment of a file: one row for each combination of its sweep.
+    """Run an experiment file, once for each combination of its settings.
 
-    Exits with 1 if a line of its table `expect` does not hold, or if Kafka rules a loss out.
+    Exits with code 1 if a condition in the file's `expect` table is not met, or if a record was
+    lost that Kafka guarantees to keep.
     """
     from pathlib import Path
 
@@ -129,9 +139,9 @@ def bench_run(
 
 @bench_app.command("show")
 def bench_show(
-    name: Annotated[str, typer.Argument(metavar="NAME", help="A built-in experiment.")],
+    name: Annotated[str, typer.Argument(metavar="NAME", help="Name of a built-in experiment.")],
 ) -> int:
-    """Print the file of a built-in experiment, to copy and change it."""
+    """Print a built-in experiment, as a starting point for your own."""
     from minikafka.cli.bench_built_in import built_in_files
     from minikafka.cli.failures import failures_of
     from minikafka.cli.output import show_text
@@ -166,7 +176,8 @@ def bench_failover(
     acks: Annotated[
         str | None,
         typer.Option(
-            metavar="0,1,all", help="The producer's acks. Default: each that is possible."
+            metavar="0,1,all",
+            help="Values of the producer's acks to compare. Default: every valid value.",
         ),
     ] = None,
     min_insync_replicas: Annotated[
@@ -175,15 +186,20 @@ def bench_failover(
     unclean: Unclean = "off",
     fault: Faults = "kill",
     target: Annotated[
-        str, typer.Option(metavar="leader,controller,both", help="Brokers to hit.")
+        str, typer.Option(metavar="leader,controller,both", help="Which brokers fail.")
     ] = "leader",
     client: Annotated[
         str,
-        typer.Option(metavar="aiokafka,confluent-kafka,kafka-python", help="Clients to test."),
+        typer.Option(
+            metavar="aiokafka,confluent-kafka,kafka-python", help="Client libraries to compare."
+        ),
     ] = "aiokafka",
     processes: Annotated[
         bool,
-        typer.Option("--processes", help="One process per broker; only for kill and pause."),
+        typer.Option(
+            "--processes",
+            help="Run each broker in its own process. Supports only kill and pause.",
+        ),
     ] = False,
     faults: Rounds = 3,
     rate: Rate = 500,
@@ -193,13 +209,13 @@ def bench_failover(
     ] = "off",
     config: Annotated[
         list[str] | None,
-        typer.Option(metavar="KEY=VALUE", help="A broker config. Can be repeated."),
+        typer.Option(metavar="KEY=VALUE", help="Set a broker config. Can be repeated."),
     ] = None,
 ) -> int:
-    """Break leaders and controllers while a real client writes; one row per combination.
+    """Measure leader and controller failovers while a client writes.
 
-    Shows how long leader and controller were missing, how long writes stalled, and which
-    acknowledged records were lost, duplicated or reordered. Exits with 1 if a row violates
+    Shows how long there was no leader or controller, how long writes stalled, and which
+    acknowledged records were lost, duplicated or reordered. Exits with code 1 if a row violates
     Kafka's guarantees for its settings, or if writes did not resume.
     """
     return int(built_in("failover", locals()))
@@ -211,13 +227,18 @@ def bench_slow_follower(
     built_in: Any,
     acks: Acks = "1,all",
     delay: Annotated[
-        str, typer.Option(metavar="0,50,200", help="Latencies of the follower's links, in ms.")
+        str,
+        typer.Option(
+            metavar="0,50,200", help="Latencies of the follower's links, in milliseconds."
+        ),
     ] = "0,50,200",
-    seconds: Annotated[float, typer.Option(min=0.1, help="Length of each measurement.")] = 2.0,
+    seconds: Annotated[
+        float, typer.Option(min=0.1, help="Length of each measurement, in seconds.")
+    ] = 2.0,
     client: Client = "aiokafka",
     rate: Rate = 300,
 ) -> int:
-    """Delay one follower, then cut it off: what does it cost a producer?"""
+    """Measure how a slow or unreachable follower affects a producer."""
     return int(built_in("slow-follower", locals()))
 
 
@@ -235,7 +256,7 @@ def bench_rolling_restart(
     client: Client = "aiokafka",
     rate: Rate = 300,
 ) -> int:
-    """Restart all brokers, one after the other: how long do writes pause?"""
+    """Measure how long writes pause during a rolling restart."""
     return int(built_in("rolling-restart", locals()))
 
 
@@ -248,7 +269,7 @@ def bench_unclean(
     client: Client = "aiokafka",
     rate: Rate = 300,
 ) -> int:
-    """Lose the last replica in sync: are records lost, or do writes wait?"""
+    """Measure data loss and downtime when the last in-sync replica fails."""
     return int(built_in("unclean", locals()))
 
 
@@ -257,11 +278,13 @@ def bench_unclean(
 def bench_coordinator(
     built_in: Any,
     commit: Commits = "each,auto-1000",
-    faults: Annotated[int, typer.Option(min=1, max=100, help="Coordinators to kill.")] = 2,
+    faults: Annotated[
+        int, typer.Option(min=1, max=100, help="Number of times to kill the coordinator.")
+    ] = 2,
     client: Client = "aiokafka",
     rate: Rate = 200,
 ) -> int:
-    """Kill the coordinator of a consumer group: how long does its consumer pause?"""
+    """Measure how long a consumer pauses when its coordinator is killed."""
     return int(built_in("coordinator", locals()))
 
 
@@ -273,11 +296,11 @@ def bench_rebalance(
         str,
         typer.Option(
             metavar="eager,cooperative,consumer",
-            help="Rebalance protocols; consumer is the one of KIP-848.",
+            help="Rebalance protocols to compare. consumer is the KIP-848 protocol.",
         ),
     ] = "eager,cooperative,consumer",
 ) -> int:
-    """Let a member join a consumer group: which partitions pause? Uses confluent-kafka."""
+    """Measure which partitions pause when a consumer joins. Requires confluent-kafka."""
     return int(built_in("rebalance", locals()))
 
 
@@ -286,24 +309,29 @@ def bench_rebalance(
 def bench_commit_frequency(
     built_in: Any,
     commit: Commits = "each,every-100,auto-1000,auto-5000",
-    crashes: Annotated[int, typer.Option(min=1, max=100, help="Kills of the consumer.")] = 3,
+    crashes: Annotated[
+        int, typer.Option(min=1, max=100, help="Number of times to kill the consumer.")
+    ] = 3,
     rate: Annotated[
-        int, typer.Option(min=1, max=20_000, help="Records per second until a kill.")
+        int, typer.Option(min=1, max=20_000, help="Records per second before each kill.")
     ] = 1_000,
     seconds: Annotated[
-        float, typer.Option(min=0.1, help="Length of the measurement of the speed.")
+        float, typer.Option(min=0.1, help="Length of the throughput measurement, in seconds.")
     ] = 2.0,
-    records: Annotated[int, typer.Option(min=100, help="Records in the topic.")] = 50_000,
+    records: Annotated[
+        int, typer.Option(min=100, help="Number of records in the topic.")
+    ] = 50_000,
     bootstrap: Annotated[
         str | None,
         typer.Option(
             "--bootstrap-servers",
+            "--bootstrap-server",
             "-b",
             metavar="HOST:PORT,...",
-            help="Existing cluster to measure. Default: a new one in this process.",
+            help="Measure this cluster instead of starting a new one.",
         ),
     ] = None,
     client: Client = "aiokafka",
 ) -> int:
-    """Commit often or rarely: what does it cost, and what does a crash repeat?"""
+    """Measure how commit frequency affects throughput and duplicates."""
     return int(built_in("commit-frequency", locals()))

@@ -19,150 +19,180 @@ S = TypeVar("S", bound=Struct)
 
 class _Help(NamedTuple):
     text: str
-    metavar: str | None = None
+    metavar: str = "N"
     least: int | None = None
     most: int | None = None
 
 
-_UP = {
-    "brokers": _Help(
-        "Number of brokers. Default: 3, or as many as --data has or --from-env describes.",
-        least=1,
-    ),
-    "host": _Help(
-        "Address for Kafka clients; :: for all interfaces, IPv4 and IPv6. Default: 127.0.0.1."
-    ),
-    "port": _Help(
-        "Port of the first broker; each further broker uses the next port. 0 picks free "
-        "ports. Default: 9092.",
-        least=0,
-        most=65_535,
-    ),
-    "http_port": _Help(
-        "Port of the HTTP API. Default of up: 8080, or a free port if 8080 is in use. Default "
-        "of run: a free port.",
-        "PORT|off",
-    ),
-    "http_host": _Help(
-        "Address for the HTTP API. Set MINIKAFKA_HTTP_TOKEN to use one that other machines "
-        "can reach."
-    ),
-    "http_allowed_hosts": _Help(
-        "Host name under which clients and proxies reach the HTTP API, besides localhost and "
-        "IP addresses; repeatable.",
-        "NAME",
-    ),
-    "http_without_token": _Help(
-        "Let other machines use the HTTP API without a token, for example in a container."
-    ),
-    "data": _Help(
-        "Folder in which topics, groups and schemas stay for the next start. Default: they "
-        "are in memory.",
-        "DIR",
-    ),
-    "topics": _Help(
-        "Topic to create; repeatable. Configs can follow: orders:3:cleanup.policy=compact.",
-        "NAME[:PARTITIONS[:RF]]",
-    ),
-    "input": _Help(
-        "Records that the topic has from the start: one value a line, or the lines of "
-        "minikafka consume --format json; repeatable.",
-        "TOPIC=@FILE",
-    ),
-    "config": _Help("Broker config under Kafka's name; repeatable.", "KEY=VALUE"),
-    "properties": _Help(
-        "Kafka's own server.properties. Other options replace its settings.", "FILE"
-    ),
-    "from_env": _Help(
-        "Read broker configs from KAFKA_* and KAFKA_CFG_*, as the container images of Apache, "
-        "Confluent and Bitnami do."
-    ),
-    "defaults": _Help(
-        "kafka: every config has Kafka's default. Default: minikafka, with shorter times for "
-        "groups and failovers.",
-        "minikafka|kafka",
-    ),
-    "seed": _Help(
-        "Seed of all ids and random choices. Default: other ids and choices in each run."
-    ),
-    "advertised_host": _Help(
-        "Host name that clients connect to. Default: --host, or localhost if --host is "
-        "0.0.0.0 or ::."
-    ),
-    "version": _Help(
-        "Release of Apache Kafka to behave as, for example 3.9. Default: the newest one.",
-        "RELEASE",
-    ),
-    "import_from": _Help(
-        "Start with the topics in this log directory of Apache Kafka, or with a single "
-        "partition, such as DIR/orders-0; repeatable. The files are only read.",
-        "DIR",
-    ),
-    "security": _Help(
-        "ssl, sasl_plaintext or sasl_ssl: security of the listener for clients. Saved as a "
-        "file, the output has the settings for --command-config. Default: plaintext.",
-        "PROTOCOL",
-    ),
-    "users": _Help("User for SASL; repeatable. Default: app=secret.", "NAME=PASSWORD"),
-    "schema_registry": _Help(
-        "Start a schema registry on port 8081, or a free port if 8081 is in use."
-    ),
-    "schema_registry_port": _Help(
-        "Start a schema registry on this port; 0 picks a free port.",
-        "PORT",
-        least=0,
-        most=65_535,
-    ),
-    "racks": _Help("The broker.rack of each broker.", "RACK,..."),
-    "voters": _Help(
-        "Number of voters of the metadata quorum. Default: 3, or 1 below 3 brokers."
-    ),
-    "transport": _Help("How the brokers reach each other.", "memory|tcp"),
+_LIFETIME = {
+    "Starting and stopping": {
+        "detach": _Help(
+            "Run in the background, and return when the cluster is ready. Commands in this "
+            "directory or below it use this cluster. Stop it with `minikafka down`."
+        ),
+        "exit_with": _Help("Stop the cluster when this process exits.", "PID", least=0),
+    },
+}
+_CLUSTER = {
+    "Topics and data": {
+        "data": _Help(
+            "Keep topics, groups and schemas in this folder for the next start. Default: "
+            "keep them in memory.",
+            "DIR",
+        ),
+        "topics": _Help(
+            "Create a topic. Topic configs can follow, as in "
+            "orders:3:cleanup.policy=compact. Can be repeated.",
+            "NAME[:PARTITIONS[:RF]]",
+        ),
+        "input": _Help(
+            "Load records into a topic before clients connect. The file contains one value "
+            "per line, or the output of `consume --format json`. Can be repeated.",
+            "TOPIC=@FILE",
+        ),
+        "import_from": _Help(
+            "Copy the topics from an Apache Kafka log directory, or from one partition such "
+            "as DIR/orders-0. Can be repeated.",
+            "DIR",
+        ),
+        "schema_registry": _Help(
+            "Start a schema registry on port 8081, or on a free port if 8081 is in use."
+        ),
+    },
+    "Addresses": {
+        "port": _Help(
+            "Port of the first broker. The other brokers use the following ports. 0 picks "
+            "free ports. Default: 9092.",
+            "PORT",
+            least=0,
+            most=65_535,
+        ),
+        "host": _Help(
+            "Address to listen on for Kafka clients. Use :: for all interfaces. Default: "
+            "127.0.0.1 and ::1.",
+            "HOST",
+        ),
+        "advertised_host": _Help(
+            "Host name that the brokers advertise to clients. Default: --host, or localhost "
+            "if that is 0.0.0.0 or ::.",
+            "HOST",
+        ),
+        "http_port": _Help(
+            "Port of the HTTP API and the web console. Default: 8080 for `up` in the "
+            "foreground if that port is free, and otherwise any free port.",
+            "PORT|off",
+        ),
+        "schema_registry_port": _Help(
+            "Start a schema registry on this port. 0 picks a free port.",
+            "PORT",
+            least=0,
+            most=65_535,
+        ),
+    },
+    "Brokers": {
+        "brokers": _Help(
+            "Number of brokers. Default: 3, unless --data, --racks or --from-env implies "
+            "another number.",
+            least=1,
+        ),
+        "config": _Help("Set a Kafka broker config. Can be repeated.", "KEY=VALUE"),
+        "properties": _Help(
+            "Read broker configs from a server.properties file. Other options take precedence.",
+            "FILE",
+        ),
+        "from_env": _Help(
+            "Read broker configs from KAFKA_* and KAFKA_CFG_* variables, as the Apache, "
+            "Confluent and Bitnami images do."
+        ),
+        "version": _Help(
+            "Emulate this Apache Kafka release, such as 3.9. Default: the newest release.",
+            "RELEASE",
+        ),
+        "defaults": _Help(
+            "Which config defaults to use. Default: minikafka, which has shorter timeouts "
+            "for groups and failovers.",
+            "minikafka|kafka",
+        ),
+        "racks": _Help("The rack of each broker.", "RACK,..."),
+        "voters": _Help(
+            "Number of voters in the metadata quorum. Default: 3, or 1 with fewer than 3 "
+            "brokers."
+        ),
+        "transport": _Help("How the brokers connect to each other.", "memory|tcp"),
+        "seed": _Help("Random seed, which makes generated ids repeatable."),
+    },
+    "Security and remote access": {
+        "security": _Help(
+            "Require ssl, sasl_plaintext or sasl_ssl from clients. Save the output to use "
+            "it as a --command-config file. Default: plaintext.",
+            "PROTOCOL",
+        ),
+        "users": _Help(
+            "Add a SASL user. Can be repeated. Default: app=secret.", "NAME=PASSWORD"
+        ),
+        "http_host": _Help(
+            "Address of the HTTP API. If other machines can reach it, you must set "
+            "MINIKAFKA_HTTP_TOKEN.",
+            "HOST",
+        ),
+        "http_allowed_hosts": _Help(
+            "Accept HTTP requests for this host name, besides localhost and IP addresses. "
+            "Can be repeated.",
+            "NAME",
+        ),
+        "http_without_token": _Help(
+            "Allow other machines to use the HTTP API without a token, for example in a "
+            "container."
+        ),
+    },
 }
 _BROKER = {
-    "node_id": _Help("Id of this broker; it votes if --voters has this id.", least=0),
-    "voters": _Help(
-        "The metadata quorum: the id and --broker-listen address of each voter. Give every "
-        "broker the same list.",
-        "ID@HOST:PORT,...",
-    ),
-    "listen": _Help(
-        "Address for clients; port 0 picks a free port. Default: 127.0.0.1:9092.", "HOST:PORT"
-    ),
-    "broker_listen": _Help(
-        "Address for other brokers. Default: a voter's address in --voters, otherwise a free "
-        "port.",
-        "HOST:PORT",
-    ),
-    "advertised_host": _Help(
-        "Host name that clients connect to. Default: the host of --listen, or localhost if "
-        "that is 0.0.0.0 or ::."
-    ),
-    "data": _Help(
-        "Directory for the logs. Default: log.dirs in --properties. Without it they are in "
-        "memory and end with the process: a restarted voter has lost its votes and the "
-        "cluster's metadata.",
-        "DIR",
-    ),
-    "cluster_id": _Help(
-        "Id of the cluster. Default: the id stored in --data, or one derived from --voters."
-    ),
-    **{
-        name: _UP[name]
-        for name in (
-            "config",
-            "properties",
-            "version",
-            "import_from",
-            "security",
-            "users",
-            "from_env",
-        )
+    "This broker": {
+        "node_id": _Help(
+            "Id of this broker. It is a voter if --voters lists this id.", least=0
+        ),
+        "voters": _Help(
+            "The id and --broker-listen address of each voter in the metadata quorum. Give "
+            "every broker the same list.",
+            "ID@HOST:PORT,...",
+        ),
+        "listen": _Help(
+            "Address to listen on for clients. Port 0 picks a free port. Default: "
+            "127.0.0.1:9092.",
+            "HOST:PORT",
+        ),
+        "broker_listen": _Help(
+            "Address to listen on for other brokers. Default: this broker's address in "
+            "--voters, or a free port.",
+            "HOST:PORT",
+        ),
+        "advertised_host": _Help(
+            "Host name that the broker advertises to clients. Default: the host of "
+            "--listen, or localhost if that is 0.0.0.0 or ::.",
+            "HOST",
+        ),
+        "data": _Help(
+            "Directory for the logs. Default: log.dirs in --properties. With neither, the "
+            "logs are kept in memory, so a restart loses the broker's records, votes and "
+            "metadata.",
+            "DIR",
+        ),
+        "cluster_id": _Help(
+            "The cluster id. Default: the id stored in --data, or an id derived from --voters.",
+            "ID",
+        ),
+    },
+    "Configs, data and security": {
+        name: text
+        for section in _CLUSTER.values()
+        for name, text in section.items()
+        if name
+        in ("config", "properties", "version", "import_from", "security", "users", "from_env")
     },
 }
 
 
-def _options(kind: type[S], helps: Mapping[str, _Help]) -> Callable[..., S]:
+def _options(kind: type[S], sections: Mapping[str, Mapping[str, _Help]]) -> Callable[..., S]:
     """Return a function for `with_options_of`, with an option for each field that has a help."""
 
     def options(**given: Any) -> S:
@@ -171,10 +201,14 @@ def _options(kind: type[S], helps: Mapping[str, _Help]) -> Callable[..., S]:
         return kind(**values | lists)
 
     fields, parameters = {field.name: field for field in structs.fields(kind)}, []
-    for name, (text, metavar, least, most) in helps.items():
+    titles = {name: title for title, section in sections.items() for name in section}
+    for name, title in titles.items():
+        text, metavar, least, most = sections[title][name]
         # `broker` had only `--set` at first, so its help keeps that spelling in front.
         flags = spellings(name)[::-1] if kind is BrokerArguments else spellings(name)
-        option = typer.Option(*flags, metavar=metavar, help=text, min=least, max=most)
+        option = typer.Option(
+            *flags, metavar=metavar, help=text, min=least, max=most, rich_help_panel=title
+        )
         field = fields[name]
         shown, default = (
             (list[str] | None, None) if field.default == () else (field.type, field.default)
@@ -187,5 +221,6 @@ def _options(kind: type[S], helps: Mapping[str, _Help]) -> Callable[..., S]:
     return options
 
 
-cluster_options = _options(UpOptions, _UP)
+cluster_options = _options(UpOptions, _CLUSTER)
+up_options = _options(UpOptions, _LIFETIME | _CLUSTER)
 broker_options = _options(BrokerArguments, _BROKER)

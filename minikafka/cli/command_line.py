@@ -12,11 +12,14 @@ import typer.main
 from msgspec.structs import replace
 
 from minikafka import __version__
+from minikafka.cli import start_cluster
 from minikafka.cli.bench_options import bench_app
 from minikafka.cli.check_flags import Engine, Scheduler, check
-from minikafka.cli.cluster_flags import broker_options, cluster_options
+from minikafka.cli.cluster_flags import broker_options, cluster_options, up_options
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.fault_commands import HTTP_SECONDS, fault_command
+from minikafka.cli.groups_options import groups_app
+from minikafka.cli.help_layout import use_help_layout
 from minikafka.cli.topics_options import (
     Internal,
     TimeoutSeconds,
@@ -28,7 +31,6 @@ from minikafka.cli.typer_commands import (
     CONTEXT_SETTINGS,
     CheckCommand,
     group_commands,
-    leave_out_types_of_flags,
     typed_command,
     with_options_of,
 )
@@ -38,19 +40,22 @@ from minikafka.faults import cluster_faults
 
 app = typer.Typer(
     name="minikafka",
-    help="A replicated Kafka cluster in one Python process.",
     no_args_is_help=False,
     pretty_exceptions_enable=False,
     context_settings=CONTEXT_SETTINGS,
 )
 app.add_typer(topics_app, name="topics")
+app.add_typer(groups_app, name="groups")
 faults_app = typer.Typer(
-    help="Break single requests of clients of a running `minikafka up`. Without a command: list the faults.",
+    help="Add, list and clear faults in client requests.\n\n"
+    "Without a command, this lists the active request faults.",
     invoke_without_command=True,
 )
 app.add_typer(faults_app, name="faults")
 wait_app = typer.Typer(
-    help="Wait until a running `minikafka up` is in a state; exit 1 if it is not."
+    help="Wait for a group, for records or for replicas.\n\n"
+    "These commands also wait for a cluster that is still starting. They exit with code 1 "
+    "if the timeout expires."
 )
 app.add_typer(wait_app, name="wait")
 app.add_typer(bench_app, name="bench")
@@ -63,12 +68,13 @@ DEFAULT_SERVERS = "127.0.0.1:9092"
 _FAULT_COMMANDS = {verb_of(kind.name): kind for kind in (*cluster_faults(), *CLUSTER_CALLS)}
 
 HttpUrl = Annotated[
-    str,
+    str | None,
     typer.Option(
         "--http",
         metavar="URL",
         envvar="MINIKAFKA_HTTP",
-        help="HTTP API of the cluster. Set MINIKAFKA_HTTP_TOKEN if it needs a token.",
+        help="URL of the cluster's HTTP API. If it requires a token, set MINIKAFKA_HTTP_TOKEN. "
+        "Default: this project's detached cluster, then http://127.0.0.1:8080.",
     ),
 ]
 ValueSchema = Annotated[
@@ -76,13 +82,25 @@ ValueSchema = Annotated[
     typer.Option(
         "--schema",
         metavar="FILE|SUBJECT|ID",
-        help="Values are JSON; encode them with this schema. An .avsc, .proto or JSON Schema "
-        "file gets registered as TOPIC-value. Add :NAME to choose a Protobuf message.",
+        help="Encode JSON values with this schema. An .avsc, .proto or JSON Schema "
+        "file is registered as TOPIC-value. Add :NAME to choose a Protobuf message.",
     ),
 ]
 KeySchema = Annotated[
     str | None,
-    typer.Option("--key-schema", metavar="FILE|SUBJECT|ID", help="The same for keys."),
+    typer.Option(
+        "--key-schema", metavar="FILE|SUBJECT|ID", help="Encode JSON keys with this schema."
+    ),
+]
+InputFormat = Annotated[
+    str,
+    typer.Option(
+        "--format",
+        "-f",
+        metavar="value|json",
+        help="With value, each line is a record's value. With json, each line is a whole record, "
+        'as printed by consume --format json and recover, or written as {"key": ..., "value": ...}.',
+    ),
 ]
 Decode = Annotated[
     bool, typer.Option("--decode", help="Print Avro, Protobuf and JSON Schema records as JSON.")
@@ -92,11 +110,12 @@ RegistryUrl = Annotated[
     typer.Option(
         "--schema-registry",
         metavar="URL",
-        help="Use the schemas of this registry. Default: MINIKAFKA_SCHEMA_REGISTRY, or "
+        help="URL of the schema registry. Default: the registry of the detached cluster, then "
+        "MINIKAFKA_SCHEMA_REGISTRY, then "
         "http://127.0.0.1:8081.",
     ),
 ]
-Seconds = Annotated[float, typer.Option(min=0.1, help="Simulated seconds of load and faults.")]
+Seconds = Annotated[float, typer.Option(min=0.1, help="Length of a run, in simulated seconds.")]
 Profile = Annotated[
     str,
     typer.Option(
@@ -108,27 +127,26 @@ Mutate = Annotated[
     str | None,
     typer.Option(
         metavar="NAME",
-        help="Plant this bug, which the checks must find. docs/maintainers/mutations.md lists them.",
+        help="Plant a known bug, to test that the checks find it. The names are listed in "
+        "docs/maintainers/mutations.md.",
     ),
 ]
 COMMANDS_BY_JOB = {
-    "Commands that start a cluster": ("up", "run", "broker"),
-    "Commands for the files of a broker": ("recover",),
-    "Commands for topics and records of any Kafka cluster": ("topics", "produce", "consume"),
-    "Commands that watch and break a running cluster": (
-        "status", "top", *_FAULT_COMMANDS, "faults", "wait",
+    "Everyday commands": (
+        "up", "down", "run", "status", "top", "wait", "topics", "groups", "produce", "consume",
     ),
-    "Commands that find what is lost, and what faults cost": ("check", "matrix", "bench"),
-    "Commands that test minikafka itself": ("trial", "trials"),
+    "Test an application or a setting": ("check", "matrix", "bench"),
+    "Work with a single broker and its files": ("broker", "recover"),
+    "Inject and repair faults in a running cluster": ("faults", *_FAULT_COMMANDS),
+    "Test minikafka itself": ("trial", "trials"),
 }  # fmt: skip
-DEFAULT_URL = "http://127.0.0.1:8080"
 
 
 @functools.cache
 def _command() -> Any:
     """Return `app` as a callable command. Building it takes longer than many commands run."""
     command = typer.main.get_command(app)
-    leave_out_types_of_flags(command)
+    use_help_layout(command)
     group_commands(command, COMMANDS_BY_JOB)
     return command
 
@@ -172,27 +190,50 @@ def _root(
         typer.Option("--version", callback=_version, is_eager=True, help="Show the version."),
     ] = False,
 ) -> None:
-    """A replicated Kafka cluster in one Python process."""
+    """A replicated Kafka cluster in one Python process.
+
+    For example, start a cluster, write and read a record, and stop the cluster:
+
+      minikafka up -d --topic orders
+      echo "one coffee" | minikafka produce orders
+      minikafka consume orders --from-beginning --exit-at-end
+      minikafka down
+    """
 
 
 # --- starting a cluster ---------------------------------------------------------------------
 
 
 @app.command()
-@with_options_of(cluster_options)
+@with_options_of(up_options)
 def up(
     options: UpOptions,
     in_container: Annotated[bool, typer.Option("--in-container", hidden=True)] = False,
 ) -> int:
-    """Run a cluster until Ctrl-C.
+    """Start a cluster, in the foreground or with -d in the background.
 
-    Once every broker is ready, it prints two lines: bootstrap.servers=HOST:PORT,... and
-    http=URL (http=off without the HTTP API). With --schema-registry, schema.registry.url=URL
-    follows.
+    When the cluster is ready, this prints bootstrap.servers=HOST:PORT,... and http=URL, and
+    schema.registry.url=URL if there is a schema registry. For example:
+
+      minikafka up -d --data .kafka --topic orders:3
     """
-    from minikafka.cli import up as command
+    return start_cluster(replace(options, in_container=in_container))
 
-    return command.up(replace(options, in_container=in_container))
+
+@app.command()
+def down(
+    timeout: Annotated[
+        float, typer.Option(min=0.1, metavar="SECONDS", help="How long to wait for it to stop.")
+    ] = 120.0,
+) -> int:
+    """Stop the cluster that `up -d` started.
+
+    Run this in the directory in which you started the cluster, or below it. The --data folder is
+    kept. The command also succeeds if no cluster is running.
+    """
+    from minikafka.cli import detach
+
+    return detach.down(timeout)
 
 
 @app.command("run", context_settings={"allow_interspersed_args": False})
@@ -207,14 +248,16 @@ def _run(
         list[str] | None,
         typer.Option(
             metavar="NAME=VALUE",
-            help="Variable for the command, for example BROKERS={address}; repeatable.",
+            help="Set an environment variable for the command, such as BROKERS={address}. "
+            "Can be repeated.",
         ),
     ] = None,
 ) -> int:
-    """Run a command beside a new cluster, and exit with its exit code.
+    """Start a cluster, run a command, and stop the cluster.
 
-    The command finds the cluster in KAFKA_BOOTSTRAP_SERVERS. Its arguments
-    and --env can have the placeholders {address}, {addresses}, {host}, {port},
+    The exit code is that of the command.
+    The command receives a broker's address in KAFKA_BOOTSTRAP_SERVERS. Its arguments
+    and --env can contain the placeholders {address}, {addresses}, {host}, {port},
     {registry}, {http}, {dir} and {free_port}.
     """
     from minikafka.cli.run_command import run_beside
@@ -235,10 +278,10 @@ def health(
 @app.command()
 @with_options_of(broker_options)
 def broker(options: BrokerArguments) -> int:
-    """Run one broker of a cluster that has one process per broker, until Ctrl-C.
+    """Run a single broker in its own process.
 
     Once the broker has joined the cluster, it prints bootstrap.servers=HOST:PORT. Ctrl-C and
-    SIGTERM shut it down cleanly; a second signal ends it at once.
+    SIGTERM shut it down cleanly; a second signal stops it immediately.
     """
     from minikafka.cli import broker_command
 
@@ -249,8 +292,8 @@ def broker(options: BrokerArguments) -> int:
 
 
 @app.command()
-def status(http: HttpUrl = DEFAULT_URL, timeout: TimeoutSeconds = HTTP_SECONDS) -> int:
-    """Show brokers, partitions and groups of a running `minikafka up`."""
+def status(http: HttpUrl = None, timeout: TimeoutSeconds = HTTP_SECONDS) -> int:
+    """Show the cluster's brokers, partitions and groups."""
     from minikafka.cli import running_cluster
 
     return running_cluster.status(http, timeout)
@@ -259,23 +302,23 @@ def status(http: HttpUrl = DEFAULT_URL, timeout: TimeoutSeconds = HTTP_SECONDS) 
 @app.command()
 def top(
     interval: Annotated[
-        float, typer.Option("--interval", min=0.1, help="Seconds between two refreshes.")
+        float, typer.Option("--interval", min=0.1, help="Seconds between refreshes.")
     ] = 1.0,
     once: Annotated[
-        bool, typer.Option("--once", help="Print the cluster once and exit.")
+        bool, typer.Option("--once", help="Print the status once and exit.")
     ] = False,
     internal: Internal = False,
-    http: HttpUrl = DEFAULT_URL,
+    http: HttpUrl = None,
     timeout: TimeoutSeconds = HTTP_SECONDS,
 ) -> int:
-    """Watch brokers, partitions and groups of a running `minikafka up` until Ctrl-C."""
+    """Watch the cluster's status until you press Ctrl-C."""
     from minikafka.cli.top import top as watch
 
     return watch(http, timeout, interval_s=interval, once=once, internal=internal)
 
 
 _HTTP_OPTIONS = (
-    Parameter("http", Parameter.KEYWORD_ONLY, default=DEFAULT_URL, annotation=HttpUrl),
+    Parameter("http", Parameter.KEYWORD_ONLY, default=None, annotation=HttpUrl),
     Parameter(
         "timeout", Parameter.KEYWORD_ONLY, default=HTTP_SECONDS, annotation=TimeoutSeconds
     ),
@@ -293,16 +336,16 @@ def _faults(context: typer.Context) -> int:
 
 
 @faults_app.command("list")
-def faults_list(http: HttpUrl = DEFAULT_URL, timeout: TimeoutSeconds = HTTP_SECONDS) -> int:
-    """List the faults that can still happen, with the number of requests that each has changed."""
+def faults_list(http: HttpUrl = None, timeout: TimeoutSeconds = HTTP_SECONDS) -> int:
+    """List the active request faults, and how many requests each has affected."""
     from minikafka.cli import running_cluster
 
     return running_cluster.request_faults("list", http, timeout)
 
 
 @faults_app.command("clear")
-def faults_clear(http: HttpUrl = DEFAULT_URL, timeout: TimeoutSeconds = HTTP_SECONDS) -> int:
-    """Remove all faults."""
+def faults_clear(http: HttpUrl = None, timeout: TimeoutSeconds = HTTP_SECONDS) -> int:
+    """Remove all request faults."""
     from minikafka.cli import running_cluster
 
     return running_cluster.request_faults("clear", http, timeout)
@@ -311,7 +354,7 @@ def faults_clear(http: HttpUrl = DEFAULT_URL, timeout: TimeoutSeconds = HTTP_SEC
 @faults_app.command("add")
 def faults_add(
     api: Annotated[
-        str, typer.Argument(metavar="API", help="Requests to change, for example Produce.")
+        str, typer.Argument(metavar="API", help="The Kafka API to affect, such as Produce.")
     ],
     error: Annotated[
         str | None,
@@ -323,39 +366,45 @@ def faults_add(
         bool, typer.Option("--drop", help="Close the connection instead of responding.")
     ] = False,
     delay: Annotated[
-        int | None, typer.Option(min=1, metavar="MS", help="Delay the request by so many ms.")
+        int | None,
+        typer.Option(min=1, metavar="MS", help="Delay the request by MS milliseconds."),
     ] = None,
     hold: Annotated[
         bool, typer.Option("--hold", help="Delay the request until the fault is removed.")
     ] = False,
     throttle: Annotated[
         int | None,
-        typer.Option(min=1, metavar="MS", help="Throttle the client for so many ms."),
+        typer.Option(min=1, metavar="MS", help="Throttle the client for MS milliseconds."),
     ] = None,
     after: Annotated[
         bool,
-        typer.Option("--after", help="Change only the response: the request takes effect."),
+        typer.Option("--after", help="Process the request, and affect only its response."),
     ] = False,
-    topic: Annotated[str | None, typer.Option(help="Only for this topic.")] = None,
+    topic: Annotated[str | None, typer.Option(help="Affect only this topic.")] = None,
     partition: Annotated[
-        int | None, typer.Option(min=0, help="Only for this partition.")
+        int | None, typer.Option(min=0, help="Affect only this partition.")
     ] = None,
-    broker: Annotated[int | None, typer.Option(min=0, help="Only on this broker.")] = None,
-    group: Annotated[str | None, typer.Option(help="Only for this group.")] = None,
+    broker: Annotated[int | None, typer.Option(min=0, help="Affect only this broker.")] = None,
+    group: Annotated[str | None, typer.Option(help="Affect only this group.")] = None,
     client_id: Annotated[
-        str | None, typer.Option(help="Only for clients with this client.id.")
+        str | None, typer.Option(help="Affect only clients with this client.id.")
     ] = None,
     times: Annotated[
-        int | None, typer.Option(min=1, help="Number of requests to change. Default: no limit.")
+        int | None, typer.Option(min=1, help="Number of requests to affect. Default: no limit.")
     ] = None,
     chance: Annotated[
         int | None,
-        typer.Option(min=1, max=100, metavar="PERCENT", help="Probability. Default: 100."),
+        typer.Option(
+            min=1,
+            max=100,
+            metavar="PERCENT",
+            help="Percentage of requests to affect. Default: 100.",
+        ),
     ] = None,
-    http: HttpUrl = DEFAULT_URL,
+    http: HttpUrl = None,
     timeout: TimeoutSeconds = HTTP_SECONDS,
 ) -> int:
-    """Let requests of clients fail, wait, or lose their response."""
+    """Make client requests fail, stall or lose their response."""
     from minikafka.cli import running_cluster
 
     rule = {
@@ -375,38 +424,43 @@ def faults_add(
 def produce(
     target: Any,
     topic: TopicName,
+    format_: InputFormat = "value",
     key_separator: Annotated[
         str | None,
         typer.Option(
-            help="Text between key and value of a line. Default: records have no key."
+            help="Split each line into a key and a value at this text. Default: records have no key."
         ),
     ] = None,
     header: Annotated[
         list[str] | None,
-        typer.Option(metavar="NAME=VALUE", help="Header of every record; repeatable."),
+        typer.Option(
+            metavar="NAME=VALUE", help="Add a header to every record. Can be repeated."
+        ),
     ] = None,
     partition: Annotated[
         int | None,
-        typer.Option(min=0, help="Partition of all records. Default: chosen by the key."),
+        typer.Option(
+            min=0, help="Send all records to this partition. Default: chosen by the key."
+        ),
     ] = None,
     acks: Annotated[
         str,
         typer.Option(
             metavar="0|1|all",
-            help="Replicas that must have a record before the broker acknowledges it.",
+            help="How many replicas must store a record before it is acknowledged.",
         ),
     ] = "all",
     compression: Annotated[
-        str, typer.Option(metavar="none|gzip|snappy|lz4|zstd", help="Codec of the batches.")
+        str, typer.Option(metavar="none|gzip|snappy|lz4|zstd", help="Compression codec.")
     ] = "none",
     schema: ValueSchema = None,
     key_schema: KeySchema = None,
     schema_registry: RegistryUrl = None,
 ) -> int:
-    """Send each line of stdin as a record."""
-    from minikafka.cli import client_commands
+    """Send each line of standard input as a record."""
+    from minikafka.cli import produce_command
 
-    return client_commands.produce(
+    return produce_command.produce(
         target,
         topic,
         key_separator=key_separator,
@@ -414,6 +468,7 @@ def produce(
         partition=partition,
         acks=acks,
         compression=compression,
+        form=format_,
         schema=schema,
         key_schema=key_schema,
         registry=schema_registry,
@@ -422,11 +477,18 @@ def produce(
 
 @app.command()
 def recover(
-    directory: Annotated[Path, typer.Argument(metavar="DIR", help="The directory of --data.")],
-    topic: Annotated[str | None, typer.Option(help="Only the records of this topic.")] = None,
-    only_list: Annotated[bool, typer.Option("--list", help="Only list the files.")] = False,
+    directory: Annotated[
+        Path, typer.Argument(metavar="DIR", help="The folder that you passed to --data.")
+    ],
+    topic: Annotated[str | None, typer.Option(help="Print only this topic's records.")] = None,
+    only_list: Annotated[
+        bool, typer.Option("--list", help="List the files instead of their records.")
+    ] = False,
 ) -> int:
-    """Print the records that a broker has set aside, as JSON."""
+    """Print the records that a broker has set aside, as JSON.
+
+    To put them back, pipe the output to `minikafka produce TOPIC --format json`.
+    """
     from minikafka.cli import recover_command
 
     return recover_command.recover(directory, topic, only_list=only_list)
@@ -439,23 +501,24 @@ def consume(
     topic: TopicName,
     from_beginning: Annotated[
         bool,
-        typer.Option("--from-beginning", help="Start with the oldest record, not the end."),
+        typer.Option("--from-beginning", help="Read existing records too, not only new ones."),
     ] = False,
     max_messages: Annotated[
-        int | None, typer.Option("--max-messages", "-n", min=0, help="Stop after N records.")
+        int | None,
+        typer.Option("--max-messages", "-n", metavar="N", min=0, help="Stop after N records."),
     ] = None,
     exit_at_end: Annotated[
         bool, typer.Option("--exit-at-end", "-e", help="Stop at the current end of the topic.")
     ] = False,
     partition: Annotated[
         list[int] | None,
-        typer.Option(min=0, help="Partition to read; repeatable. Default: all."),
+        typer.Option(min=0, help="Read only this partition. Can be repeated."),
     ] = None,
     isolation: Annotated[
         str,
         typer.Option(
             metavar="read_uncommitted|read_committed",
-            help="read_committed leaves out aborted and open transactions.",
+            help="With read_committed, records of aborted and open transactions are hidden.",
         ),
     ] = "read_uncommitted",
     format_: Annotated[
@@ -464,16 +527,17 @@ def consume(
             "--format",
             "-f",
             metavar="value|key|full|json",
-            help="key adds the key; full adds partition, offset and timestamp; json has it all.",
+            help="What to print besides the value: key adds the key, full also adds partition, "
+            "offset and timestamp, and json prints the whole record with its headers.",
         ),
     ] = "value",
     decode: Decode = False,
     schema_registry: RegistryUrl = None,
 ) -> int:
-    """Print the records of a topic, one per line, until Ctrl-C."""
-    from minikafka.cli import client_commands
+    """Print a topic's records, one per line, until you press Ctrl-C."""
+    from minikafka.cli import consume_command
 
-    return client_commands.consume(
+    return consume_command.consume(
         target,
         topic,
         from_beginning=from_beginning,
@@ -492,14 +556,17 @@ def consume(
 
 @app.command()
 def trial(
-    seed: Annotated[int, typer.Option(help="Determines the whole run.")],
+    seed: Annotated[int, typer.Option(help="Random seed. The same seed repeats the same run.")],
     seconds: Seconds = 60.0,
     profile: Profile = "default",
     mutate: Mutate = None,
     as_json: Annotated[bool, typer.Option("--json", help="Print the report as JSON.")] = False,
     in_process: Annotated[
         bool,
-        typer.Option("--in-process", help="Run in this process, for a debugger; no replay."),
+        typer.Option(
+            "--in-process",
+            help="Run in this process, so that you can use a debugger. The run may not be repeatable.",
+        ),
     ] = False,
     timeline: Annotated[
         int,
@@ -511,24 +578,29 @@ def trial(
     ] = 0,
     shrink: Annotated[
         bool,
-        typer.Option("--shrink", help="After a violation, find the few faults that it needs."),
+        typer.Option(
+            "--shrink", help="After a violation, find a minimal set of faults that causes it."
+        ),
     ] = False,
     shrink_seconds: Annotated[
-        float, typer.Option(min=0, metavar="SECONDS", help="Real time for --shrink.")
+        float, typer.Option(min=0, metavar="SECONDS", help="Time limit for --shrink.")
     ] = 60.0,
     write: Annotated[
         str | None,
         typer.Option(
             metavar="FILE",
-            help="Write a pytest file with only these faults; includes --shrink.",
+            help="Write a pytest file that reproduces the violation. Implies --shrink.",
         ),
     ] = None,
     picture: Annotated[
         str | None,
-        typer.Option(metavar="FILE.html", help="Draw the run as a page for a browser."),
+        typer.Option(metavar="FILE.html", help="Write a timeline of the run as an HTML page."),
     ] = None,
 ) -> int:
-    """Simulate a cluster with clients and faults from one seed; exit 1 on a violation."""
+    """Simulate a cluster with clients and random faults.
+
+    Exits with code 1 if the run violates one of Kafka's guarantees.
+    """
     shrinks = shrink or write is not None
     if shrinks and as_json:
         raise UsageFailed("minikafka trial", "--shrink prints text: leave out --json")
@@ -551,10 +623,11 @@ def trial(
 @app.command()
 def trials(
     seeds: Annotated[
-        str, typer.Option(metavar="FIRST:END", help="Seeds to run; END is exclusive.")
+        str, typer.Option(metavar="FIRST:END", help="Range of seeds to run, excluding END.")
     ],
     jobs: Annotated[
-        int | None, typer.Option(min=1, help="Seeds to run in parallel. Default: one per core.")
+        int | None,
+        typer.Option(min=1, help="Number of seeds to run in parallel. Default: one per core."),
     ] = None,
     seconds: Seconds = 60.0,
     profile: Profile = "default",
@@ -565,7 +638,7 @@ def trials(
     engine: Engine = None,
     scheduler: Scheduler = None,
 ) -> int:
-    """Simulate many seeds; print each failing one with the command that replays it."""
+    """Run many trials, and print a replay command for each failure."""
     first, colon, end = seeds.partition(":")
     if not colon or not first.isdecimal() or not end.isdecimal() or int(first) >= int(end):
         message = f"--seeds must look like FIRST:END, for example 0:100, not {seeds!r}"
@@ -594,37 +667,42 @@ def matrix(
         list[str] | None,
         typer.Option(
             metavar="SETTINGS",
-            help="Only rows with these settings, for example acks=all,min.insync.replicas=2; "
-            "may be repeated.",
+            help="Run only rows with these settings, such as acks=all,min.insync.replicas=2. "
+            "Can be repeated.",
         ),
     ] = None,
     fault: Annotated[
         list[str] | None,
-        typer.Option(metavar="NAME", help="Only this fault; may be repeated."),
+        typer.Option(metavar="NAME", help="Run only this fault. Can be repeated."),
     ] = None,
     seeds: Annotated[
         int,
         typer.Option(
             min=1,
-            help="Runs of each cell. A cell gets up to 25 if an expected outcome has not appeared.",
+            help="Number of runs per cell. A cell gets up to 25 runs "
+            "if an expected outcome has not appeared.",
         ),
     ] = 5,
     seed: Annotated[
-        int | None, typer.Option(help="Show one run, event by event. Needs --row and --fault.")
+        int | None,
+        typer.Option(help="Show one run, event by event. Requires --row and --fault."),
     ] = None,
     everything: Annotated[
         bool, typer.Option("--all", help="Include rare settings and faults.")
     ] = False,
     explain: Annotated[
-        bool, typer.Option("--explain", help="Print a sentence for each cell, not a table.")
+        bool,
+        typer.Option("--explain", help="Print a sentence for each cell instead of a table."),
     ] = False,
-    as_json: Annotated[bool, typer.Option("--json", help="Print one JSON object.")] = False,
+    as_json: Annotated[bool, typer.Option("--json", help="Print the results as JSON.")] = False,
     write: Annotated[
         str | None,
-        typer.Option(metavar="FILE", help="Run everything, and write the page of the manual."),
+        typer.Option(
+            metavar="FILE", help="Run the whole matrix, and write it as a Markdown page."
+        ),
     ] = None,
 ) -> int:
-    """Show what acks and other settings lose, duplicate or reorder under which fault."""
+    """Show which settings lose, duplicate or reorder records under faults."""
     from minikafka.cli.matrix_command import matrix as run_matrix
 
     return run_matrix(

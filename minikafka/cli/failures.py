@@ -22,6 +22,10 @@ class UsageFailed(CommandFailed):
     """The command line is invalid; exit code 2."""
 
 
+class ClusterUnreachable(CommandFailed):
+    """The cluster does not answer. It may still be starting."""
+
+
 @contextmanager
 def failures_of(command: str) -> Iterator[None]:
     """Turn Kafka and socket errors into `CommandFailed`, `ValueError` into `UsageFailed`."""

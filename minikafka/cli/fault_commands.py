@@ -20,10 +20,12 @@ from minikafka.cluster.method_calls import WaitCall, verb_of
 from minikafka.faults import BrokerFault, Crash, Endpoint, Fault
 
 HTTP_SECONDS = 60.0
+_START_SECONDS = 30.0
+"""How long a wait without `--timeout` waits for the cluster to start."""
 _WAIT_SECONDS = 600.0
 """More than the default of any wait."""
 _CONFIGS: Any = dict[str, Any] | None
-_Power = Annotated[bool, typer.Option("--power", help="An alias of --mode power.")]
+_Power = Annotated[bool, typer.Option("--power", help="The same as --mode power.")]
 
 
 def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..., int]:
@@ -35,11 +37,15 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
     verb, is_wait = verb_of(kind.name), issubclass(kind, WaitCall)
     words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 
-    def command(*, http: str, power: bool = False, **given: Any) -> int:
-        from minikafka.cli.running_cluster import cause_fault
+    def command(*, http: str | None, power: bool = False, **given: Any) -> int:
+        from minikafka.cli.running_cluster import cause_fault, wait_for_start
 
         timeout = given["timeout"]
         if is_wait:
+            start_s = _START_SECONDS if timeout is None else timeout
+            waited_s = wait_for_start(f"minikafka {words}", http, start_s)
+            if waited_s and timeout is not None:
+                given["timeout"] = round(timeout - waited_s, 3)
             timeout = HTTP_SECONDS + (_WAIT_SECONDS if timeout is None else max(timeout, 0))
         try:
             values = _values(kind, {**given, "mode": "power"} if power else given)
@@ -63,7 +69,7 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
 def _parameter(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
     """Return the argument or option for a field. The HTTP API checks the values."""
     if field.type == tuple[Endpoint, ...]:
-        text = f"{text} Commas separate them."
+        text = f"{text} Separate them with commas."
     if field.required:
         is_broker = field.name == "broker" and issubclass(kind, BrokerFault)
         argument = typer.Argument(
@@ -75,7 +81,7 @@ def _parameter(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
         return Parameter(field.name, Parameter.KEYWORD_ONLY, annotation=annotation)
     shown, metavar = field.type, None
     if shown == _CONFIGS:
-        shown, metavar, text = list[str] | None, "KEY=VALUE", f"{text} Repeatable."
+        shown, metavar, text = list[str] | None, "KEY=VALUE", f"{text} Can be repeated."
     elif get_origin(shown) is Literal:
         shown, metavar = str, "|".join(get_args(shown))
     elif field.default is None:

@@ -54,6 +54,13 @@ def show_note(text: str) -> None:
     sys.stderr.write(f"{printable_lines(text)}\n")
 
 
+def show_columns(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
+    """Write aligned columns, as Kafka's tools do. Unlike a table, they never shorten a name."""
+    lines = [[printable(cell) for cell in row] for row in (columns, *rows)]
+    widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
+    show_lines("  ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
+
+
 def show_table(
     title: str | None, columns: Sequence[str], rows: Iterable[Sequence[str]]
 ) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
@@ -17,18 +17,9 @@ from minikafka.harness.user_files import InvalidInput
 from minikafka.schema_registry.record_decoding import split_schema_id
 from minikafka.schema_registry.record_encoding import Encoder, Misfit, NoJson, encoder_of
 
-DEFAULT_REGISTRY = "http://127.0.0.1:8081"
-VARIABLE = "MINIKAFKA_SCHEMA_REGISTRY"
-
 _MESSAGE = re.compile(r"([^:].*):([A-Za-z_][\w.]*)")
 _SUFFIXES = (".avsc", ".proto", ".json")
 _SCHEMAS_MAX = 1_000
-
-
-def registry_at(url: str | None, timeout_s: float) -> RegistryClient:
-    """Return a client of the registry at `url`, in the environment, or at the default address."""
-    url = (url or os.environ.get(VARIABLE) or DEFAULT_REGISTRY).strip().rstrip("/")
-    return RegistryClient(url if "://" in url else f"http://{url}", timeout_s)
 
 
 class LineEncoder:
@@ -36,7 +27,6 @@ class LineEncoder:
 
     def __init__(self, encoders: Mapping[str, Encoder]) -> None:
         self._encoders = encoders
-        self._line = 0
 
     @classmethod
     async def open(
@@ -61,22 +51,11 @@ class LineEncoder:
                 raise ValueError(f"{option}: {error}") from error
         return cls(encoders)
 
-    def encoded(self, records: Sequence[Outgoing]) -> tuple[list[Outgoing], str | None]:
-        """Return the encoded records up to the first that does not fit, and its problem.
-
-        Empty lines give no record.
-        """
-        done: list[Outgoing] = []
-        for record in records:
-            self._line += 1
-            if record.key is None and not (record.value or b"").strip():
-                continue
-            try:
-                key, value = self._part("key", record.key), self._part("value", record.value)
-            except ValueError as error:
-                return done, f"line {self._line}: {error}. Only the lines before it were sent"
-            done.append(record._replace(key=key, value=value))
-        return done, None
+    def encoded(self, record: Outgoing) -> Outgoing:
+        """Return the encoded record; raise ValueError if it does not fit its schemas."""
+        return record._replace(
+            key=self._part("key", record.key), value=self._part("value", record.value)
+        )
 
     def _part(self, part: str, text: bytes | None) -> bytes | None:
         # As Confluent's serializers do, write null without a schema: `consume` prints it so.

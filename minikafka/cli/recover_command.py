@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 
-from minikafka.cli.client_commands import FORMATS, print_lines
+from minikafka.cli.consume_command import FORMATS, print_lines
 from minikafka.cli.failures import failures_of
 from minikafka.cluster.fetched_records import consumer_records
 from minikafka.cluster.importing.segment_files import file_content

@@ -12,14 +12,20 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from minikafka.check.check_impossible import CheckImpossible
 from minikafka.cli.broker_settings import access_lines
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import parse_pairs
 from minikafka.cli.running import run_until_signal
 from minikafka.cli.up import StartedCluster, serving
-from minikafka.cli.up_options import UpOptions
+from minikafka.cli.up_options import (
+    BROKERS_VARIABLE,
+    CLUSTER_VARIABLES,
+    CONFIG_VARIABLE,
+    HTTP_VARIABLE,
+    REGISTRY_VARIABLE,
+    UpOptions,
+)
 from minikafka.cli.without_docker import is_this_machine
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import security_of
@@ -57,7 +63,7 @@ def run_beside(options: UpOptions, variables: Sequence[str], command: Sequence[s
             check_placeholders(text, "--env", foreign=True)
         for text in command:
             check_placeholders(text, "the command", foreign=True)
-    except (ValueError, CheckImpossible) as error:
+    except ValueError as error:
         raise UsageFailed(COMMAND, str(error)) from error
     texts = [*command, *environment.values()]
     options = replace(
@@ -75,14 +81,18 @@ def run_beside(options: UpOptions, variables: Sequence[str], command: Sequence[s
         with tempfile.TemporaryDirectory(
             prefix="minikafka-", ignore_cleanup_errors=True
         ) as path:
-            listener = _listener(started.cluster)
+            listener = local_listener(started.cluster, COMMAND)
             values = _values(started, listener, Path(path))
             added = _variables(started, listener, values["address"], Path(path))
             added |= {
                 name: expand(text, values, foreign=True) for name, text in environment.items()
             }
             words = [expand(each, values, foreign=True) for each in command]
-            codes.append(await _exit_code(words, {**os.environ, **added}))
+            # Inherited addresses are those of another cluster.
+            inherited = {
+                name: text for name, text in os.environ.items() if name not in CLUSTER_VARIABLES
+            }
+            codes.append(await _exit_code(words, inherited | added))
 
     run_until_signal(serving(options, work, has_client=True))
     # After a signal during the start the command has not run, which is no success.
@@ -101,7 +111,7 @@ def _values(started: StartedCluster, listener: str, folder: Path) -> dict[str, s
     }  # fmt: skip
 
 
-def _listener(cluster: AsyncCluster) -> str:
+def local_listener(cluster: AsyncCluster, command: str) -> str:
     """Return the first listener for this machine: the others of a compose file are for containers."""
     hosts = {
         name: address_values(cluster.addresses(name))["host"] for name in cluster.listeners
@@ -110,7 +120,7 @@ def _listener(cluster: AsyncCluster) -> str:
         if is_this_machine(hosts[name].strip("[]")):
             return name
     show_note(
-        f"{COMMAND}: clients get the host {hosts[cluster.listeners[0]]}, which is not this machine; "
+        f"{command}: clients get the host {hosts[cluster.listeners[0]]}, which is not this machine; "
         "if the command cannot connect, use --advertised-host localhost"
     )
     return cluster.listeners[0]
@@ -120,19 +130,25 @@ def _variables(
     started: StartedCluster, listener: str, address: str, folder: Path
 ) -> dict[str, str]:
     """Return the variables that each command gets. Other commands of minikafka read most of them."""
-    found = {
+    variables = {
         "KAFKA_BOOTSTRAP_SERVERS": address,
-        "MINIKAFKA_BOOTSTRAP_SERVERS": started.cluster.addresses(listener),
+        BROKERS_VARIABLE: started.cluster.addresses(listener),
     }
     if started.http_url is not None:
-        found["MINIKAFKA_HTTP"] = started.http_url
-    if security := access_lines(
-        COMMAND, security_of(started.cluster).access(listener=listener)
-    ):
+        variables[HTTP_VARIABLE] = started.http_url
+    if started.registry_url is not None:
+        variables[REGISTRY_VARIABLE] = started.registry_url
+    if settings := client_properties(started.cluster, listener, COMMAND):
         path = folder / "client.properties"
-        path.write_text(f"bootstrap.servers={address}\n{security}", "ascii")
-        found["MINIKAFKA_COMMAND_CONFIG"] = str(path)
-    return found
+        path.write_text(settings, "ascii")
+        variables[CONFIG_VARIABLE] = str(path)
+    return variables
+
+
+def client_properties(cluster: AsyncCluster, listener: str, command: str) -> str:
+    """Return the settings of a Java client; nothing if the listener has neither TLS nor SASL."""
+    security = access_lines(command, security_of(cluster).access(listener=listener))
+    return security and f"bootstrap.servers={cluster.addresses(listener)}\n{security}"
 
 
 async def _exit_code(command: Sequence[str], environment: Mapping[str, str]) -> int:

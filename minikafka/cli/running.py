@@ -13,7 +13,8 @@ import os
 import signal
 import sys
 import threading
-from collections.abc import Coroutine, Iterator
+import time
+from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager
 from typing import Any
 
@@ -25,6 +26,8 @@ from minikafka.core.base.words import printable
 from minikafka.faults import Fault, Restart
 from minikafka.system import drop_output, interrupting_signals, is_closed_pipe, on_signals
 
+_POLL_S = 0.05
+_WATCH_S = 0.2
 OUT_OF_MEMORY = (
     b"minikafka: out of memory; log.retention.bytes and log.segment.bytes limit the records that "
     b"brokers keep\n"
@@ -72,6 +75,40 @@ def interrupts() -> Iterator[list[int]]:
     finally:
         for number, handler in previous.items():
             signal.signal(number, handler)
+
+
+def polls(timeout_s: float) -> Iterator[float]:
+    """Yield the elapsed seconds, at once and then at short intervals until the timeout."""
+    started = time.monotonic()  # noqa: TID251 - the user's time
+    elapsed_s = 0.0
+    while True:
+        yield elapsed_s
+        time.sleep(_POLL_S)  # noqa: TID251 - no event reports the state of another process
+        elapsed_s = time.monotonic() - started  # noqa: TID251 - the user's time
+        if elapsed_s >= timeout_s:
+            return
+
+
+async def run_while(condition: Callable[[], bool], work: Coroutine[None, None, int]) -> int:
+    """Return the result of `work`; cancel it, as a signal does, once a condition is false."""
+    task = asyncio.current_task()
+    assert task is not None
+    loop = asyncio.get_running_loop()
+
+    timer: asyncio.TimerHandle
+
+    def look() -> None:
+        nonlocal timer
+        if condition():
+            timer = loop.call_later(_WATCH_S, look)
+        elif not task.cancelling():  # a second cancellation would cut the shutdown short
+            task.cancel()
+
+    timer = loop.call_later(_WATCH_S, look)
+    try:
+        return await work
+    finally:
+        timer.cancel()
 
 
 def collect_rarely() -> None:

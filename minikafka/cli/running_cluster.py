@@ -1,93 +1,22 @@
-"""`minikafka status`, `crash` and others: a running `minikafka up`, over its HTTP API.
-
-The client is the standard library's: it needs no import time and uses no proxy.
-"""
+"""`minikafka status`, `crash` and others: a running `minikafka up`, over its HTTP API."""
 
 from __future__ import annotations
 
-import http.client
-import json
-import os
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from typing import Any
-from urllib.parse import quote, urlsplit
+from urllib.parse import quote
 
-from minikafka.cli.failures import CommandFailed, UsageFailed
+from minikafka.cli.api_client import ApiClient
+from minikafka.cli.cluster_lookup import find_api
+from minikafka.cli.failures import ClusterUnreachable
 from minikafka.cli.output import numbers_text, on_terminal, show_lines, show_table
-from minikafka.cli.up_options import TOKEN_VARIABLE
+from minikafka.cli.running import polls
 
-_ANSWER_BYTES_MAX = 256 << 20
-
-
-class ApiClient:
-    """One connection to the HTTP API.
-
-    Args:
-        command: reported with every failure.
-        url: `http://host:port`.
-        timeout_s: limit for each answer.
-    """
-
-    def __init__(self, command: str, url: str, timeout_s: float) -> None:
-        self._command = command
-        self._url = url.rstrip("/")
-        try:
-            parts = urlsplit(self._url)
-            host, port = parts.hostname, parts.port
-        except ValueError:
-            host, port = None, None
-        if host is None or parts.scheme != "http" or parts.path or parts.query:
-            shape = "http://HOST:PORT, for example http://127.0.0.1:8080"
-            raise UsageFailed(command, f"--http must look like {shape}, not {url!r}")
-        self._connection = http.client.HTTPConnection(host, port or 80, timeout=timeout_s)
-
-    def close(self) -> None:
-        """Close the connection."""
-        self._connection.close()
-
-    def get(self, path: str) -> Any:
-        """Return the answer to a GET; raises `CommandFailed`."""
-        return self.ask("GET", path)
-
-    def ask(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
-        """Return the answer to a request; raises `CommandFailed`."""
-        headers, sent = {"Accept": "application/json"}, None
-        if token := os.environ.get(TOKEN_VARIABLE):
-            headers["Authorization"] = f"Bearer {token}"
-        if body is not None:
-            headers["Content-Type"], sent = "application/json", json.dumps(body)
-        try:
-            self._connection.request(method, path, sent, headers)
-            response = self._connection.getresponse()
-            answer = response.read(_ANSWER_BYTES_MAX)
-        except TimeoutError as error:
-            message = f"{self._url} did not answer in time; --timeout sets the limit"
-            raise CommandFailed(self._command, message) from error
-        except (http.client.HTTPException, ValueError) as error:
-            message = f"{self._url} is not an HTTP server: {error}; see http= of minikafka up"
-            raise CommandFailed(self._command, message) from error
-        except OSError as error:
-            reason = error.strerror or error
-            message = f"cannot connect to {self._url}: {reason}; is minikafka up running?"
-            raise CommandFailed(self._command, message) from error
-        try:
-            value = json.loads(answer)
-        except ValueError as error:
-            message = f"{self._url} is not the HTTP API of minikafka"
-            raise CommandFailed(self._command, message) from error
-        if response.status >= 400:
-            raise CommandFailed(self._command, _reason(response.status, value))
-        return value
-
-
-def _reason(status: int, value: Any) -> str:
-    error = value.get("error") if isinstance(value, dict) else None
-    if not isinstance(error, dict):
-        return f"the server answered with HTTP status {status}"
-    return f"{error.get('name')}: {error.get('message')}"
+_ANSWER_S_MIN = 5.0
+"""The time for one response, even if the timeout of a wait is shorter."""
 
 
 @dataclass(frozen=True)
@@ -109,7 +38,7 @@ class Snapshot:
 def take_snapshot(api: ApiClient, *, internal: bool) -> Snapshot:
     """Return the current state of the cluster, with or without Kafka's internal topics."""
     seconds = time.monotonic()  # noqa: TID251 - the user's time, for rates
-    cluster = api.get("/v1/cluster")
+    cluster = api.cluster()
     topics = []
     if cluster["brokers_up"]:
         lines = api.get(f"/v1/topics?internal={str(internal).lower()}")["topics"]
@@ -132,9 +61,9 @@ def total_lag(group: Mapping[str, Any]) -> int | None:
     return sum(lags) if lags else None
 
 
-def status(url: str, timeout_s: float) -> int:
+def status(url: str | None, timeout_s: float) -> int:
     """Show the cluster, its brokers, partitions and groups."""
-    with closing(ApiClient("minikafka status", url, timeout_s)) as api:
+    with closing(find_api("minikafka status", url, timeout_s)) as api:
         now = take_snapshot(api, internal=True)
     cluster = now.cluster
     controller = "none" if cluster["controller"] is None else cluster["controller"]
@@ -149,22 +78,37 @@ def status(url: str, timeout_s: float) -> int:
 
 
 def cause_fault(
-    verb: str, url: str, timeout_s: float, path: str, body: Mapping[str, Any] | None
+    verb: str, url: str | None, timeout_s: float, path: str, body: Mapping[str, Any] | None
 ) -> int:
     """Cause a fault of a broker or link; show the broker, if the fault has one."""
-    with closing(ApiClient(f"minikafka {verb}", url, timeout_s)) as api:
+    with closing(find_api(f"minikafka {verb}", url, timeout_s)) as api:
         broker = api.ask("POST", path, body)
     if broker:
         _show_brokers([broker])
     return 0
 
 
+def wait_for_start(command: str, url: str | None, timeout_s: float) -> float:
+    """Wait until the cluster answers; return the seconds that this has taken."""
+    for elapsed_s in polls(timeout_s):
+        try:
+            with closing(
+                find_api(command, url, max(timeout_s - elapsed_s, _ANSWER_S_MIN), start_s=0)
+            ) as api:
+                api.cluster()
+        except ClusterUnreachable as error:
+            failure = error
+        else:
+            return elapsed_s
+    raise failure
+
+
 def request_faults(
-    verb: str, url: str, timeout_s: float, rule: Mapping[str, Any] | None = None
+    verb: str, url: str | None, timeout_s: float, rule: Mapping[str, Any] | None = None
 ) -> int:
     """Run `faults add`, `list` or `clear`; show the faults in the answer."""
     method = {"add": "POST", "list": "GET", "clear": "DELETE"}[verb]
-    with closing(ApiClient(f"minikafka faults {verb}", url, timeout_s)) as api:
+    with closing(find_api(f"minikafka faults {verb}", url, timeout_s)) as api:
         answer = api.ask(method, "/v1/faults", rule)
     if verb != "clear":
         faults = answer["faults"] if verb == "list" else [answer]

@@ -18,15 +18,11 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
+from minikafka.cli.api_client import ApiClient
+from minikafka.cli.cluster_lookup import find_api
 from minikafka.cli.output import on_terminal
 from minikafka.cli.running import run_until_signal
-from minikafka.cli.running_cluster import (
-    ApiClient,
-    Snapshot,
-    high_watermark,
-    take_snapshot,
-    total_lag,
-)
+from minikafka.cli.running_cluster import Snapshot, high_watermark, take_snapshot, total_lag
 from minikafka.core.base.words import printable
 
 GROUPS_MAX = 8
@@ -36,9 +32,11 @@ OTHER_LINES = 13
 LEGEND = "1* leader   2 in sync   3-7 out of sync, 7 records behind   4x unavailable"
 
 
-def top(url: str, timeout_s: float, *, interval_s: float, once: bool, internal: bool) -> int:
+def top(
+    url: str | None, timeout_s: float, *, interval_s: float, once: bool, internal: bool
+) -> int:
     """Show the cluster until a signal arrives, or once."""
-    with closing(ApiClient("minikafka top", url, timeout_s)) as api:
+    with closing(find_api("minikafka top", url, timeout_s)) as api:
         return run_until_signal(_watch(api, interval_s, once=once, internal=internal))
 
 

@@ -8,17 +8,18 @@ import typer
 
 from minikafka.cli.typer_commands import with_options_of
 
-topics_app = typer.Typer(help="List, create, delete and describe topics of any Kafka cluster.")
+topics_app = typer.Typer(help="List, describe, create, alter, empty and delete topics.")
 
 BootstrapServers = Annotated[
     str | None,
     typer.Option(
         "--bootstrap-servers",
+        "--bootstrap-server",
         "-b",
         metavar="HOST:PORT,...",
         envvar="MINIKAFKA_BOOTSTRAP_SERVERS",
-        help="Brokers to connect to first. Default: bootstrap.servers in --command-config, or "
-        "127.0.0.1:9092.",
+        help="Brokers of any Kafka cluster. Default: those in --command-config, then this "
+        "project's detached cluster, then 127.0.0.1:9092.",
     ),
 ]
 CommandConfig = Annotated[
@@ -27,13 +28,23 @@ CommandConfig = Annotated[
         "--command-config",
         metavar="FILE",
         envvar="MINIKAFKA_COMMAND_CONFIG",
-        help="Properties file with the settings of a Java client, for TLS and SASL.",
+        help="Properties file with Java client settings for TLS and SASL.",
     ),
 ]
 TimeoutSeconds = Annotated[
-    float, typer.Option("--timeout", min=0.001, help="Seconds to wait for each answer.")
+    float,
+    typer.Option(
+        "--timeout", min=0.001, metavar="SECONDS", help="How long to wait for each response."
+    ),
 ]
 TopicName = Annotated[str, typer.Argument(metavar="TOPIC", help="Name of the topic.")]
+TopicConfigs = Annotated[
+    list[str] | None,
+    typer.Option(
+        metavar="KEY=VALUE",
+        help="Set a topic config, such as retention.ms=60000. Can be repeated.",
+    ),
+]
 Internal = Annotated[bool, typer.Option("--internal", help="Include Kafka's internal topics.")]
 
 
@@ -43,7 +54,7 @@ def target_options(
     timeout: TimeoutSeconds = 30.0,
 ) -> Any:
     """Return the `Target` of a command."""
-    from minikafka.cli.client_commands import Target
+    from minikafka.cli.target import Target
 
     return Target(bootstrap_servers, command_config, timeout)
 
@@ -55,9 +66,9 @@ def topics_list(
     internal: Annotated[bool, typer.Option(help="Include Kafka's internal topics.")] = False,
 ) -> int:
     """List the topics, one per line."""
-    from minikafka.cli import client_commands
+    from minikafka.cli import topic_commands
 
-    return client_commands.list_topics(target, internal=internal)
+    return topic_commands.list_topics(target, internal=internal)
 
 
 @topics_app.command("create")
@@ -67,7 +78,12 @@ def topics_create(
     topic: TopicName,
     partitions: Annotated[
         int,
-        typer.Option("--partitions", "-p", min=-1, help="-1 uses the broker's num.partitions."),
+        typer.Option(
+            "--partitions",
+            "-p",
+            min=-1,
+            help="Number of partitions. -1 uses the broker's num.partitions.",
+        ),
     ] = -1,
     replication_factor: Annotated[
         int,
@@ -75,29 +91,35 @@ def topics_create(
             "--replication-factor",
             "-r",
             min=-1,
-            help="-1 uses the broker's default.replication.factor.",
+            help="Replicas per partition. -1 uses the broker's default.replication.factor.",
         ),
     ] = -1,
-    config: Annotated[
-        list[str] | None,
-        typer.Option(metavar="KEY=VALUE", help="Topic config under Kafka's name; repeatable."),
-    ] = None,
+    config: TopicConfigs = None,
+    if_not_exists: Annotated[
+        bool, typer.Option("--if-not-exists", help="Do nothing if the topic already exists.")
+    ] = False,
 ) -> int:
     """Create a topic."""
-    from minikafka.cli import client_commands
+    from minikafka.cli import topic_commands
 
-    return client_commands.create_topic(
-        target, topic, partitions, replication_factor, config or []
+    return topic_commands.create_topic(
+        target, topic, partitions, replication_factor, config or [], if_not_exists=if_not_exists
     )
 
 
 @topics_app.command("delete")
 @with_options_of(target_options)
-def topics_delete(target: Any, topic: TopicName) -> int:
+def topics_delete(
+    target: Any,
+    topic: TopicName,
+    if_exists: Annotated[
+        bool, typer.Option("--if-exists", help="Do nothing if the topic does not exist.")
+    ] = False,
+) -> int:
     """Delete a topic and all its records."""
-    from minikafka.cli import client_commands
+    from minikafka.cli import topic_commands
 
-    return client_commands.delete_topic(target, topic)
+    return topic_commands.delete_topic(target, topic, if_exists=if_exists)
 
 
 @topics_app.command("describe")
@@ -105,10 +127,44 @@ def topics_delete(target: Any, topic: TopicName) -> int:
 def topics_describe(
     target: Any,
     topic: Annotated[
-        str | None, typer.Argument(metavar="TOPIC", help="Default: all topics.")
+        str | None,
+        typer.Argument(metavar="TOPIC", help="Name of the topic. Default: all topics."),
     ] = None,
 ) -> int:
-    """Show leaders, replicas, ISR and configs of topics."""
-    from minikafka.cli import client_commands
+    """Show each topic's leaders, replicas, ISR and configs."""
+    from minikafka.cli import topic_commands
 
-    return client_commands.describe_topics(target, topic)
+    return topic_commands.describe_topics(target, topic)
+
+
+@topics_app.command("alter")
+@with_options_of(target_options)
+def topics_alter(
+    target: Any,
+    topic: TopicName,
+    partitions: Annotated[
+        int | None,
+        typer.Option(
+            "--partitions",
+            "-p",
+            min=1,
+            max=2**31 - 1,
+            metavar="N",
+            help="Increase the number of partitions to N.",
+        ),
+    ] = None,
+    config: TopicConfigs = None,
+) -> int:
+    """Add partitions to a topic, or change its configs."""
+    from minikafka.cli import topic_commands
+
+    return topic_commands.alter_topic(target, topic, partitions, config or [])
+
+
+@topics_app.command("empty")
+@with_options_of(target_options)
+def topics_empty(target: Any, topic: TopicName) -> int:
+    """Delete all records of a topic, but keep the topic and its configs."""
+    from minikafka.cli import topic_commands
+
+    return topic_commands.empty_topic(target, topic)

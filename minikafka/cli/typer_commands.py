@@ -6,7 +6,6 @@ import inspect
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-import typer
 from typer.core import TyperCommand
 
 # The case of commands and options does not matter.
@@ -16,23 +15,12 @@ CONTEXT_SETTINGS: dict[str, Any] = {
 }
 
 
-def leave_out_types_of_flags(command: Any) -> None:
-    """Help shows `<bool>` after a flag, as if it had a value. An empty metavar removes it."""
-    context = typer.Context(command, **CONTEXT_SETTINGS)
-    for parameter in (*command.params, command.get_help_option(context)):
-        if getattr(parameter, "is_flag", False):
-            parameter.metavar = ""
-    for each in getattr(command, "commands", {}).values():
-        leave_out_types_of_flags(each)
-
-
 def group_commands(root: Any, groups: Mapping[str, Sequence[str]]) -> None:
     """Let the help list commands under these titles, and in this order."""
     for title, names in groups.items():
         for name in names:
             root.commands[name] = root.commands.pop(name)
             root.commands[name].rich_help_panel = title
-    root.list_commands = lambda context: list(root.commands)  # typer 0.12 would sort them
 
 
 def with_options_of(

@@ -20,7 +20,12 @@ from minikafka.broker.net.network import Transport
 from minikafka.cli.failures import CommandFailed, UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import TopicSpec, parse_pairs, parse_topic
-from minikafka.cli.running import collect_after_restart, collect_rarely, run_until_signal
+from minikafka.cli.running import (
+    collect_after_restart,
+    collect_rarely,
+    run_until_signal,
+    run_while,
+)
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.hosting import DataDirectoryRefused
@@ -35,6 +40,7 @@ from minikafka.core.base.words import printable
 from minikafka.core.wire.codec import preload
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.server import HttpServer
+from minikafka.system import is_alive
 
 if TYPE_CHECKING:
     from minikafka.cli.image_variables import ImageSettings
@@ -107,14 +113,7 @@ def serving(
     """
     try:
         specs = [parse_topic(text) for text in options.topics]
-        hosts = [
-            ("--host", options.host or ""),
-            ("--http-host", options.http_host),
-            ("--advertised-host", options.advertised_host or ""),
-            *(("--http-allowed-host", name) for name in options.http_allowed_hosts),
-        ]
-        for option, host in hosts:
-            check_host(option, host)
+        _check_hosts(options)
         image, config = _settings(options, has_client=has_client)
         cluster = _cluster(options, config, image)
         server = _http_server(cluster, options)
@@ -151,7 +150,33 @@ def serving(
             await _serve(cluster, server, options, work)
         return 0
 
-    return serve()
+    if options.exit_with is None:
+        return serve()
+    return run_while(_is_process_alive(options.exit_with), serve())
+
+
+def _check_hosts(options: UpOptions) -> None:
+    hosts = [
+        ("--host", options.host or ""),
+        ("--http-host", options.http_host),
+        ("--advertised-host", options.advertised_host or ""),
+        *(("--http-allowed-host", name) for name in options.http_allowed_hosts),
+    ]
+    for option, host in hosts:
+        check_host(option, host)
+
+
+def _is_process_alive(process_id: int) -> Callable[[], bool]:
+    """Return a predicate that is not deceived by a later process with the same id."""
+    import psutil
+
+    try:
+        return partial(is_alive, psutil.Process(process_id))
+    except (psutil.Error, OverflowError) as error:
+        message = (
+            f"--exit-with: there is no process {process_id}; give the id of a running process"
+        )
+        raise UsageFailed("minikafka up", message) from error
 
 
 def _topics_of(
@@ -284,6 +309,16 @@ async def _serve(
 
 async def _announce(started: StartedCluster) -> None:
     """Print the addresses, and wait until the task is cancelled or the data is deleted."""
+    # One write: a reader of the first line can also read the others at once.
+    sys.stdout.write(address_lines(started))
+    sys.stdout.flush()
+    if started.http_url is not None and sys.stderr.isatty():
+        sys.stderr.write(f"The console is at {started.http_url}/\n")
+    await until_data_is_deleted(started.cluster)
+
+
+def address_lines(started: StartedCluster) -> str:
+    """Return the output of `minikafka up`, which is also a properties file for clients."""
     cluster = started.cluster
     lines = f"bootstrap.servers={cluster.bootstrap_servers}\nhttp={started.http_url or 'off'}\n"
     if started.registry_url is not None:
@@ -294,11 +329,11 @@ async def _announce(started: StartedCluster) -> None:
         for name in cluster.listeners[1:]:
             lines += f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
         lines += access_lines("minikafka up", security_of(cluster).access())
-    # One write: a reader of the first line can also read the others at once.
-    sys.stdout.write(lines)
-    sys.stdout.flush()
-    if started.http_url is not None and sys.stderr.isatty():
-        sys.stderr.write(f"The console is at {started.http_url}/\n")
+    return lines
+
+
+async def until_data_is_deleted(cluster: AsyncCluster) -> None:
+    """Wait until the task is cancelled; raise `CommandFailed` if the data folder disappears."""
     files = brokers_of(cluster).files
     await (asyncio.Event() if files is None else files.deleted).wait()
     raise CommandFailed("minikafka up", "the cluster has stopped, because its folder is gone")

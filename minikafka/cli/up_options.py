@@ -13,6 +13,12 @@ from msgspec import Struct
 
 TOKEN_VARIABLE = "MINIKAFKA_HTTP_TOKEN"
 """Variable with the token of the HTTP API. Other users of a machine can see options."""
+BROKERS_VARIABLE = "MINIKAFKA_BOOTSTRAP_SERVERS"
+CONFIG_VARIABLE = "MINIKAFKA_COMMAND_CONFIG"
+HTTP_VARIABLE = "MINIKAFKA_HTTP"
+REGISTRY_VARIABLE = "MINIKAFKA_SCHEMA_REGISTRY"
+CLUSTER_VARIABLES = (BROKERS_VARIABLE, CONFIG_VARIABLE, HTTP_VARIABLE, REGISTRY_VARIABLE)
+"""The variables that name the cluster of a command."""
 
 _SPELLINGS = {
     "topics": ("--topic",),
@@ -20,6 +26,7 @@ _SPELLINGS = {
     "import_from": ("--import",),
     "http_allowed_hosts": ("--http-allowed-host",),
     "users": ("--user",),
+    "detach": ("--detach", "-d"),
     "command": (),
 }
 """The options of the fields whose option is not named after them."""
@@ -46,6 +53,8 @@ class UpOptions(Struct, frozen=True):
         racks: of the brokers, comma separated.
         from_env: read the variables of Kafka's container images.
         in_container: this is the process of the container image.
+        detach: run the cluster in the background.
+        exit_with: the id of a process whose exit stops the cluster.
         command: the name at the start of messages.
     """
 
@@ -75,6 +84,8 @@ class UpOptions(Struct, frozen=True):
     racks: str | None = None
     voters: int | None = None
     transport: str = "memory"
+    detach: bool = False
+    exit_with: int | None = None
     command: str = "minikafka up"
 
 

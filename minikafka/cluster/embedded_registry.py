@@ -113,6 +113,11 @@ class EmbeddedRegistry:
         self._publish(faults.HealSchemaRegistry())
 
     @property
+    def url(self) -> str | None:
+        """The address of the registry; None if there is none."""
+        return None if self._registry is None else self._registry.url
+
+    @property
     def server(self) -> SchemaRegistryServer:
         """The registry; raises RuntimeError if there is none."""
         if self._port is None:

@@ -22,7 +22,7 @@ class AddBroker(MethodCall, frozen=True):
     """Start one more broker, with the next id.
 
     Args:
-        rack: its broker.rack.
+        rack: the new broker's rack.
     """
 
     name = "add_broker"
@@ -49,7 +49,7 @@ class WaitCall(MethodCall, frozen=True, kw_only=True):
 
 
 class WaitForGroup(WaitCall, frozen=True):
-    """Wait until a group has this many members, and each of them is ready to read.
+    """Wait until a group has the given number of members, all ready to read.
 
     Args:
         group: id of the group.
@@ -73,7 +73,7 @@ class WaitConsumed(WaitCall, frozen=True):
 
 
 class WaitForRecords(WaitCall, frozen=True):
-    """Wait until a topic has at least so many committed records.
+    """Wait until a topic has at least the given number of committed records.
 
     Args:
         topic: name of the topic.

@@ -75,7 +75,7 @@ def read_entries(text: str, name: str, option: str) -> Sequence[str | InputRecor
     """
     entries = split_entries(text, f"{option}: {name}")
     values = [entry for _, entry in entries]
-    if not _are_records(values):
+    if not are_records(values):
         return values
     return [parse_record(entry, f"{option}: line {line} of {name}") for line, entry in entries]
 
@@ -124,7 +124,7 @@ def _one_line(text: str) -> str:
     return _LAYOUT.sub(lambda found: found[1] or (f"{found[2]} " if found[2] else ""), text)
 
 
-def _are_records(entries: Sequence[str]) -> bool:
+def are_records(entries: Sequence[str]) -> bool:
     """Return True if any entry is from a dump, or at least half are hand-written records.
 
     The decision is for the whole file, so that a damaged record never passes as a value.

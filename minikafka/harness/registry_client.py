@@ -42,9 +42,15 @@ class RegistryClient:
     """A client of the schema registry at a URL, which may have a user and a password.
 
     Its methods raise ConnectionError if the registry does not answer, or refuses the user.
+
+    Args:
+        cluster_id: refuse a registry that reports another Kafka cluster as its own.
     """
 
-    def __init__(self, url: str, timeout_s: float = 300.0) -> None:
+    def __init__(
+        self, url: str, timeout_s: float = 300.0, cluster_id: str | None = None
+    ) -> None:
+        self._unchecked_cluster_id = cluster_id
         self._url = url
         self._timeout_s = timeout_s
         self._decoders: dict[int | str, Decoder | str] = {}
@@ -138,6 +144,26 @@ class RegistryClient:
         ]
 
     async def _ask(self, path: str, body: Mapping[str, Any] | None = None) -> tuple[int, Any]:
+        if self._unchecked_cluster_id is not None:
+            if await self._reported_cluster_id() not in (None, self._unchecked_cluster_id):
+                raise ConnectionError(
+                    f"the schema registry at {self._url} belongs to another cluster; "
+                    "name the registry to use with --schema-registry URL"
+                )
+            self._unchecked_cluster_id = None
+        return await self._request(path, body)
+
+    async def _reported_cluster_id(self) -> str | None:
+        """Return None for the registries of other vendors, which lack this route."""
+        try:
+            _, answer = await self._request("/v1/metadata/id")
+            return str(answer["scope"]["clusters"]["kafka-cluster"])
+        except (ConnectionError, LookupError, TypeError):
+            return None
+
+    async def _request(
+        self, path: str, body: Mapping[str, Any] | None = None
+    ) -> tuple[int, Any]:
         import aiohttp  # most commands have no registry
 
         method = "GET" if body is None else "POST"

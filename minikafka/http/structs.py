@@ -63,6 +63,7 @@ class ClusterBody(Fields):
 
     cluster_id: str
     bootstrap_servers: Annotated[str, about("Addresses for Kafka clients.")]
+    schema_registry_url: Annotated[str | None, about("Null if the cluster has no registry.")]
     controller: Annotated[Id | None, about("Id of the controller; null if there is none.")]
     metadata_offset: Annotated[Int64, about("Of the newest applied metadata record, or -1.")]
     brokers: Annotated[list[Id], about("Ids of all brokers.")]

@@ -9,7 +9,7 @@ from typing import Any
 
 from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, unknown_broker
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import brokers_of
+from minikafka.cluster.internals import brokers_of, registry_of
 from minikafka.cluster.overview import Overview, TopicState, partition_states
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -28,6 +28,7 @@ async def get_cluster(call: Call) -> dict[str, Any]:
     return {
         "cluster_id": state.cluster_id,
         "bootstrap_servers": call.cluster.bootstrap_servers,
+        "schema_registry_url": registry_of(call.cluster).url,
         "controller": state.controller,
         "metadata_offset": state.metadata_offset,
         "brokers": [each.id for each in state.brokers],

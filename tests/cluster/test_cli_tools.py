@@ -195,3 +195,72 @@ def test_secured_listener_needs_another_address(
     with Cluster(1, security=security) as secured:
         assert main(["topics", "list", "-b", secured.bootstrap_servers]) == 1
     assert "use the address of a PLAINTEXT listener" in capfd.readouterr().err
+
+
+Cli = Callable[..., tuple[int, str, str]]
+
+
+def contents(cluster: Cluster, topic: str) -> list[tuple[object, ...]]:
+    return [
+        (record.key, record.value, record.headers, record.timestamp_ms)
+        for record in cluster.records(topic)
+    ]
+
+
+@pytest.mark.parametrize("layout", ["lines", "utf-16", "array", "pretty"])
+def test_consumed_json_is_produced_unchanged(
+    cluster: Cluster, cli: Cli, stdin: Callable[[bytes], None], layout: str
+) -> None:
+    source = f"dead-{layout}"
+    copy = f"replayed-{layout}"
+    for topic in (source, copy):
+        cluster.create_topic(topic)
+    pairs = [(b"\xff", b"\0\xfe"), ("gone", None), (None, "é\u2028\n"), ("", "")]
+    cluster.produce(source, pairs, headers=[("try", b"\xff"), ("try", None)])
+    dump = cli("consume", source, "--from-beginning", "-e", "--format", "json")[1]
+    objects = [json.loads(line) for line in dump.split("\n") if line]
+    files = {
+        "lines": dump.encode(),
+        "utf-16": dump.replace("\n", "\r\n").encode("utf-16"),
+        "array": json.dumps(objects).encode("utf-8-sig"),
+        "pretty": "\n".join(json.dumps(entry, indent=2) for entry in objects).encode(),
+    }
+    stdin(files[layout])
+    assert cli("produce", copy, "--format", "json") == (0, "", "")
+    assert contents(cluster, copy) == contents(cluster, source)
+
+
+def test_partition_of_a_dump_applies_only_to_its_own_topic(
+    cluster: Cluster, cli: Cli, stdin: Callable[[bytes], None]
+) -> None:
+    cluster.create_topic("placed", partitions=5)
+    (first,) = cluster.produce("placed", "first", key="k")
+    other = (first.partition + 1) % 5
+    for topic in ("placed", "elsewhere"):
+        stdin(
+            json.dumps(
+                {"topic": topic, "partition": other, "key": "k", "value": topic}
+            ).encode()
+        )
+        assert cli("produce", "placed", "-f", "json")[0] == 0
+    partitions = {record.value: record.partition for record in cluster.records("placed")}
+    assert (partitions[b"placed"], partitions[b"elsewhere"]) == (other, first.partition)
+
+
+@pytest.mark.parametrize(
+    ("form", "data", "code", "message"),
+    [
+        ("json", b'{"value": 1}\n\n{"value": 2},\n', 1, "line 3 is not a record"),
+        ("json", b'{"value": 1, "value_schema": 4}', 1, "add --schema"),
+        ("json", b'{"value": 1, "timestamp_ms": 5}', 0, "older than the topic's retention.ms"),
+        ("value", b"id,item\n1,tea\n", 0, "looks like CSV"),
+        ("value", b'{"key": 1, "value": 2}\n', 0, "add --format json"),
+    ],
+)
+def test_doubtful_input_is_not_sent_in_silence(
+    cli: Cli, stdin: Callable[[bytes], None], form: str, data: bytes, code: int, message: str
+) -> None:
+    stdin(data)
+    exit_code, _, err = cli("produce", "doubtful", "--format", form)
+    assert exit_code == code
+    assert message in err

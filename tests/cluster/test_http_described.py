@@ -109,6 +109,8 @@ def requests(draw: st.DrawFn) -> tuple[Mapping[str, Any], str, str, dict[str, An
             json.dumps(each["schema"]): each["schema"] for each in content.values()
         }.values()
         body = draw(JUNK if junk else values(schema))
+        if path.startswith("/v1/waits/") and not junk:
+            body["timeout"] = 0.1  # the default would only take long
         more |= in_media(
             body, draw(st.sampled_from([*content, "text/plain"] if junk else [*content]))
         )

@@ -44,14 +44,14 @@ def is_temporary(error: Exception) -> bool:
 
 
 async def with_retries(
-    step: Callable[[], Awaitable[T]], *, unless: ErrorCode | None = None
+    step: Callable[[], Awaitable[T]], *, unless: ErrorCode | None = None, retries: int = RETRIES
 ) -> T:
-    """Return the result of a step; repeat it after a temporary error, up to `RETRIES` times.
+    """Return the result of a step; repeat it after a temporary error, up to `retries` times.
 
     Args:
         unless: a retriable error that is raised at once.
     """
-    for _ in range(RETRIES):
+    for _ in range(retries):
         try:
             return await step()
         except (KafkaError, ConnectionLost) as error:

@@ -11,7 +11,13 @@ import asyncio
 from collections.abc import Sequence
 from functools import partial
 
-from minikafka.cluster.client.errors import ConnectionLost, check, with_retries
+from minikafka.cluster.client.errors import (
+    RETRIES,
+    RETRY_S,
+    ConnectionLost,
+    check,
+    with_retries,
+)
 from minikafka.cluster.client.remote_cluster import RemoteCluster, TopicLeaders
 from minikafka.cluster.client.values import Outgoing, partition_for_key
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -33,6 +39,8 @@ class RemoteProducer:
     Args:
         partition: for all records; None chooses by key, and in turn for records without one.
         acks: -1, 0 or 1.
+        first_keyless: the partition, modulo their number, of the first records without a key.
+        retry_s: how long to retry a batch, as during a failover.
     """
 
     def __init__(
@@ -43,13 +51,16 @@ class RemoteProducer:
         partition: int | None = None,
         acks: int = -1,
         codec: Codec = Codec.NONE,
+        first_keyless: int = 0,
+        retry_s: float = RETRIES * RETRY_S,
     ) -> None:
         self._cluster = cluster
         self._topic = topic
         self._partition = partition
         self._acks = acks
         self._codec = codec
-        self._next_keyless = 0
+        self._next_keyless = first_keyless
+        self._retries = int(retry_s / RETRY_S)
         self._leaders = TopicLeaders(cluster, [topic])
 
     async def send(self, records: Sequence[Outgoing], timestamp_ms: int) -> None:
@@ -65,14 +76,15 @@ class RemoteProducer:
         keyless = self._keyless_partition(count)
         for each in records:
             number = keyless
-            if self._partition is None and each.key is not None:
+            if self._partition is None and each.partition >= 0:
+                number = each.partition % count
+            elif self._partition is None and each.key is not None:
                 number = partition_for_key(each.key, count)
             batch = chosen.setdefault(number, [])
-            batch.append(
-                DecodedRecord(len(batch), timestamp_ms, each.key, each.value, each.headers)
-            )
+            time_ms = timestamp_ms if each.timestamp_ms < 0 else each.timestamp_ms
+            batch.append(DecodedRecord(len(batch), time_ms, each.key, each.value, each.headers))
         sends = [
-            with_retries(partial(self._send_batch, number, batch))
+            with_retries(partial(self._send_batch, number, batch), retries=self._retries)
             for number, batch in sorted(chosen.items())
         ]
         outcomes = await asyncio.gather(*sends, return_exceptions=True)

@@ -31,12 +31,14 @@ class Outgoing(NamedTuple):
     Args:
         value: None is a tombstone.
         timestamp_ms: -1 for the time of sending.
+        partition: -1 lets the producer choose. A topic with fewer partitions takes the remainder.
     """
 
     key: bytes | None
     value: bytes | None
     headers: tuple[tuple[str, bytes | None], ...] = ()
     timestamp_ms: int = -1
+    partition: int = -1
 
 
 def outgoing_records(

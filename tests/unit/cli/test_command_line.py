@@ -8,7 +8,7 @@ import pytest
 
 from minikafka import __version__
 from minikafka.cli import main
-from minikafka.cli.command_line import COMMANDS_BY_JOB
+from minikafka.cli.command_line import COMMANDS_BY_JOB, _command
 from minikafka.selftest.profiles import PROFILES
 
 BROKER = ("broker", "--node-id", "1", "--voters")
@@ -232,7 +232,24 @@ def test_help_lists_each_command_under_its_job(capsys: pytest.CaptureFixture[str
     """No command is left under the general title, and the project's own trials come last."""
     assert main(["--help"]) == 0
     text = capsys.readouterr().out
-    assert " Commands ─" not in text
+    assert "\nCommands:" not in text
     places = [text.index(title) for title in COMMANDS_BY_JOB]
     assert places == sorted(places)
     assert places[-1] < text.index(" trials ")
+
+
+def test_every_help_fits_80_columns_and_lists_its_options(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    pending = [([], _command())]
+    while pending:
+        words, command = pending.pop()
+        pending += [
+            ([*words, name], sub) for name, sub in getattr(command, "commands", {}).items()
+        ]
+        assert main([*words, "--help"]) == 0
+        text = capsys.readouterr().out
+        assert max(map(len, text.splitlines())) <= 80, words
+        names = [name for option in command.params if not option.hidden for name in option.opts]
+        assert all(name in text for name in names if name.startswith("-")), words

@@ -9,8 +9,8 @@ from contextlib import contextmanager
 
 import pytest
 
+from minikafka.cli.api_client import ApiClient
 from minikafka.cli.failures import CommandFailed
-from minikafka.cli.running_cluster import ApiClient
 
 pytestmark = pytest.mark.realtime
 

@@ -8,13 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.cli.client_commands import (
-    FORMATS,
-    batches,
-    read_chunks,
-    record_of_line,
-    split_lines,
-)
+from minikafka.cli.consume_command import FORMATS
+from minikafka.cli.produce_command import batches, record_of_line
+from minikafka.cli.stdin_lines import read_chunks, split_lines
 from minikafka.cluster.client.values import Outgoing
 from minikafka.cluster.partition_state import Record
 

@@ -1,0 +1,96 @@
+"""A client of the HTTP API. It uses the standard library, which loads fast and uses no proxy."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import os
+from collections.abc import Mapping
+from typing import Any
+from urllib.parse import urlsplit
+
+from minikafka.cli.failures import ClusterUnreachable, CommandFailed, UsageFailed
+from minikafka.cli.up_options import TOKEN_VARIABLE
+
+_ANSWER_BYTES_MAX = 256 << 20
+
+
+class ApiClient:
+    """One connection to the HTTP API.
+
+    Args:
+        command: reported with every failure.
+        url: `http://host:port`.
+        timeout_s: limit for each answer.
+        token: None takes the token in the environment, if there is one.
+    """
+
+    def __init__(
+        self, command: str, url: str, timeout_s: float, token: str | None = None
+    ) -> None:
+        self._token = (token or os.environ.get(TOKEN_VARIABLE, "")).strip()
+        self._command = command
+        self._url = url.rstrip("/")
+        try:
+            parts = urlsplit(self._url)
+            host, port = parts.hostname, parts.port
+        except ValueError:
+            host, port = None, None
+        if host is None or parts.scheme != "http" or parts.path or parts.query:
+            shape = "http://HOST:PORT, for example http://127.0.0.1:8080"
+            raise UsageFailed(command, f"--http must look like {shape}, not {url!r}")
+        self._connection = http.client.HTTPConnection(host, port or 80, timeout=timeout_s)
+
+    def close(self) -> None:
+        """Close the connection."""
+        self._connection.close()
+
+    def cluster(self) -> Mapping[str, Any]:
+        """Return the description of the cluster; raises `CommandFailed`."""
+        value = self.get("/v1/cluster")
+        if not isinstance(value, dict) or "bootstrap_servers" not in value:
+            raise ClusterUnreachable(
+                self._command, f"{self._url} is not the HTTP API of minikafka"
+            )
+        return value
+
+    def get(self, path: str) -> Any:
+        """Return the answer to a GET; raises `CommandFailed`."""
+        return self.ask("GET", path)
+
+    def ask(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
+        """Return the answer to a request; raises `CommandFailed`."""
+        headers, sent = {"Accept": "application/json"}, None
+        if self._token:
+            headers["Authorization"] = f"Bearer {self._token}"
+        if body is not None:
+            headers["Content-Type"], sent = "application/json", json.dumps(body)
+        try:
+            self._connection.request(method, path, sent, headers)
+            response = self._connection.getresponse()
+            answer = response.read(_ANSWER_BYTES_MAX)
+        except TimeoutError as error:
+            message = f"{self._url} did not answer in time; --timeout sets the limit"
+            raise ClusterUnreachable(self._command, message) from error
+        except (http.client.HTTPException, ValueError) as error:
+            message = f"{self._url} is not an HTTP server: {error}; see http= of minikafka up"
+            raise ClusterUnreachable(self._command, message) from error
+        except OSError as error:
+            reason = error.strerror or error
+            message = f"cannot connect to {self._url}: {reason}; is minikafka up running?"
+            raise ClusterUnreachable(self._command, message) from error
+        try:
+            value = json.loads(answer)
+        except ValueError as error:
+            message = f"{self._url} is not the HTTP API of minikafka"
+            raise ClusterUnreachable(self._command, message) from error
+        if response.status >= 400:
+            raise _failure(self._command, response.status, value)
+        return value
+
+
+def _failure(command: str, status: int, value: Any) -> CommandFailed:
+    error = value.get("error") if isinstance(value, dict) else None
+    if not isinstance(error, dict):
+        return ClusterUnreachable(command, f"the server answered with HTTP status {status}")
+    return CommandFailed(command, f"{error.get('name')}: {error.get('message')}")

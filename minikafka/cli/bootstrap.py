@@ -1,0 +1,59 @@
+"""The first connection of a command to a cluster, of which some brokers may be down."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.cluster.client.remote_cluster import RemoteCluster
+
+if TYPE_CHECKING:
+    from minikafka.cluster.client.client_security import ClientSecurity
+
+DEFAULT_PORT = 9092
+_DEFAULT_BROKERS = 3
+_FIRST_TRY_S = 2.0
+"""A broker that is paused or has lost power never answers, so others are tried after this time."""
+
+
+async def connect(
+    servers: str | None, security: ClientSecurity | None, timeout_s: float
+) -> RemoteCluster:
+    """Connect to the brokers, or with None to those of `minikafka up`; see `RemoteCluster.connect`."""
+    if servers is None:
+        candidates = [f"127.0.0.1:{DEFAULT_PORT + index}" for index in range(_DEFAULT_BROKERS)]
+    else:
+        candidates = [address for address in servers.split(",") if address.strip()]
+    for index, address in enumerate(candidates if len(candidates) > 1 else ()):
+        with suppress(ConnectionLost, TimeoutError):
+            async with asyncio.timeout(_FIRST_TRY_S):
+                cluster = await RemoteCluster.connect(address, timeout_s, security)
+            if servers is not None or index == 0 or _has_default_ports(cluster):
+                return cluster
+            await cluster.close()
+    return await RemoteCluster.connect(
+        candidates[0] if servers is None else servers, timeout_s, security
+    )
+
+
+def _has_default_ports(cluster: RemoteCluster) -> bool:
+    """Return True if broker 1 of this cluster would have the default port."""
+    return all(
+        broker.port == DEFAULT_PORT + broker.broker_id - 1
+        for broker in cluster.brokers.values()
+    )
+
+
+def cluster_id_at(
+    servers: str, security: ClientSecurity | None, timeout_s: float
+) -> str | None:
+    """Return the cluster id that the brokers report."""
+
+    async def ask() -> str | None:
+        cluster = await connect(servers, security, timeout_s)
+        await cluster.close()
+        return cluster.cluster_id
+
+    return asyncio.run(ask())

@@ -1,0 +1,201 @@
+"""Finds the brokers, the HTTP API and the schema registry of the one cluster that a command uses.
+
+The first of these sources that names a cluster decides: the options, the environment, the
+detached cluster of this project, and the default addresses. An address that this source lacks is
+taken from another source only if it belongs to the same cluster.
+"""
+
+from __future__ import annotations
+
+import os
+from contextlib import closing, suppress
+from typing import TYPE_CHECKING
+from urllib.parse import quote
+
+from msgspec import Struct
+
+from minikafka.cli.api_client import ApiClient
+from minikafka.cli.failures import ClusterUnreachable, CommandFailed, failures_of
+from minikafka.cli.project_state import DetachedCluster, current_project, detached_clusters
+from minikafka.cli.running import polls
+from minikafka.cli.up_options import (
+    BROKERS_VARIABLE,
+    CONFIG_VARIABLE,
+    HTTP_VARIABLE,
+    REGISTRY_VARIABLE,
+)
+
+if TYPE_CHECKING:
+    from minikafka.cluster.client.client_security import ClientSecurity
+
+DEFAULT_HTTP = "http://127.0.0.1:8080"
+DEFAULT_REGISTRY = "http://127.0.0.1:8081"
+
+
+class ClusterAddresses(Struct, frozen=True):
+    """Where a command finds its cluster.
+
+    Args:
+        bootstrap_servers: None for the default address.
+        security: the settings of a Java client; None without `--command-config`.
+        registry_url: None if no source names a registry for this cluster.
+    """
+
+    bootstrap_servers: str | None
+    security: ClientSecurity | None = None
+    registry_url: str | None = None
+
+
+def find_brokers(
+    command: str, servers: str | None, command_config: str | None, timeout_s: float
+) -> ClusterAddresses:
+    """Return the cluster of a command that uses Kafka's protocol.
+
+    Args:
+        servers: from the option or its variable, as is `command_config`.
+
+    Raises:
+        ValueError: the file or an address is invalid.
+        CommandFailed: the cluster that a source names does not run.
+    """
+    security = _security(command_config)
+    settings = {} if security is None else security.settings
+    if servers is None:
+        servers = settings.get("bootstrap.servers")
+    registry = os.environ.get(REGISTRY_VARIABLE) or None
+    if servers is not None:
+        of_environment = os.environ.get(BROKERS_VARIABLE)
+        if of_environment and not _share_a_broker(servers, of_environment):
+            registry = None
+        elif settings.get("bootstrap.servers") == servers:
+            registry = registry or settings.get("schema.registry.url")
+        detached = _detached_with(servers)
+    elif url := os.environ.get(HTTP_VARIABLE):
+        with closing(find_api(command, url, timeout_s)) as api:
+            described = api.cluster()
+        servers = str(described["bootstrap_servers"])
+        registry = registry or described.get("schema_registry_url")
+        detached = _detached_with(servers)
+    else:
+        detached = _project_cluster(command, timeout_s)
+    if detached is None:
+        return ClusterAddresses(servers, security, registry)
+    return ClusterAddresses(
+        detached.bootstrap_servers,
+        security or _security(detached.command_config),
+        _registry_url(detached) or registry,
+    )
+
+
+def find_api(
+    command: str, url: str | None, timeout_s: float, *, start_s: float | None = None
+) -> ApiClient:
+    """Return a client of the cluster's HTTP API.
+
+    Args:
+        url: from the option or its variable.
+        start_s: how long to wait for a detached cluster that is starting; None is `timeout_s`.
+
+    Raises:
+        CommandFailed: the cluster does not run, or its API is off or unknown.
+    """
+    if url is not None:
+        return ApiClient(command, url, timeout_s)
+    with failures_of(command):
+        security = _security(os.environ.get(CONFIG_VARIABLE) or None)
+        settings = {} if security is None else security.settings
+        servers = os.environ.get(BROKERS_VARIABLE) or settings.get("bootstrap.servers")
+        if servers:
+            detached = _detached_with(servers)
+            if detached is None:
+                _check_default_api(command, ClusterAddresses(servers, security), timeout_s)
+        else:
+            detached = _project_cluster(command, timeout_s if start_s is None else start_s)
+    if detached is None:
+        return ApiClient(command, DEFAULT_HTTP, timeout_s)
+    if detached.http_url is None:
+        raise CommandFailed(
+            command, "the cluster has no HTTP API; start it without --http-port off"
+        )
+    return ApiClient(command, detached.http_url, timeout_s, detached.token)
+
+
+def _check_default_api(command: str, named: ClusterAddresses, timeout_s: float) -> None:
+    """Raise `ClusterUnreachable` unless the API at the default address has the named brokers."""
+    from minikafka.cli.bootstrap import cluster_id_at
+
+    servers = str(named.bootstrap_servers)
+    with (
+        suppress(ClusterUnreachable, ConnectionError),
+        closing(ApiClient(command, DEFAULT_HTTP, timeout_s)) as api,
+    ):
+        described = api.cluster()
+        if _share_a_broker(servers, described["bootstrap_servers"]):
+            return
+        # The environment may name another listener of the same brokers.
+        if cluster_id_at(servers, named.security, timeout_s) == described["cluster_id"]:
+            return
+    raise ClusterUnreachable(
+        command,
+        f"the environment names the brokers {servers}, whose HTTP API is not at {DEFAULT_HTTP}; "
+        f"name it with --http or {HTTP_VARIABLE}",
+    )
+
+
+def _project_cluster(command: str, timeout_s: float) -> DetachedCluster | None:
+    state = current_project()
+    if state is None:
+        return None
+    for _ in polls(timeout_s):
+        if (cluster := state.ready_cluster()) is not None:
+            return cluster
+        if not state.is_active():
+            # The default addresses may belong to the cluster of another project.
+            raise ClusterUnreachable(
+                command,
+                "the detached cluster of this project is no longer running; start it with "
+                "minikafka up --detach, or run minikafka down to use the default addresses",
+            )
+    raise ClusterUnreachable(command, f"the cluster is still starting; see {state.log}")
+
+
+def _detached_with(servers: str) -> DetachedCluster | None:
+    """Return the detached cluster, of any project, that has one of these brokers."""
+    for cluster in detached_clusters():
+        if _share_a_broker(servers, cluster.bootstrap_servers):
+            return cluster
+    return None
+
+
+def _share_a_broker(first: str, second: str) -> bool:
+    from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
+
+    def addresses(text: str) -> set[tuple[str, int]]:
+        return {
+            ("localhost" if host in ("127.0.0.1", "::1") else host.lower(), port)
+            for host, port in parse_bootstrap_servers(text)
+        }
+
+    return not addresses(first).isdisjoint(addresses(second))
+
+
+def _registry_url(cluster: DetachedCluster) -> str | None:
+    if cluster.registry_url is None or not cluster.token:
+        return cluster.registry_url
+    return cluster.registry_url.replace(
+        "//", f"//token:{quote(cluster.token.strip(), safe='')}@"
+    )
+
+
+def _security(path: str | None) -> ClientSecurity | None:
+    if path is None:
+        return None
+    # These modules take longer to load than many commands take to run.
+    from minikafka.cli.broker_settings import read_properties
+    from minikafka.cluster.client.client_security import ClientSecurity
+    from minikafka.core.security.extra import MissingExtra
+
+    try:
+        return ClientSecurity(read_properties(path, "--command-config"))
+    except MissingExtra as error:
+        raise ValueError(str(error)) from error

@@ -1,0 +1,152 @@
+"""`minikafka consume`, which works with any Kafka cluster."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import (
+    Awaitable,
+    Callable,
+    Iterable,
+    Mapping,
+    Sequence,
+)
+from contextlib import aclosing
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, cast
+
+import msgspec
+
+from minikafka.cli.failures import failures_of
+from minikafka.cli.output import on_terminal
+from minikafka.cli.parsing import one_of
+from minikafka.cli.target import ClusterClients, Target
+from minikafka.cluster.client.consumer import RemoteConsumer
+from minikafka.cluster.fetched_records import ISOLATION_LEVELS, Isolation
+from minikafka.cluster.partition_state import Record
+from minikafka.core.base.words import printable
+from minikafka.http.media import bytes_in_json
+
+if TYPE_CHECKING:
+    from minikafka.cli.record_codecs import DecodedPart
+
+
+def _text(data: bytes | None) -> bytes:
+    return b"null" if data is None else data
+
+
+def _full(record: Record) -> bytes:
+    place = f"{record.partition}:{record.offset}\t{record.timestamp_ms}\t".encode()
+    return place + _text(record.key) + b"\t" + _text(record.value)
+
+
+def _json(record: Record, decoded: Mapping[str, DecodedPart] | None = None) -> bytes:
+    shown = {
+        "topic": record.topic,
+        "partition": record.partition,
+        "offset": record.offset,
+        "timestamp_ms": record.timestamp_ms,
+        "key": record.key,
+        "value": record.value,
+        "headers": [list(header) for header in record.headers],
+    }
+    if not decoded:
+        return json.dumps(shown, ensure_ascii=False, default=bytes_in_json).encode()
+    plain = json.loads(_json(record))
+    for part, (schema, text) in decoded.items():
+        # Raw keeps the digits of a decimal.
+        plain |= {part: msgspec.Raw(text.encode()), f"{part}_schema": schema}
+    return msgspec.json.format(msgspec.json.encode(plain), indent=0)
+
+
+FORMATS: Mapping[str, Callable[[Record], bytes]] = {
+    "value": lambda record: _text(record.value),
+    "key": lambda record: _text(record.key) + b"\t" + _text(record.value),
+    "full": _full,
+    "json": _json,
+}
+"""Functions that turn a record into a line without its line end."""
+
+
+def consume(
+    target: Target,
+    topic: str,
+    *,
+    from_beginning: bool,
+    max_messages: int | None,
+    exit_at_end: bool,
+    partitions: Sequence[int] | None,
+    isolation: str,
+    form: str,
+    decode: bool = False,
+    registry: str | None = None,
+) -> int:
+    """Print records as they arrive, in order within each partition.
+
+    Ends after `max_messages`, at the end of the topic with `exit_at_end`, or on a signal.
+    """
+    command = "minikafka consume"
+    with failures_of(command):
+        line_of = FORMATS[one_of("--format", form, tuple(FORMATS))]
+        level = cast("Isolation", one_of("--isolation", isolation, tuple(ISOLATION_LEVELS)))
+
+    async def work(clients: ClusterClients) -> None:
+        decoder = None
+        if decode or registry is not None:
+            from minikafka.cli.record_codecs import RemoteDecoder
+
+            decoder = RemoteDecoder(clients.registry(registry))
+
+        async def lines_of(records: Sequence[Record]) -> list[bytes]:
+            if decoder is None:
+                return [line_of(each) for each in records]
+            return [
+                _decoded_line(line_of, each, await decoder.decoded(each)) for each in records
+            ]
+
+        consumer = RemoteConsumer(
+            clients.cluster, topic, partitions=partitions, isolation=level
+        )
+        await clients.admin.retrying(partial(consumer.start, from_beginning=from_beginning))
+        await _print(consumer, lines_of, max_messages, exit_at_end=exit_at_end)
+
+    return target.run(command, work)
+
+
+def _decoded_line(
+    line_of: Callable[[Record], bytes], record: Record, decoded: Mapping[str, DecodedPart]
+) -> bytes:
+    if line_of is _json:
+        return _json(record, decoded)
+    texts = {part: each.json.encode() for part, each in decoded.items()}
+    key, value = texts.get("key", record.key), texts.get("value", record.value)
+    return line_of(replace(record, key=key, value=value))
+
+
+def print_lines(lines: Iterable[bytes]) -> None:
+    """Print records. Those of others must not control a terminal, so escape their characters."""
+    if on_terminal():
+        lines = (printable(line.decode("utf-8", "backslashreplace")).encode() for line in lines)
+    sys.stdout.buffer.writelines(line + b"\n" for line in lines)
+    sys.stdout.buffer.flush()
+
+
+async def _print(
+    consumer: RemoteConsumer,
+    lines_of: Callable[[Sequence[Record]], Awaitable[list[bytes]]],
+    max_messages: int | None,
+    *,
+    exit_at_end: bool,
+) -> None:
+    left = max_messages
+    if left == 0 or (exit_at_end and consumer.at_end):
+        return
+    async with aclosing(consumer.fetches()) as fetches:
+        async for records in fetches:
+            shown = records if left is None else records[:left]
+            print_lines(await lines_of(shown))
+            if left is not None:
+                left -= len(shown)
+            if left == 0 or (exit_at_end and consumer.at_end):
+                return

@@ -1,0 +1,60 @@
+"""The process of a detached cluster. It reads its options from stdin, and writes to its log."""
+
+from __future__ import annotations
+
+import os
+import sys
+from functools import partial
+from pathlib import Path
+
+import msgspec
+
+from minikafka.cli import report_failures
+from minikafka.cli.detach import acquire
+from minikafka.cli.project_state import DetachedCluster, ProjectState
+from minikafka.cli.run_command import client_properties, local_listener
+from minikafka.cli.running import run_until_signal, run_while
+from minikafka.cli.up import StartedCluster, address_lines, serving, until_data_is_deleted
+from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
+
+
+def main() -> int:
+    """Run the cluster of the current directory until `minikafka down` or a signal."""
+    return report_failures(_run)
+
+
+def _run() -> int:
+    project = Path.cwd()
+    state = ProjectState.of(project)
+    acquire(state.run_lock)  # the system releases it when this process has exited
+    options = msgspec.json.decode(sys.stdin.buffer.read(), type=UpOptions)
+
+    def is_wanted() -> bool:
+        # Without its directory or its state, no command could stop the cluster.
+        return project.exists() and state.run_lock.exists() and not state.stop_request.exists()
+
+    code = run_until_signal(
+        run_while(is_wanted, serving(options, partial(_record, state, options)))
+    )
+    state.record.unlink(missing_ok=True)
+    state.client_settings.unlink(missing_ok=True)
+    return code
+
+
+async def _record(state: ProjectState, options: UpOptions, started: StartedCluster) -> None:
+    listener = local_listener(started.cluster, options.command)
+    settings = client_properties(started.cluster, listener, options.command)
+    if settings:
+        state.write(state.client_settings, settings.encode())
+    cluster = DetachedCluster(
+        output=address_lines(started),
+        options=msgspec.to_builtins(options),
+        process_id=os.getpid(),
+        bootstrap_servers=started.cluster.addresses(listener),
+        http_url=started.http_url,
+        registry_url=started.registry_url,
+        token=os.environ.get(TOKEN_VARIABLE),
+        command_config=str(state.client_settings) if settings else None,
+    )
+    state.write(state.record, msgspec.json.encode(cluster))
+    await until_data_is_deleted(started.cluster)

@@ -1,0 +1,215 @@
+"""`minikafka groups`, which works with any Kafka cluster."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine, Sequence
+from datetime import UTC, datetime
+from functools import partial
+from typing import Any, TypeVar
+
+from minikafka.cli.failures import failures_of
+from minikafka.cli.output import on_terminal, show_columns, show_lines, show_note
+from minikafka.cli.target import ClusterClients, Target
+from minikafka.cluster.admin.offset_reset import ResetTarget, plan_reset
+from minikafka.cluster.client.admin_client import EARLIEST, LATEST
+from minikafka.cluster.waits.group_view import Group, groups_at, read_group
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+T = TypeVar("T")
+
+_OFFSETS_TOPIC = "__consumer_offsets"
+_SUMMARY = ("GROUP", "TYPE", "STATE", "MEMBERS", "LAG")
+
+
+class _GroupSource:
+    """Runs the blocking functions of `group_view.py` in a thread, and sends their requests."""
+
+    def __init__(self, clients: ClusterClients) -> None:
+        self._cluster = clients.cluster
+        self._admin = clients.admin
+        self._loop = asyncio.get_running_loop()
+
+    async def read(self, function: Callable[[_GroupSource], T]) -> T:
+        """Return the result of a function that reads from this source."""
+        return await self._loop.run_in_executor(None, function, self)
+
+    def _run(self, request: Coroutine[Any, Any, T]) -> T:
+        return asyncio.run_coroutine_threadsafe(request, self._loop).result()
+
+    def ask(self, broker_id: int, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
+        """Return a broker's response."""
+        return self._run(self._cluster.send(broker_id, key, shape, highest))
+
+    def group_coordinator(self, group_id: str) -> int:
+        """Return the broker that coordinates a group."""
+        return self._run(self._admin.coordinator(group_id))
+
+    def spans(self, topic: str) -> Sequence[tuple[int, int] | None]:
+        """Return log start and high watermark of each partition; None without a leader."""
+        try:
+            leaders = self._run(self._admin.leaders(topic))
+        except KafkaError as error:
+            if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+                return ()
+            raise
+        led = {number for number, leader in leaders.items() if leader >= 0}
+        starts = self._run(self._admin.list_offsets(topic, led, EARLIEST))
+        ends = self._run(self._admin.list_offsets(topic, led, LATEST))
+        return [(starts[number], ends[number]) if number in led else None for number in leaders]
+
+
+async def _group(clients: ClusterClients, name: str, *, must_exist: bool) -> Group:
+    source = _GroupSource(clients)
+    group = await clients.admin.retrying(lambda: source.read(partial(read_group, name=name)))
+    if must_exist and group.state == "Dead":
+        message = f"there is no group {name!a}; minikafka groups list shows all groups"
+        raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, message)
+    return group
+
+
+def list_groups(target: Target) -> int:
+    """Show the groups, sorted by name; in a pipe only the names, one per line."""
+
+    async def show(clients: ClusterClients) -> None:
+        offsets_topic = (await clients.cluster.topics([_OFFSETS_TOPIC]))[_OFFSETS_TOPIC]
+        brokers = list(clients.cluster.brokers)
+        if on_terminal():
+            groups = await _GroupSource(clients).read(
+                lambda source: [
+                    group for broker in brokers for group in groups_at(source, broker)
+                ]
+            )
+            show_columns(_SUMMARY, sorted(map(_summary, groups)))
+        else:
+            show_lines(
+                sorted(
+                    [
+                        name
+                        for broker in brokers
+                        for name in await clients.admin.group_names(broker)
+                    ]
+                )
+            )
+        if any(partition.leader < 0 for partition in offsets_topic.partitions):
+            show_note("minikafka groups list: a coordinator is down, so groups may be missing")
+
+    return target.run(
+        "minikafka groups list", lambda clients: clients.admin.retrying(partial(show, clients))
+    )
+
+
+def _summary(group: Group) -> tuple[str, ...]:
+    lags = [offset.lag for offset in group.offsets.values() if offset.committed is not None]
+    total = None if not lags or None in lags else sum(filter(None, lags))
+    return group.name, group.kind, group.state or "-", str(len(group.members)), _number(total)
+
+
+def _number(value: int | None) -> str:
+    return "-" if value is None else str(value)
+
+
+def describe_group(target: Target, name: str) -> int:
+    """Show the state of a group, its offsets and lag, and its members."""
+    command = "minikafka groups describe"
+
+    async def work(clients: ClusterClients) -> None:
+        group = await _group(clients, name, must_exist=True)
+        show_columns(_SUMMARY, [_summary(group)])
+        readers = {
+            partition: member.member_id
+            for member in group.members
+            for partition in member.partitions
+        }
+        offsets = [
+            (
+                partition.topic,
+                str(partition.partition),
+                _number(offset.committed),
+                _number(offset.high_watermark),
+                _number(None if offset.committed is None else offset.lag),
+                readers.get(partition, "-"),
+            )
+            for partition, offset in group.offsets.items()
+        ]
+        members = [
+            (
+                member.member_id,
+                member.client_id or "-",
+                member.client_host,
+                str(len(member.partitions)),
+            )
+            for member in group.members
+        ]
+        if offsets:
+            show_lines([""])
+            show_columns(("TOPIC", "PARTITION", "OFFSET", "END", "LAG", "MEMBER"), offsets)
+        if members:
+            show_lines([""])
+            show_columns(("MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"), members)
+        if group.kind == "share":
+            show_note(f"{command}: for the offsets of a share group, use kafka-share-groups.sh")
+
+    return target.run(command, work)
+
+
+def delete_group(target: Target, name: str) -> int:
+    """Delete a group without members."""
+    return target.run(
+        "minikafka groups delete", lambda clients: clients.admin.delete_group(name)
+    )
+
+
+def reset_group(
+    target: Target, name: str, to: str, topics: Sequence[str], *, dry_run: bool
+) -> int:
+    """Commit new offsets for a group without members, and show them beside the previous ones."""
+    command = "minikafka groups reset"
+    with failures_of(command):
+        position = parse_reset_target(to)
+
+    async def work(clients: ClusterClients) -> None:
+        group = await _group(clients, name, must_exist=not topics)
+        partitions = {topic: list(await clients.admin.leaders(topic)) for topic in topics}
+        for topic, number in () if topics else group.offsets:
+            partitions.setdefault(topic, []).append(number)
+        if not partitions:
+            raise ValueError(f"the group {name!a} has no offsets; name a topic with --topic")
+        offsets: dict[TopicPartition, int] = {}
+        for topic, numbers in partitions.items():
+            offsets |= await plan_reset(clients.admin, group, topic, numbers, position)
+        if not dry_run:
+            await clients.admin.commit_offsets(name, offsets)
+            if group.state == "Dead":
+                show_note(f"{command}: the group {name!a} did not exist, and has been created")
+        previous = group.committed
+        rows = [
+            (topic, str(number), _number(previous.get((topic, number))), str(offset))
+            for (topic, number), offset in offsets.items()
+        ]
+        show_columns(("TOPIC", "PARTITION", "PREVIOUS", "NEW"), rows)
+
+    return target.run(command, work)
+
+
+def parse_reset_target(text: str) -> ResetTarget:
+    """Return the position that `--to` names. A time without a zone is UTC, as in Kafka's tool.
+
+    >>> parse_reset_target("1970-01-01T01:00:02+01:00")
+    ResetTarget(kind='timestamp', value=2000)
+    """
+    word = text.strip().lower()
+    if word in ("earliest", "latest"):
+        return ResetTarget("earliest" if word == "earliest" else "latest")
+    if word.isascii() and word.isdecimal():
+        return ResetTarget("offset", int(word))
+    try:
+        moment = datetime.fromisoformat(word.upper())
+    except ValueError:
+        forms = "earliest, latest, an offset, or a time such as 2026-03-01T09:30+01:00"
+        raise ValueError(f"--to must be {forms}, not {text!r}") from None
+    seconds = moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()
+    return ResetTarget("timestamp", max(0, round(seconds * 1000)))

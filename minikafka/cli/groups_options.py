@@ -1,0 +1,71 @@
+"""The commands and options of `minikafka groups`. Their work is in a module imported on use."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+import typer
+
+from minikafka.cli.topics_options import target_options
+from minikafka.cli.typer_commands import with_options_of
+
+groups_app = typer.Typer(help="List, describe, reset and delete consumer groups.")
+
+GroupName = Annotated[str, typer.Argument(metavar="GROUP", help="The group id.")]
+
+
+@groups_app.command("list")
+@with_options_of(target_options)
+def groups_list(target: Any) -> int:
+    """List the groups, one per line."""
+    from minikafka.cli import group_commands
+
+    return group_commands.list_groups(target)
+
+
+@groups_app.command("describe")
+@with_options_of(target_options)
+def groups_describe(target: Any, group: GroupName) -> int:
+    """Show a group's members, committed offsets and lag."""
+    from minikafka.cli import group_commands
+
+    return group_commands.describe_group(target, group)
+
+
+@groups_app.command("reset")
+@with_options_of(target_options)
+def groups_reset(
+    target: Any,
+    group: GroupName,
+    to: Annotated[
+        str,
+        typer.Option(
+            metavar="earliest|latest|OFFSET|TIME",
+            help="Where the group resumes reading. Write a time as 2026-03-01T09:30+01:00; "
+            "without a zone, it is UTC.",
+        ),
+    ],
+    topic: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="NAME",
+            help="Reset only this topic. Can be repeated. Default: all topics of the group.",
+        ),
+    ] = None,
+    dry_run: Annotated[
+        bool, typer.Option("--dry-run", help="Print the new offsets without committing them.")
+    ] = False,
+) -> int:
+    """Reset a group's offsets. Stop its consumers first."""
+    from minikafka.cli import group_commands
+
+    return group_commands.reset_group(target, group, to, topic or (), dry_run=dry_run)
+
+
+@groups_app.command("delete")
+@with_options_of(target_options)
+def groups_delete(target: Any, group: GroupName) -> int:
+    """Delete a group and its offsets. Stop its consumers first."""
+    from minikafka.cli import group_commands
+
+    return group_commands.delete_group(target, group)

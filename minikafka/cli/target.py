@@ -1,0 +1,72 @@
+"""Runs a command that uses Kafka's protocol, and so works with any Kafka cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING
+
+from msgspec import Struct
+
+from minikafka.cli.bootstrap import connect
+from minikafka.cli.cluster_lookup import DEFAULT_REGISTRY, find_brokers
+from minikafka.cli.failures import failures_of
+from minikafka.cli.running import run_until_signal
+from minikafka.cluster.client.admin_client import AdminClient
+from minikafka.cluster.client.remote_cluster import RemoteCluster
+
+if TYPE_CHECKING:
+    from minikafka.harness.registry_client import RegistryClient
+
+
+class ClusterClients:
+    """The clients of one command, all for the same cluster."""
+
+    def __init__(
+        self, cluster: RemoteCluster, registry_url: str | None, timeout_s: float
+    ) -> None:
+        self.cluster = cluster
+        self.admin = AdminClient(cluster.send, retry_s=timeout_s)
+        self._registry_url = registry_url
+        self._timeout_s = timeout_s
+
+    def registry(self, option: str | None) -> RegistryClient:
+        """Return a client of the registry that `--schema-registry` names, or of the cluster's."""
+        from minikafka.harness.registry_client import RegistryClient
+
+        url = (option or self._registry_url or "").strip().rstrip("/")
+        if not url:
+            return RegistryClient(DEFAULT_REGISTRY, self._timeout_s, self.cluster.cluster_id)
+        return RegistryClient(url if "://" in url else f"http://{url}", self._timeout_s)
+
+
+class Target(Struct, frozen=True):
+    """The options with which a command names its cluster.
+
+    Args:
+        command_config: a properties file with the settings of a Java client.
+        timeout_s: the time limit for each response.
+    """
+
+    bootstrap_servers: str | None
+    command_config: str | None
+    timeout_s: float
+
+    def run(self, command: str, work: Callable[[ClusterClients], Awaitable[object]]) -> int:
+        """Connect, do the work and disconnect; return the exit code."""
+        with failures_of(command):
+            addresses = find_brokers(
+                command, self.bootstrap_servers, self.command_config, self.timeout_s
+            )
+
+        async def connected() -> int:
+            with failures_of(command):
+                cluster = await connect(
+                    addresses.bootstrap_servers, addresses.security, self.timeout_s
+                )
+                try:
+                    await work(ClusterClients(cluster, addresses.registry_url, self.timeout_s))
+                finally:
+                    await cluster.close()
+            return 0
+
+        return run_until_signal(connected())
