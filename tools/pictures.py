@@ -24,6 +24,13 @@ CHROMIUM = os.environ.get("MINIKAFKA_CHROMIUM", "/usr/bin/chromium")
 ARGUMENTS = ["--disable-gpu", "--disable-background-networking", "--disable-lcd-text"]
 BYTES_MAX = 200_000
 ORDERS = 12_000
+OTHER_TOPICS = {
+    "customers": (1, 7),
+    "orders.dead": (1, 3),
+    "payments": (3, 840),
+    "shipments": (2, 615),
+}
+"""The numbers of partitions and records."""
 
 STATUS = {"type": "enum", "name": "Status", "symbols": ["PLACED", "PAID", "SHIPPED"]}
 FIELDS = {"customer": "string", "item": "string", "cents": "long", "status": STATUS}
@@ -57,36 +64,43 @@ def write_orders(kafka: Cluster) -> None:
     kafka.produce("orders", records)
 
 
-def console(page: Any, path: Path) -> None:
-    """Show decoded records while a broker is down."""
+def console(page: Any) -> None:
+    """Show the topics, and decoded records, while a broker is down."""
     with Cluster(3, schema_registry=True) as kafka, HttpServer(kafka) as server:
         page.goto(server.url)
         page.wait_for_selector("#live[data-tone=good]")
         write_orders(kafka)
         page.wait_for_selector("#timeline >> text=Topic orders was created")
+        for topic, (partitions, records) in OTHER_TOPICS.items():
+            kafka.create_topic(topic, partitions=partitions)
+            kafka.produce(topic, [(str(number), "{}") for number in range(records)])
         page.click('[aria-label="Crash broker 2"]')
         kafka.wait_until(
             lambda: all(2 not in kafka.isr("orders", each) for each in range(3)), 60
         )
         page.wait_for_selector("#timeline [data-kind=isr]")
+        page.click('[data-topic="orders"] .toggle')
+        page.click('[aria-label="More actions for shipments"]')
+        page.wait_for_function("() => document.getAnimations().length === 0")
+        page.screenshot(path=FOLDER / "console.png")
+        page.keyboard.press("Escape")
         page.goto(f"{server.url}/#records/orders//espresso")
         page.click("#records summary >> nth=2")
         page.wait_for_selector("#records .whole")
         page.mouse.move(0, 0)
-        page.screenshot(path=path)
+        page.screenshot(path=FOLDER / "records.png")
         page.goto("about:blank")
 
 
 def main() -> int:
     """Write the pictures; return 1 if one is too large."""
     FOLDER.mkdir(exist_ok=True)
-    path = FOLDER / "console.png"
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=CHROMIUM, args=ARGUMENTS)
-        console(browser.new_page(viewport={"width": 1440, "height": 676}), path)
+        console(browser.new_page(viewport={"width": 1440, "height": 676}))
         browser.close()
-    size = path.stat().st_size
-    print(f"{path.name}: {size:,} bytes; the limit is {BYTES_MAX:,}")
+    size = max(path.stat().st_size for path in FOLDER.glob("*.png"))
+    print(f"the largest picture has {size:,} bytes; the limit is {BYTES_MAX:,}")
     return int(size > BYTES_MAX)
 
 

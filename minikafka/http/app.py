@@ -92,7 +92,9 @@ def pages() -> Mapping[str, Page]:
         content_type = _TYPES.get(entry.name.rpartition(".")[2])
         if content_type is not None:
             path = "/" if entry.name == INDEX else f"/console/{entry.name}"
-            found[path] = Page(content_type, entry.read_bytes())
+            # No file has text in which indentation matters. Line numbers stay the same.
+            lines = entry.read_bytes().split(b"\n")
+            found[path] = Page(content_type, b"\n".join(map(bytes.lstrip, lines)))
     return found
 
 

@@ -66,9 +66,11 @@ def offsets_event(before: Overview | None, after: Overview) -> Event | None:
 
 
 def _offsets(state: PartitionState) -> dict[str, Any]:
+    leader = None if state.leader is None else state.replica_states.get(state.leader)
     return {
         "partition": state.partition,
         "high_watermark": high_watermark_of(state),
+        "log_start_offset": None if leader is None else leader.log_start_offset,
         "log_end_offsets": {
             str(broker): replica.log_end_offset
             for broker, replica in state.replica_states.items()

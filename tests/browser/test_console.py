@@ -42,6 +42,17 @@ def opened(page: Any, up: Up, view: str = "cluster") -> None:
     page.wait_for_selector("#live[data-tone=good]")
 
 
+def expand(page: Any, topic: str) -> None:
+    """Show the partitions of a topic."""
+    page.click(f'[data-topic="{topic}"] .toggle')
+
+
+def choose(page: Any, topic: str, action: str) -> None:
+    """Click an action in the menu of a topic."""
+    page.click(f'[aria-label="More actions for {topic}"]')
+    page.click(f'[aria-label="{action} of {topic}"]')
+
+
 def cell(partition: str, broker: int) -> str:
     """Return the selector of what a broker is to a partition."""
     return f'[data-partition="{partition}"] [data-broker="{broker}"]'
@@ -60,6 +71,7 @@ def test_crash_by_a_click_shows_the_election_and_the_isr(
     """Leaders, then broker 2 dies: others lead, the ISR shrinks, and grows again, within 2 s of it."""
     with running("--topic", "orders:6:3") as up, load(up, "orders", 6):
         opened(page, up)
+        expand(page, "orders")
         page.wait_for_selector('[data-partition="orders-5"] [data-role=leader]')
         partitions = up.ask("/v1/topics/orders")["partitions"]
         for each in partitions:
@@ -88,6 +100,7 @@ def test_crash_by_a_click_shows_the_election_and_the_isr(
             page.wait_for_selector(
                 f'[data-partition="{place}"] [data-role=leader]:not([data-broker="2"])'
             )
+        page.click('[aria-label="More faults of broker 2"]')
         page.click('[aria-label="Replace disk broker 2"]')
         page.click('#sure-dialog button:text-is("Cancel")')
         page.click('[aria-label="Restart broker 2"]')
@@ -175,13 +188,40 @@ def test_topic_is_made_and_deleted(page: Any, up: Up, complaints: list[str]) -> 
     page.wait_for_selector("text=INVALID_TOPIC_EXCEPTION")
     page.fill("#new-name", "brand-new")
     page.click("#topic-dialog [type=submit]")
+    expand(page, "brand-new")
     page.wait_for_selector('[data-partition="brand-new-2"]')
     for answer in ("Cancel", "Delete"):
-        page.click('[aria-label="Delete… of brand-new"]')
+        choose(page, "brand-new", "Delete…")
         page.click(f'#sure-dialog button:text-is("{answer}")')
     page.wait_for_selector('[data-topic="brand-new"]', state="detached")
     assert all("400 (Bad Request)" in said for said in complaints)  # the browser's own words
     complaints.clear()
+
+
+def test_topic_is_emptied_and_extended_and_its_group_is_deleted(
+    page: Any, up: Up, shot: Callable[[str], None]
+) -> None:
+    up.ask("/v1/topics", {"name": "stock"})
+    up.ask("/v1/topics/stock/partitions/0/records", {"records": [{"value": "tea"}] * 7})
+    up.ask("/v1/groups/reset-offsets", {"group": "a/..", "topic": "stock", "to": "latest"})
+    opened(page, up)
+    page.wait_for_selector('[data-topic="stock"] >> text=7 records')
+    choose(page, "stock", "Empty…")
+    page.click("#sure-yes")
+    page.wait_for_selector('[data-topic="stock"] >> text=· 0 records')
+    choose(page, "stock", "Add partitions…")
+    page.fill("#grow-total", "4")
+    shot("add-partitions")
+    page.keyboard.press("Enter")
+    page.wait_for_selector('[data-topic="stock"] >> text=4 partitions')
+    choose(page, "stock", "Configs")
+    page.wait_for_selector("#configs >> text=retention.ms")
+    assert page.input_value("#config-of") == "v1/topics/stock/configs"
+    opened(page, up, "groups")
+    page.click('[data-group="a/.."] summary')
+    page.click('[data-group="a/.."] >> text=Delete…')
+    page.click("#sure-yes")
+    page.wait_for_selector('[data-group="a/.."]', state="detached")
 
 
 def test_records_are_produced_read_and_followed(

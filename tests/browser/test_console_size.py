@@ -1,4 +1,4 @@
-"""A thousand partitions: nothing blocks."""
+"""The console with a hundred topics, and with a thousand partitions."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from tests.browser.conftest import leave, load
-from tests.browser.test_console import opened
+from tests.browser.test_console import expand, opened
 from tests.support.running_up import running
 
 pytestmark = pytest.mark.browser
@@ -34,6 +34,7 @@ def busy_ms(page: Any) -> float:
 def reloaded_ms(page: Any) -> float:
     """Open the page anew; return what it was busy with for longest."""
     page.reload()
+    expand(page, "many")
     page.wait_for_selector('[data-partition="many-5"] [data-role=leader]')
     return busy_ms(page)
 
@@ -46,6 +47,7 @@ def test_thousand_partitions_render_and_update_without_blocking(
     with running(config=PATIENT) as up:
         opened(page, up)
         up.ask("/v1/topics", {"name": "many", "partitions": PARTITIONS})
+        expand(page, "many")
         page.wait_for_selector('[data-partition="many-5"] [data-role=leader]', timeout=30_000)
         busy["created"] = busy_ms(page)
         # What else runs on the machine only ever adds to it: the least of three.
@@ -81,3 +83,28 @@ def test_thousand_partitions_render_and_update_without_blocking(
     if too_long and os.getloadavg()[0] > OVERLOADED * (os.cpu_count() or 1):
         pytest.skip(f"the machine is overloaded, and the page waits for it: {too_long}")
     assert too_long == {}
+
+
+def test_laptop_shows_ten_of_a_hundred_topics_without_scrolling(
+    page: Any, shot: Callable[[str], None]
+) -> None:
+    page.set_viewport_size({"width": 1366, "height": 768})
+    with running(*(f"--topic=events-{n:02}:3" for n in range(100)), config=()) as up:
+        opened(page, up)
+        page.wait_for_selector('[aria-label="Crash broker 3"]')
+        visible = page.locator(".topic-row").evaluate_all(
+            "(rows) => rows.filter((row) => row.getBoundingClientRect().bottom <= innerHeight).length"
+        )
+        print(f"{visible} topics are visible")
+        assert visible >= 10
+        assert page.locator("#brokers button:visible").count() == 12
+        page.click('[aria-label="More faults of broker 1"]')
+        shot("hundred-topics")
+        page.keyboard.press("Escape")
+        page.evaluate("scrollTo(0, document.body.scrollHeight)")
+        expand(page, "events-96")
+        page.click('[aria-label="More actions for events-97"]')
+        box = page.locator(".menu:visible").bounding_box()
+        assert 0 < box["y"] < 768 - box["height"]
+        shot("hundred-topics-end")
+        leave(page)

@@ -2,7 +2,7 @@
 
 import * as api from "./api.js";
 import { askAboutBrokers, drawBrokers, startLinks } from "./brokers.js";
-import { askForToken, deleteTopic, startDialogs } from "./dialogs.js";
+import { addPartitions, askForToken, deleteTopic, emptyTopic, startDialogs } from "./dialogs.js";
 import { byId, count, h, keyed, rate, setAttribute, setText } from "./dom.js";
 import { Groups } from "./groups.js";
 import { ClusterHistory } from "./history.js";
@@ -26,8 +26,10 @@ const SLICE_MS = 12;
 const model = new Model();
 const timeline = new Timeline();
 const partitions = new Partitions(model, (act, topic, button) => {
-  if (act === "read") location.hash = `#records/${encodeURIComponent(topic)}`;
-  else deleteTopic(topic, button);
+  if (act === "grow") addPartitions(topic, model.partitions(topic).length, button);
+  else if (act === "empty") emptyTopic(topic, button);
+  else if (act === "delete") deleteTopic(topic, button);
+  else location.hash = `#${act}/${encodeURIComponent(topic)}`;
 });
 const records = new Records(model);
 // No event announces the changes of these views, so they ask each second while they are shown.
@@ -180,6 +182,7 @@ function route() {
     setAttribute(link, "aria-current", link.hash === `#${view}` ? "page" : null);
   }
   if (view === "records" && topic !== undefined) records.open(decoded(topic), partition, decoded(text));
+  if (view === "configs" && topic !== undefined) asking.configs.open(decoded(topic));
   paintSoon();
 }
 

@@ -3,8 +3,10 @@
 import * as api from "./api.js";
 import { sure } from "./dialogs.js";
 import { byId, counted, flash, h, keyed, pill, setAttribute, setText } from "./dom.js";
+import { makeMenu } from "./menu.js";
 import { attempt } from "./notices.js";
 
+const COMMON_FAULTS = ["stop", "crash", "restart", "pause", "resume"];
 const addresses = new Map();
 let faults = [];
 
@@ -37,18 +39,20 @@ export function drawBrokers(model) {
 }
 
 function makeBroker(id) {
+  const [more, menu] = makeMenu({ "aria-label": `More faults of broker ${id}` });
   const parts = {
+    menu,
     state: pill(""),
     controller: pill("controller", "accent"),
     address: h("span"),
     leads: h("span"),
-    acts: h("div", { class: "acts" }),
+    acts: h("div", { class: "acts grow" }),
   };
   const title = h("h3", {}, `Broker ${id}`);
   const card = h("li", { class: "broker", "data-broker": id },
     h("div", { class: "head" }, title, parts.controller, parts.state),
     h("div", { class: "facts" }, parts.leads, parts.address),
-    parts.acts);
+    h("div", { class: "head" }, parts.acts, more, menu));
   card.parts = parts;
   return card;
 }
@@ -65,7 +69,9 @@ function fillBroker(card, model, id, leads) {
   setText(parts.leads, `leads ${counted(leads, "partition")}`);
   setText(parts.address, addresses.get(id) ?? "");
   const acts = faults.filter((each) => each.states.includes(broker.state)).map((each) => [each.route, each]);
-  keyed(parts.acts, acts, (act) => makeAct(id, act), () => {});
+  const common = acts.filter(([route]) => COMMON_FAULTS.includes(route));
+  keyed(parts.acts, common, (act) => makeAct(id, act), () => {});
+  keyed(parts.menu, acts.filter((act) => !common.includes(act)), (act) => makeAct(id, act), () => {});
 }
 
 function makeAct(id, { label, route, summary, erases }) {

@@ -1,4 +1,4 @@
-// Dialogs: the token, a new topic, and confirmations.
+// Dialogs: the token, changes of topics and groups, and confirmations.
 
 import * as api from "./api.js";
 import { byId, setText } from "./dom.js";
@@ -49,14 +49,39 @@ export async function deleteTopic(topic, button) {
   await attempt(button, `Topic ${topic} deleted`, () => api.remove(api.topicPath(topic)), true);
 }
 
+/** Delete the records of a topic after a confirmation. */
+export async function emptyTopic(topic, button) {
+  const about = "This deletes all its records. The topic and its configs stay.";
+  if (!(await sure(`Empty ${topic}?`, about, "Empty"))) return;
+  await attempt(button, `Empty topic ${topic}`, () => api.remove(api.topicPath(topic, "/records")));
+}
+
+/** Ask for the new number of a topic's partitions, and add them. */
+export async function addPartitions(topic, present, button) {
+  const field = byId("grow-total");
+  setText(byId("grow-title"), `Add partitions to ${topic}`);
+  field.min = field.value = present + 1;
+  if (!(await confirmed(byId("grow-dialog")))) return;
+  const body = { partitions: Number(field.value) };
+  await attempt(button, `Add partitions to ${topic}`, () => api.post(api.topicPath(topic, "/partitions"), body));
+}
+
+/** Delete a group after a confirmation. */
+export async function deleteGroup(group, button) {
+  if (!(await sure(`Delete ${group}?`, "This deletes the group's committed offsets.", "Delete"))) return;
+  await attempt(button, `Delete group ${group}`, () => api.post("v1/groups/delete", { group }));
+}
+
 /** Ask for a confirmation; return true if the user gives it. */
 export function sure(title, about, yes) {
-  const dialog = byId("sure-dialog");
   setText(byId("sure-title"), title);
   setText(byId("sure-about"), about);
   setText(byId("sure-yes"), yes);
+  return confirmed(byId("sure-dialog"));
+}
+
+function confirmed(dialog) {
   dialog.returnValue = "";
-  byId("sure-yes").value = "yes";
   dialog.showModal();
   return new Promise((resolve) => {
     dialog.addEventListener("close", () => resolve(dialog.returnValue === "yes"), { once: true });

@@ -1,6 +1,7 @@
 // Groups with their members, assignments and lag.
 
 import * as api from "./api.js";
+import { deleteGroup } from "./dialogs.js";
 import { byId, count, counted, duration, fillTable, h, keyed, makeTable, pill, setAttribute, setText } from "./dom.js";
 import { Refresher } from "./refresher.js";
 import { inWords } from "./notices.js";
@@ -47,7 +48,9 @@ function makeGroup(group) {
     h("div", { class: "inside" },
       h("div", { class: "bar end" }, parts.course, group.type === "share" ? null : h("button", {
         type: "button", click: () => openReset({ group: group.group_id, topic: card.group.offsets[0]?.topic }),
-      }, "Reset offsets…")),
+      }, "Reset offsets…"), h("button", {
+        type: "button", click: (event) => deleteGroup(group.group_id, event.currentTarget),
+      }, "Delete…")),
       parts.chart),
     parts.inside);
   card.parts = parts;

@@ -13,6 +13,7 @@ class Partition {
     this.replicas = [];
     this.isr = [];
     this.highWatermark = null;
+    this.logStart = null;
     this.ends = {};
     this.rate = 0;
     this.sample = null;
@@ -33,6 +34,7 @@ class Partition {
 
   moved(timeMs, line) {
     this.highWatermark = line.high_watermark;
+    this.logStart = line.log_start_offset;
     this.ends = line.log_end_offsets;
     this.version += 1;
     this.movedAt = performance.now();

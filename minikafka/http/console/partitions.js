@@ -1,10 +1,11 @@
-// The table of topics and partitions, with a column per broker.
+// The table of topics. A topic expands to its partitions, with a column per broker.
 //
 // The page has elements only for the visible rows, however many partitions there are. It updates
 // a row only if its partition has changed.
 
 import { condition } from "./brokers.js";
 import { byId, count, counted, flash, h, keyed, rate, setAttribute, setText } from "./dom.js";
+import { makeMenu } from "./menu.js";
 
 const OVERSCAN = 8;
 const MANY_BROKERS = 7;
@@ -17,7 +18,7 @@ export class Partitions {
   #tops = [];
   #height = 0;
   #shape = -1;
-  #closed = new Set();
+  #expanded = new Set();
   #heights = { topic: 0, partition: 0 };
   #roomy = true;
   #flashes = 0;
@@ -82,7 +83,7 @@ export class Partitions {
       );
       if (troubled && shown.length === 0) continue;
       this.#lines.push({ kind: "topic", key: `t:${name}`, topic });
-      if (this.#closed.has(name)) continue;
+      if (!this.#expanded.has(name)) continue;
       for (const each of shown) {
         this.#lines.push({ kind: "partition", key: `p:${name}:${each.number}`, partition: each });
       }
@@ -96,6 +97,7 @@ export class Partitions {
     this.#height = top;
     this.rows.style.setProperty("height", `${top}px`);
     setAttribute(this.table, "aria-rowcount", this.#lines.length + 1);
+    setAttribute(this.table, "data-expanded", this.#lines.some((line) => line.kind === "partition"));
     const nothing = byId("no-rows");
     nothing.hidden = this.#lines.length > 0;
     setText(nothing, this.#nothing(filter, troubled));
@@ -173,42 +175,46 @@ export class Partitions {
     const { name } = topic;
     const about = h("span", { class: "about", role: "cell" });
     const toggle = h("button", {
-      type: "button", class: "toggle",
+      type: "button", class: "toggle", title: name,
       click: () => {
-        if (!this.#closed.delete(name)) this.#closed.add(name);
+        if (!this.#expanded.delete(name)) this.#expanded.add(name);
         this.draw(true);
       },
     }, h("span", {}, name));
-    const acts = [["read", "Records"], ["delete", "Delete…"]].map(([act, word]) => {
-      const button = h("button", {
-        type: "button", class: "quiet", "aria-label": `${word} of ${name}`,
-        click: () => this.act(act, name, button),
-      }, word);
-      return button;
-    });
-    const row = h("div", { class: "topic-row", role: "row", "data-topic": name }, toggle, about, ...acts);
-    row.parts = { about, toggle };
-    acts[1].hidden = topic.internal;
+    const action = (act, word, style) => h("button", {
+      type: "button", class: style, "aria-label": `${word} of ${name}`,
+      click: (event) => this.act(act, name, event.currentTarget),
+    }, word);
+    const changes = topic.internal ? [] : [action("grow", "Add partitions…"), action("empty", "Empty…"), action("delete", "Delete…")];
+    const menu = makeMenu({ class: "quiet", "aria-label": `More actions for ${name}` }, action("configs", "Configs"), ...changes);
+    const problem = h("span", { class: "pill" });
+    const row = h("div", { class: "topic-row", role: "row", "data-topic": name },
+      toggle, about, problem, action("records", "Records", "quiet"), ...menu);
+    row.parts = { about, problem, toggle };
     return row;
   }
 
   #fillTopic(row, topic) {
-    const { about, toggle } = row.parts;
-    setAttribute(toggle, "aria-expanded", String(!this.#closed.has(topic.name)));
+    const { about, problem, toggle } = row.parts;
+    setAttribute(toggle, "aria-expanded", String(this.#expanded.has(topic.name)));
     let records = 0;
     let perSecond = 0;
     let short = 0;
+    let offline = 0;
     for (const each of topic.partitions) {
-      records += each.highWatermark ?? 0;
+      if (each.highWatermark === null) offline += 1;
+      else records += each.highWatermark - each.logStart;
       perSecond += each.rate;
       if (each.underReplicated) short += 1;
     }
     const said = [
       counted(topic.partitions.length, "partition"),
       counted(topic.partitions[0]?.replicas.length ?? 0, "replica"),
-      counted(records, "record"),
+      `${offline > 0 ? "at least " : ""}${counted(records, "record")}`,
     ];
-    if (short > 0) said.push(`${count(short)} under-replicated`);
+    problem.hidden = short + offline === 0;
+    setText(problem, offline > 0 ? `${count(offline)} offline` : `${count(short)} under-replicated`);
+    setAttribute(problem, "data-tone", offline > 0 ? "bad" : "warn");
     if (perSecond > 0) said.push(rate(perSecond));
     setText(about, said.join(" · "));
   }

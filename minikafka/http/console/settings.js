@@ -21,6 +21,7 @@ function refresher(name, work) {
 export function configsView(model) {
   let configs = [];
   let edited = null;
+  let wanted = null;
   const draw = () => {
     const filter = byId("config-filter").value.trim().toLowerCase();
     const all = byId("config-defaults").checked;
@@ -38,6 +39,8 @@ export function configsView(model) {
       ...names.map((name) => [api.topicPath(name, "/configs"), `topic ${name}`]),
       ...model.brokerIds().map((id) => [`v1/brokers/${id}/configs`, `broker ${id}`]),
     ]);
+    if (names.includes(wanted)) byId("config-of").value = api.topicPath(wanted, "/configs");
+    wanted = null;
     const path = byId("config-of").value;
     const got = path === "" ? [] : (await api.get(path)).configs;
     if (path === byId("config-of").value) configs = got;
@@ -63,6 +66,10 @@ export function configsView(model) {
   const view = refresher("configs", ask);
   byId("config-of").addEventListener("change", () => ask().catch(() => view.refresh()));
   for (const id of ["config-filter", "config-defaults"]) byId(id).addEventListener("input", draw);
+  view.open = (topic) => {
+    wanted = topic;
+    showTable("configs", [], []);
+  };
   return view;
 }
 

@@ -97,7 +97,7 @@ def test_offsets_of_all_that_moved_are_one_event() -> None:
     first = offsets_event(None, BEFORE)
     assert first is not None
     ends = {"1": 5, "2": 5}
-    line = {"partition": 0, "high_watermark": 5, "log_end_offsets": ends}
+    line = {"partition": 0, "high_watermark": 5, "log_start_offset": 0, "log_end_offsets": ends}
     assert (first.kind, first.data) == ("offsets", {"topics": {"orders": [line]}})
     assert offsets_event(BEFORE, BEFORE) is None
     states = {1: ReplicaState(0, 7, 5, 5), 2: ReplicaState(0, 5, 5, 5)}
