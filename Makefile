@@ -81,8 +81,9 @@ kafka: $(VENV)/.installed-test
 clients: $(VENV)/.installed-test build/node/.installed
 	$(PY) -m pytest tests/clients -m client $(ARGS)
 
-installed: $(VENV)/.installed-test
-	$(PY) -m pytest tests/release/test_installed.py -m nightly -o faulthandler_timeout=0 $(ARGS)
+installed: $(VENV)/.installed-test $(VENV)/.installed-uv
+	$(PY) -m pytest tests/release/test_installed.py tests/clients/test_working_day.py \
+		-m nightly -o faulthandler_timeout=0 $(ARGS)
 
 incidents: $(VENV)/.installed-test
 	$(PY) -m tools.incidents $(ARGS)
