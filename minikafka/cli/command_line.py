@@ -30,6 +30,7 @@ from minikafka.cli.topics_options import (
 from minikafka.cli.typer_commands import (
     CONTEXT_SETTINGS,
     CheckCommand,
+    check_click_version,
     group_commands,
     typed_command,
     with_options_of,
@@ -145,6 +146,7 @@ COMMANDS_BY_JOB = {
 @functools.cache
 def _command() -> Any:
     """Return `app` as a callable command. Building it takes longer than many commands run."""
+    check_click_version()
     command = typer.main.get_command(app)
     use_help_layout(command)
     group_commands(command, COMMANDS_BY_JOB)

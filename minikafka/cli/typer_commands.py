@@ -3,16 +3,47 @@
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+import typer
 from typer.core import TyperCommand
+
+from minikafka.cli.failures import CommandFailed
+from minikafka.cli.output import show_note
 
 # The case of commands and options does not matter.
 CONTEXT_SETTINGS: dict[str, Any] = {
     "help_option_names": ["-h", "--help"],
     "token_normalize_func": str.lower,
 }
+
+
+def check_click_version() -> None:
+    """Report an old typer with a click that it accepts, but does not work with.
+
+    Raises:
+        CommandFailed: this pair misreads valid options. Other pairs only miss some mistakes.
+    """
+    release = _release(typer.__version__)
+    if release >= (0, 18):
+        return
+    from importlib.metadata import version
+
+    click = version("click")
+    problem = (
+        f"typer {typer.__version__} does not support click {click}; "
+        'install "typer>=0.18" or "click<8.2"'
+    )
+    if release < (0, 16) and _release(click) >= (8, 2):
+        raise CommandFailed("minikafka", problem)
+    if _release(click) >= (8, 3):
+        show_note(f"minikafka: {problem}")
+
+
+def _release(version: str) -> tuple[int, ...]:
+    return tuple(map(int, re.findall(r"\d+", version)[:2]))
 
 
 def group_commands(root: Any, groups: Mapping[str, Sequence[str]]) -> None:

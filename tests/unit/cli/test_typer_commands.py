@@ -1,0 +1,32 @@
+"""An old typer with a new click is reported in one line."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.cli import report_failures
+from minikafka.cli.typer_commands import check_click_version
+
+
+@pytest.mark.parametrize(
+    ("typer", "click", "code", "lines"),
+    [
+        ("0.12.5", "8.1.8", 0, 0),
+        ("0.12.5", "8.5.1", 1, 1),
+        ("0.16.0", "8.2.1", 0, 0),
+        ("0.16.0", "8.5.1", 0, 1),
+        ("0.18.0", "8.5.1", 0, 0),
+    ],
+)
+def test_only_an_unsupported_pair_is_reported(
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    typer: str,
+    click: str,
+    code: int,
+    lines: int,
+) -> None:
+    monkeypatch.setattr("typer.__version__", typer)
+    monkeypatch.setattr("importlib.metadata.version", lambda _: click)
+    assert report_failures(lambda: check_click_version() or 0) == code
+    assert len(capsys.readouterr().err.splitlines()) == lines
