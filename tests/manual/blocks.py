@@ -85,9 +85,10 @@ await() {
     done
 }
 minikafka() {
-    case "$1" in
-        up) shift; serve command minikafka up --port "$PORT" --http-port "$HTTP_PORT" "$@"; await;;
-        broker) serve command minikafka "$@";;
+    case "$*" in
+        up\ -d*) command minikafka "$@" --port "$PORT" --http-port "$HTTP_PORT" --exit-with $$;;
+        up*) shift; serve command minikafka up --port "$PORT" --http-port "$HTTP_PORT" "$@"; await;;
+        broker*) serve command minikafka "$@";;
         *) await > /dev/null; command minikafka "$@";;
     esac
 }
@@ -307,6 +308,7 @@ def _broken_commands(
         **os.environ,
         "BASH_ENV": ".shell",
         "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+        "XDG_STATE_HOME": str(folder / ".state"),
         "PORT": ports["9092"],
         "HTTP_PORT": ports["8080"],
         "MINIKAFKA_BOOTSTRAP_SERVERS": f"127.0.0.1:{ports['9092']}",
