@@ -25,24 +25,17 @@ Start with `main` below and with `command_line.py`. Then read `up.py`, a typical
 
 from __future__ import annotations
 
-import errno
 import gc
 import sys
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
-from minikafka.cli.failures import CommandFailed, UsageFailed
-from minikafka.system import drop_output, is_closed_pipe, write_utf8
+from minikafka.cli.failures import report_failures
 
 if TYPE_CHECKING:
-    from minikafka.cli.up_options import BrokerArguments, UpOptions
+    from minikafka.cli.up_options import BrokerArguments
 
 __all__ = ["main"]
-
-# The machine or a limit of the process causes these errors, so a traceback would not help.
-_EXHAUSTED = {
-    errno.EDQUOT, errno.EFBIG, errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOSPC,
-}  # fmt: skip
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -57,35 +50,6 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt:
         # The signal came before or after the time in which `running` handles signals.
         return 130 if words[:1] in (["check"], ["run"], ["bench"], ["down"]) else 0
-
-
-def report_failures(command: Callable[[], int]) -> int:
-    """Return the exit code of a command; print an expected failure as one line."""
-    write_utf8()
-    try:
-        code = command()
-        # Otherwise Python would flush at exit, and report a full disk in its own format.
-        sys.stdout.flush()
-        return code
-    except CommandFailed as error:
-        from minikafka.core.base.words import printable
-
-        message = printable(" ".join(str(error).split()))
-        sys.stderr.write(f"{error.command}: {message}\n")
-        return 2 if isinstance(error, UsageFailed) else 1
-    except MemoryError:
-        sys.stderr.write("minikafka: out of memory\n")
-        return 1
-    except OSError as error:
-        if is_closed_pipe(error):
-            drop_output()
-            return 0
-        if error.errno not in _EXHAUSTED:
-            raise
-        where = "" if error.filename is None else f" {error.filename}"
-        sys.stderr.write(f"minikafka: cannot write{where}: {error.strerror}\n")
-        drop_output()
-        return 1
 
 
 def _run(arguments: list[str]) -> int:
@@ -104,6 +68,7 @@ def _run(arguments: list[str]) -> int:
 
 def _plain_command(arguments: list[str]) -> Callable[[], int] | None:
     """Return the command if it can run without typer, which loads slower than a broker."""
+    from minikafka.cli.start import start_cluster
     from minikafka.cli.up_options import BrokerArguments, plain_values, read_plain_options
 
     name, options = arguments[:1], arguments[1:]
@@ -114,17 +79,6 @@ def _plain_command(arguments: list[str]) -> Callable[[], int] | None:
         values = plain_values(BrokerArguments, options)
         return None if values is None else lambda: _broker(BrokerArguments(**values))
     return None
-
-
-def start_cluster(options: UpOptions) -> int:
-    """Run `minikafka up`. With `--detach`, this process does not load the brokers."""
-    if options.detach:
-        from minikafka.cli.detach import up_detached
-
-        return up_detached(options)
-    from minikafka.cli.up import up
-
-    return up(options)
 
 
 def _broker(options: BrokerArguments) -> int:

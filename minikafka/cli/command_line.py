@@ -12,7 +12,6 @@ import typer.main
 from msgspec.structs import replace
 
 from minikafka import __version__
-from minikafka.cli import start_cluster
 from minikafka.cli.bench_options import bench_app
 from minikafka.cli.check_flags import Engine, Scheduler, check
 from minikafka.cli.cluster_flags import broker_options, cluster_options, up_options
@@ -20,6 +19,7 @@ from minikafka.cli.failures import UsageFailed
 from minikafka.cli.fault_commands import HTTP_SECONDS, fault_command
 from minikafka.cli.groups_options import groups_app
 from minikafka.cli.help_layout import use_help_layout
+from minikafka.cli.start import start_cluster
 from minikafka.cli.topics_options import (
     Internal,
     TimeoutSeconds,
@@ -114,6 +114,32 @@ RegistryUrl = Annotated[
         help="URL of the schema registry. Default: the registry of the detached cluster, then "
         "MINIKAFKA_SCHEMA_REGISTRY, then "
         "http://127.0.0.1:8081.",
+    ),
+]
+Chance = Annotated[
+    int | None,
+    typer.Option(
+        min=1,
+        max=100,
+        metavar="PERCENT",
+        help="Percentage of requests to affect. Default: 100.",
+    ),
+]
+OutputFormat = Annotated[
+    str,
+    typer.Option(
+        "--format",
+        "-f",
+        metavar="value|key|full|json",
+        help="What to print besides the value: key adds the key, full also adds partition, "
+        "offset and timestamp, and json prints the whole record with its headers.",
+    ),
+]
+InProcess = Annotated[
+    bool,
+    typer.Option(
+        "--in-process",
+        help="Run in this process, so that you can use a debugger. The run may not be repeatable.",
     ),
 ]
 Seconds = Annotated[float, typer.Option(min=0.1, help="Length of a run, in simulated seconds.")]
@@ -394,15 +420,7 @@ def faults_add(
     times: Annotated[
         int | None, typer.Option(min=1, help="Number of requests to affect. Default: no limit.")
     ] = None,
-    chance: Annotated[
-        int | None,
-        typer.Option(
-            min=1,
-            max=100,
-            metavar="PERCENT",
-            help="Percentage of requests to affect. Default: 100.",
-        ),
-    ] = None,
+    chance: Chance = None,
     http: HttpUrl = None,
     timeout: TimeoutSeconds = HTTP_SECONDS,
 ) -> int:
@@ -523,16 +541,7 @@ def consume(
             help="With read_committed, records of aborted and open transactions are hidden.",
         ),
     ] = "read_uncommitted",
-    format_: Annotated[
-        str,
-        typer.Option(
-            "--format",
-            "-f",
-            metavar="value|key|full|json",
-            help="What to print besides the value: key adds the key, full also adds partition, "
-            "offset and timestamp, and json prints the whole record with its headers.",
-        ),
-    ] = "value",
+    format_: OutputFormat = "value",
     decode: Decode = False,
     schema_registry: RegistryUrl = None,
 ) -> int:
@@ -563,13 +572,7 @@ def trial(
     profile: Profile = "default",
     mutate: Mutate = None,
     as_json: Annotated[bool, typer.Option("--json", help="Print the report as JSON.")] = False,
-    in_process: Annotated[
-        bool,
-        typer.Option(
-            "--in-process",
-            help="Run in this process, so that you can use a debugger. The run may not be repeatable.",
-        ),
-    ] = False,
+    in_process: InProcess = False,
     timeline: Annotated[
         int,
         typer.Option(

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import msgspec
 
-from minikafka.cli import report_failures
 from minikafka.cli.detach import acquire
+from minikafka.cli.failures import report_failures
 from minikafka.cli.project_state import DetachedCluster, ProjectState
 from minikafka.cli.run_command import client_properties, local_listener
 from minikafka.cli.running import run_until_signal, run_while

@@ -2,8 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import errno
+import sys
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+
+from minikafka.system import drop_output, is_closed_pipe, write_utf8
+
+# The machine or a limit of the process causes these errors, so a traceback would not help.
+_EXHAUSTED = {
+    errno.EDQUOT, errno.EFBIG, errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOSPC,
+}  # fmt: skip
 
 
 class CommandFailed(Exception):
@@ -41,3 +50,32 @@ def failures_of(command: str) -> Iterator[None]:
         raise UsageFailed(command, str(error)) from error
     except OSError as error:
         raise CommandFailed(command, error.strerror or str(error)) from error
+
+
+def report_failures(command: Callable[[], int]) -> int:
+    """Return the exit code of a command; print an expected failure as one line."""
+    write_utf8()
+    try:
+        code = command()
+        # Otherwise Python would flush at exit, and report a full disk in its own format.
+        sys.stdout.flush()
+        return code
+    except CommandFailed as error:
+        from minikafka.core.base.words import printable
+
+        message = printable(" ".join(str(error).split()))
+        sys.stderr.write(f"{error.command}: {message}\n")
+        return 2 if isinstance(error, UsageFailed) else 1
+    except MemoryError:
+        sys.stderr.write("minikafka: out of memory\n")
+        return 1
+    except OSError as error:
+        if is_closed_pipe(error):
+            drop_output()
+            return 0
+        if error.errno not in _EXHAUSTED:
+            raise
+        where = "" if error.filename is None else f" {error.filename}"
+        sys.stderr.write(f"minikafka: cannot write{where}: {error.strerror}\n")
+        drop_output()
+        return 1

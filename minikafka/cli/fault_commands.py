@@ -25,7 +25,7 @@ _START_SECONDS = 30.0
 _WAIT_SECONDS = 600.0
 """More than the default of any wait."""
 _CONFIGS: Any = dict[str, Any] | None
-_Power = Annotated[bool, typer.Option("--power", help="The same as --mode power.")]
+_Power = Annotated[bool, typer.Option("--power", help="An alias of --mode power.")]
 
 
 def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..., int]:

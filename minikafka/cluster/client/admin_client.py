@@ -88,8 +88,19 @@ class AdminClient:
             partitions: -1 takes the broker's default, as for `replication_factor`.
             replicas: the brokers of each partition, in place of the two numbers.
         """
-        shape = topic_creation(name, partitions, replication_factor, config or {}, replicas)
-        shape = {**shape, "timeout": self._timeout_ms}
+        topic = new_topic_shape(name, partitions, replication_factor, (config or {}).items())
+        if replicas:
+            assignments = [
+                {"partition_index": number, "broker_ids": list(brokers)}
+                for number, brokers in enumerate(replicas)
+            ]
+            topic = {
+                **topic,
+                "num_partitions": -1,
+                "replication_factor": -1,
+                "assignments": assignments,
+            }
+        shape: Shape = {"topics": [topic], "timeout": self._timeout_ms}
         response = await self._send(None, ApiKey.CREATE_TOPICS, shape, None)
         _check_all(response.topics)
         topic_id: UUID | None = optional(response.topics[0], "topic_id", None)
@@ -315,26 +326,3 @@ def _resource(of: str | int) -> tuple[int | None, Shape]:
 def _check_all(results: Iterable[Any]) -> None:
     for result in results:
         check(result.error_code, optional(result, "error_message", None))
-
-
-def topic_creation(
-    name: str,
-    partitions: int,
-    replication_factor: int,
-    config: Mapping[str, str],
-    replicas: Sequence[Sequence[int]],
-) -> Shape:
-    """Return the CreateTopics request of `AdminClient.create_topic`."""
-    topic = new_topic_shape(name, partitions, replication_factor, config.items())
-    if replicas:
-        assignments = [
-            {"partition_index": number, "broker_ids": list(brokers)}
-            for number, brokers in enumerate(replicas)
-        ]
-        topic = {
-            **topic,
-            "num_partitions": -1,
-            "replication_factor": -1,
-            "assignments": assignments,
-        }
-    return {"topics": [topic], "timeout": 30_000}

@@ -13,7 +13,6 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from minikafka.cluster.client.admin_client import AdminClient
-from minikafka.cluster.client.admin_client import topic_creation as topic_creation
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import Backoff, ConnectionClosed, ConnectionLost, check
 from minikafka.cluster.fetched_records import FETCH_VERSION, whole_batches

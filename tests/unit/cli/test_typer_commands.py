@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.cli import report_failures
+from minikafka.cli.failures import report_failures
 from minikafka.cli.typer_commands import check_click_version
 
 

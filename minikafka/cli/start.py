@@ -1,0 +1,16 @@
+"""Chooses between `minikafka up` in the foreground and in the background."""
+
+from __future__ import annotations
+
+from minikafka.cli.up_options import UpOptions
+
+
+def start_cluster(options: UpOptions) -> int:
+    """Run `minikafka up`. With `--detach`, this process does not load the brokers."""
+    if options.detach:
+        from minikafka.cli.detach import up_detached
+
+        return up_detached(options)
+    from minikafka.cli.up import up
+
+    return up(options)
