@@ -13,7 +13,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from minikafka.cli.failures import CommandFailed
+from minikafka.cli.failures import CommandFailed, UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.project_state import DetachedCluster, ProjectState, current_project
 from minikafka.cli.running import interrupts, polls
@@ -31,6 +31,8 @@ _PROGRAM = (
 
 def up_detached(options: UpOptions) -> int:
     """Start the cluster of the current directory unless it runs, and print its addresses."""
+    if options.in_container:
+        raise UsageFailed(COMMAND, "a container exits with its command: leave out --detach")
     # The application that is being developed may need port 8080.
     options = replace(options, http_port=options.http_port or "0")
     state = ProjectState.of(Path.cwd())
