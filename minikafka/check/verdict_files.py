@@ -126,7 +126,7 @@ def _sections(verdict: Verdict) -> Iterator[Markup]:
     ]
     if rows:
         heads = ("broken rule", "smallest set of faults", "outcome", "records")
-        yield element("div", "panel runs", table(heads, rows, 0, 1, 2))
+        yield element("div", "panel findings", table(heads, rows, 0, 1, 2))
     for number, finding in enumerate(found, 1):
         is_accepted = number > len(verdict.findings)
         parts = _finding(verdict, finding, finding.title + ", accepted" * is_accepted)
