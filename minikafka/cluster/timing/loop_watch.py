@@ -80,9 +80,17 @@ class LoopWatch:
                 self._is_answered, seconds_at = False, {}
                 with suppress(RuntimeError):  # the loop is closed
                     self._loop.call_soon_threadsafe(self._answer)
-            elif place := _caller(frame_of_thread(self._loop_thread)):
+            elif place := self._blocking_line():
                 seconds_at[place] = seconds_at.get(place, 0.0) + pause_s
                 self._note(seconds_at[place], place)
+
+    def _blocking_line(self) -> str | None:
+        # The frames change while they are read, and the test may have mocked what reads the
+        # source. An exception in this thread would fail the test, only for the sake of a hint.
+        try:
+            return _caller(frame_of_thread(self._loop_thread))
+        except Exception:  # noqa: BLE001
+            return "an unknown line"
 
     def _answer(self) -> None:
         self._is_answered = True
@@ -107,7 +115,9 @@ def _caller(frame: FrameType | None) -> str | None:
         is_library = package in sys.stdlib_module_names or "-packages" in code.co_filename
         is_own = not is_library and code.co_name != "<module>"
         if package != "minikafka" and (is_own or code.co_flags & CO_COROUTINE):
-            line = linecache.getline(code.co_filename, frame.f_lineno).strip()
-            return f"{os.path.basename(code.co_filename)}:{frame.f_lineno}: {line}"
+            # Read it once, because the frame is running. Some jumps belong to no line.
+            number = frame.f_lineno or code.co_firstlineno
+            line = linecache.getline(code.co_filename, number).strip()
+            return f"{os.path.basename(code.co_filename)}:{number}: {line}"
         frame = frame.f_back
     return None
