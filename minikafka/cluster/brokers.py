@@ -17,7 +17,7 @@ from minikafka.cluster.local_hosting import LocalHosting
 from minikafka.cluster.node import Node
 from minikafka.cluster.observe import ClusterView
 from minikafka.cluster.timing.loop_watch import LoopWatch
-from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.cluster.timing.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.waiting import Changes
 from minikafka.core.base.addresses import ClientListener, address_text
 from minikafka.core.base.clock import LoopClock
@@ -84,7 +84,7 @@ class Brokers:
         # A simulation starts its clients after the cluster.
         self._refuses_clients = not self.is_simulated
         self.view = ClusterView(self.nodes, self._are_connected)
-        self.changes = Changes()
+        self.changes = Changes(None if self.is_simulated else thread_time_s)
         self.starts: dict[int, int] = {}
         self.first_voters = VoterSet(())
         self.addresses: Mapping[str, str] = {}

@@ -352,6 +352,15 @@ class AsyncCluster:
         return next(iter(self._brokers.addresses.values()))
 
     @property
+    def bootstrap_server(self) -> str:
+        """The address of the first broker, for code that expects a single `host:port`.
+
+        Raises:
+            RuntimeError: the cluster is not started.
+        """
+        return self.bootstrap_servers.partition(",")[0]
+
+    @property
     def load_balancer(self) -> str:
         """One `host:port` for `bootstrap.servers` that outlives the brokers and their addresses.
 

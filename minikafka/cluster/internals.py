@@ -8,6 +8,7 @@ from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.embedded_registry import EmbeddedRegistry
 from minikafka.cluster.security_plan import SecurityPlan
+from minikafka.cluster.waits.waits import Waits
 from minikafka.core.metadata.image import MetadataImage
 
 
@@ -34,3 +35,8 @@ def registry_of(cluster: AsyncCluster) -> EmbeddedRegistry:
 def admin_of(cluster: AsyncCluster, retry_s: float = 0.0) -> AdminClient:
     """Return an admin client whose requests stay in this process."""
     return local_admin(cluster._view, retry_s)
+
+
+def waits_of(cluster: AsyncCluster) -> Waits:
+    """Return the part of a cluster that waits for conditions."""
+    return cluster._waits

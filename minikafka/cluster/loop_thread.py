@@ -15,7 +15,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any, Generic, ParamSpec, TypeVar
 
 from minikafka.cluster.system_threads import Latch, SystemThread
-from minikafka.cluster.timing.seed_and_clock import OwnLoop
+from minikafka.cluster.timing.seed_and_clock import OwnLoop, thread_time_s
 from minikafka.system import frame_of_thread
 
 T = TypeVar("T")
@@ -53,6 +53,9 @@ class LoopThread:
     """One thread that runs one event loop, from `start` to `close`.
 
     `open_` runs first on the loop, and `close_` last.
+
+    Attributes:
+        called_s: the processor time that the loop has spent in the functions of `call`.
     """
 
     def __init__(
@@ -60,6 +63,7 @@ class LoopThread:
         open_: Callable[[], Coroutine[None, None, None]],
         close_: Callable[[], Coroutine[None, None, None]],
     ) -> None:
+        self.called_s = 0.0
         self._open = open_
         self._close = close_
         self._thread: SystemThread | None = None
@@ -148,7 +152,11 @@ class LoopThread:
         """Call a function on the loop and return its result."""
 
         async def called() -> T:
-            return function(*args, **kwargs)
+            began_s = thread_time_s()
+            try:
+                return function(*args, **kwargs)
+            finally:
+                self.called_s += thread_time_s() - began_s
 
         return self.run(called())
 

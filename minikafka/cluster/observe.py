@@ -16,6 +16,7 @@ from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.image import MetadataImage, PartitionImage
 from minikafka.core.quorum.voters import VoterSet
+from minikafka.core.replication.leader import PartitionLeader
 
 if TYPE_CHECKING:
     from minikafka.cluster.fetched_records import Isolation
@@ -304,16 +305,18 @@ class ClusterView:
         replica = self.nodes[leader].broker.replicas.partition((topic, partition))
         return None if replica is None or replica.is_doubtful else replica.log
 
-    def record_count(self, topic: str, partition: int) -> int | None:
-        """Return the number of committed records, or None if no leader is running."""
-        from minikafka.cluster.replica_reading import record_count
+    def leaders(self, topic: str) -> list[PartitionLeader | None]:
+        """Return the leader of each partition, or None for one that no running broker leads.
 
-        log = self.leader_log(topic, partition)
-        return None if log is None else record_count(log)
-
-    def has_record_from(self, topic: str, partition: int, offset: int) -> bool:
-        """Return True if a consumer at `offset` would get a record; markers do not count."""
-        from minikafka.cluster.replica_reading import has_record_from
-
-        log = self.leader_log(topic, partition)
-        return log is None or has_record_from(log, TopicPartition(topic, partition), offset)
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
+        """
+        image = self.image()
+        if topic not in image.topics:
+            raise unknown_topic(topic, image)
+        leaders = []
+        for number, state in enumerate(image.topics[topic].partitions):
+            node = self.nodes.get(state.leader)
+            replica = None if node is None else node.broker.replicas.partition((topic, number))
+            leaders.append(None if replica is None or replica.is_doubtful else replica.leader)
+        return leaders

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from minikafka.cluster.fetched_records import Isolation, consumer_records, without_aborted
+from minikafka.cluster.fetched_records import Isolation, without_aborted
 from minikafka.cluster.partition_state import PartitionState, ReplicaState
-from minikafka.core.base.ids import NO_LEADER, TopicPartition
+from minikafka.core.base.ids import NO_LEADER
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.image import PartitionImage
 from minikafka.core.records.batch import Batch
@@ -57,18 +57,3 @@ def readable_batches(log: PartitionLog, isolation: Isolation) -> Sequence[Batch]
     if isolation == "read_uncommitted":
         return batches
     return without_aborted(batches, log.producers.transactions.aborted_within(start, end))
-
-
-def record_count(log: PartitionLog) -> int:
-    """Return the number of committed records."""
-    batches = readable_batches(log, "read_committed")
-    return sum(batch.record_count for batch in batches if not batch.is_control)
-
-
-def has_record_from(log: PartitionLog, partition: TopicPartition, offset: int) -> bool:
-    """Return True if a consumer at `offset` would get a record; markers do not count."""
-    return any(
-        consumer_records(partition, batch, offset)
-        for batch in reversed(readable_batches(log, "read_committed"))
-        if batch.last_offset >= offset
-    )

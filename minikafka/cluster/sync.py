@@ -115,6 +115,11 @@ class Cluster(Blocking):
         return self._cluster.bootstrap_servers
 
     @property
+    def bootstrap_server(self) -> str:
+        """The address of the first broker, for code that expects a single `host:port`."""
+        return self._cluster.bootstrap_server
+
+    @property
     def load_balancer(self) -> str:
         """One `host:port` that leads to any running broker; see `AsyncCluster.load_balancer`."""
         return self._thread.call(lambda: self._cluster.load_balancer)
@@ -192,14 +197,21 @@ class Cluster(Blocking):
     def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`.
 
-        It is called in the caller's thread, so it may use this cluster or a client.
+        The predicate runs in your thread, so it may block, and may use this cluster or a client.
         """
         timeout = self._cluster._waits.seconds(timeout)
         countdown = self._thread.call(self._cluster._waits.countdown, timeout)
-        attempts = Attempts(holds(predicate), timeout, countdown.passed, self.summary)
+        # Only its calls of the cluster count, because a predicate may do the test's own work.
+        attempts = Attempts(
+            holds(predicate),
+            timeout,
+            countdown.passed,
+            self.summary,
+            lambda: self._thread.called_s,
+        )
         try:
             while not attempts.succeeded():
-                self._thread.run(self._cluster.next_change(attempts.left_s))
+                self._thread.run(self._cluster._waits.before_next_check(attempts, countdown))
         except TimeoutError as error:
             # Drop the inner frames, which would hide the test's own line.
             raise waited_in_loop(error).with_traceback(None) from None

@@ -2,6 +2,7 @@
 
 `Changes.note` is the callback that brokers run after a change. `Attempts` calls the condition and
 keeps the last error for the message; it is the same for blocking and for asynchronous waits.
+`Pace` spaces the checks out, so that a wait does not slow down the work that it waits for.
 """
 
 from __future__ import annotations
@@ -20,6 +21,15 @@ from minikafka.core.base.words import printable
 # therefore called this often at least.
 _RECHECK_S = 0.005
 
+REST_RATIO = 15
+"""A wait rests this many times as long as a check takes."""
+_WAKE_S = 0.0002
+"""The approximate cost of waking a waiter, which is added to the cost of each check."""
+_UNPACED_S = 0.002
+"""A wait does not rest until its checks have cost this much, so short waits end at once."""
+_UNFINISHED_S = 0.5
+"""Time after the timeout in which a condition may finish reading, so that `timeout=0` works."""
+
 KAFKA_SESSION_MS = 9_000
 """Kafka's default of `broker.session.timeout.ms`."""
 
@@ -33,15 +43,43 @@ Condition: TypeAlias = Callable[[], str | None]
 """Checks a condition once: returns None if it holds, else a text about what is missing."""
 
 
+class Unfinished(str):
+    """The result of a `Condition` that has more to read, and wants its next check at once."""
+
+    __slots__ = ()
+
+
+class Pace:
+    """Decides how long one wait rests between its checks."""
+
+    def __init__(self) -> None:
+        self._previous_s = 0.0
+        self._total_s = 0.0
+
+    def rest_s(self, cost_s: float) -> float:
+        """Return the rest after a check that took this much processor time."""
+        # A single slow check is usually caused by an import or a garbage collection.
+        usual_s = min(cost_s, self._previous_s) + _WAKE_S
+        self._previous_s = cost_s
+        self._total_s += usual_s
+        return REST_RATIO * usual_s if self._total_s > _UNPACED_S else 0.0
+
+
 def default_timeout_s(session_ms: int = KAFKA_SESSION_MS) -> float:
     """Return the timeout of a wait, given the brokers' `broker.session.timeout.ms`."""
     return max(10, 5 * session_ms / 1000)
 
 
 class Changes:
-    """Lets any number of waiters sleep until the next change."""
+    """Lets any number of waiters sleep until the next change.
 
-    def __init__(self) -> None:
+    Args:
+        processor_time: measures the cost of checks. None in a simulation, where a check takes no
+            virtual time and nothing may depend on real time.
+    """
+
+    def __init__(self, processor_time: Callable[[], float] | None = None) -> None:
+        self._processor_time = processor_time
         self._waiters: list[asyncio.Future[None]] = []
 
     def note(self) -> None:
@@ -67,6 +105,20 @@ class Changes:
             if waiter in self._waiters:
                 self._waiters.remove(waiter)
 
+    async def before_next_check(self, attempts: Attempts, time: TimeSource) -> None:
+        """Sleep until a condition that did not hold is worth checking again."""
+        if attempts.is_unfinished:
+            await asyncio.sleep(0)
+        elif attempts.rest_s:
+            rested: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+            timer = time.call_later(min(attempts.rest_s, attempts.left_s), _settle, rested)
+            try:
+                await rested
+            finally:
+                timer.cancel()
+        else:
+            await self.wait(attempts.left_s, time)
+
     async def wait_until(
         self,
         condition: Condition,
@@ -84,9 +136,9 @@ class Changes:
             TimeoutError: see `Attempts`.
         """
         time = time or asyncio.get_running_loop()
-        attempts = Attempts(condition, timeout_s, time.time, status)
+        attempts = Attempts(condition, timeout_s, time.time, status, self._processor_time)
         while not attempts.succeeded():
-            await self.wait(attempts.left_s, time)
+            await self.before_next_check(attempts, time)
 
 
 class Attempts:
@@ -96,6 +148,11 @@ class Attempts:
         condition: an error that a Kafka client would retry counts as "not yet".
         now: the time in seconds.
         status: returns the cluster's state for the failure message.
+        processor_time: measures the cost of a check; without it, `rest_s` stays 0.
+
+    Attributes:
+        rest_s: how long to rest after the last check.
+        is_unfinished: True if the last check returned `Unfinished`.
     """
 
     def __init__(
@@ -104,7 +161,12 @@ class Attempts:
         timeout_s: float | None,
         now: Callable[[], float],
         status: Callable[[], str],
+        processor_time: Callable[[], float] | None = None,
     ) -> None:
+        self.rest_s = 0.0
+        self.is_unfinished = False
+        self._pace = Pace()
+        self._processor_time = processor_time
         self._condition = condition
         self._timeout_s = default_timeout_s() if timeout_s is None else timeout_s
         self._now = now
@@ -117,15 +179,19 @@ class Attempts:
         Raises:
             TimeoutError: something is still missing, and the time is up.
         """
+        began_s = 0.0 if self._processor_time is None else self._processor_time()
         try:
             missing = self._condition()
         except (KafkaError, ConnectionLost) as error:
-            if not _is_temporary(error):
+            if not is_temporary(error):
                 raise
             missing = f"the last attempt failed with {error}"
         if missing is None:
             return True
-        if self.left_s <= 0:
+        self.is_unfinished = isinstance(missing, Unfinished)
+        if self._processor_time is not None and not self.is_unfinished:
+            self.rest_s = self._pace.rest_s(self._processor_time() - began_s)
+        if self.left_s <= (-_UNFINISHED_S if self.is_unfinished else 0):
             # Without the last error as context: the message names it.
             raise TimeoutError(
                 f"timed out after {self._timeout_s:g} s: {printable(missing)}\n{self._status()}"
@@ -146,14 +212,20 @@ class Countdown:
     """
 
     def __init__(self, time: TimeSource, seconds: float) -> None:
+        self._time = time
+        self._began = time.time()
         self._passed = 0.0
         self._timer = time.call_later(seconds, self._end, seconds)
 
     def _end(self, seconds: float) -> None:
         self._passed = seconds
 
+    def update(self) -> None:
+        """Read the clock. Only the thread of the event loop may call this."""
+        self._passed = max(self._passed, self._time.time() - self._began)
+
     def passed(self) -> float:
-        """Return 0 until the countdown ends, then its seconds. Any thread may call this."""
+        """Return the seconds up to the last `update`, or to the end. Any thread may call this."""
         return self._passed
 
     def cancel(self) -> None:
@@ -161,7 +233,8 @@ class Countdown:
         self._timer.cancel()
 
 
-def _is_temporary(error: KafkaError | ConnectionLost) -> bool:
+def is_temporary(error: KafkaError | ConnectionLost) -> bool:
+    """Return True if a Kafka client would retry after this error."""
     # A client that cannot reach a broker connects again, although Kafka does not call
     # BROKER_NOT_AVAILABLE retriable.
     return (

@@ -21,12 +21,14 @@ from minikafka.broker.net.http.errors import (
     bad_request,
     unknown_broker,
 )
+from minikafka.cluster.internals import waits_of
 from minikafka.cluster.method_calls import (
     CLUSTER_CALLS,
     WAIT_CALLS,
     AddBroker,
     MethodCall,
     WaitCall,
+    WaitForRecords,
     verb_of,
 )
 from minikafka.faults import (
@@ -181,11 +183,17 @@ async def _cause(kind: type[Fault], fixed: Mapping[str, Any], call: Call) -> dic
     )
     async with lock:
         with refusals(call):
-            result = fault.apply(call.cluster)
+            result = _apply(fault, call)
             result = await result if isawaitable(result) else result
     if isinstance(fault, AddBroker):
         return await get_broker(dataclasses.replace(call, given={"broker": result}))
     return await get_broker(call) if isinstance(fault, BrokerFault) else {}
+
+
+def _apply(fault: Fault, call: Call) -> Any:
+    if isinstance(fault, WaitForRecords):  # the response does not include the records
+        return waits_of(call.cluster).wait_for_count(fault.topic, fault.count, fault.timeout)
+    return fault.apply(call.cluster)
 
 
 def _configs(text: str) -> dict[str, Any]:

@@ -178,7 +178,9 @@ class HttpServer:
             self._state.feed.watch()
             self._state.lag.watch(self._cluster)
             app = App(self._state, Admission(self._token, self._hosts), self._limits)
-            self._server = ConnectionFactory(app.handle, error_response, self._limits)
+            self._server = ConnectionFactory(
+                app.handle, error_response, self._limits, read_only_paths=("/v1/waits/",)
+            )
         return self._server
 
     def _protocol(self) -> asyncio.BaseProtocol:

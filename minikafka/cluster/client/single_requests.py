@@ -230,7 +230,7 @@ class Client:
         part = ProducePartition(partition, memoryview(batch.view))
         request = ProduceRequest(None, acks, timeout_ms, [ProduceTopic(topic, None, [part])])
         leader = await self._leader(topic, partition)
-        answer: ProduceResponse | None = await self.call(
+        answer: ProduceResponse | None = await self._ask(
             leader, ApiKey.PRODUCE, _PRODUCE_VERSION, request
         )
         if answer is None or acks == 0:
@@ -277,7 +277,7 @@ class Client:
             partition_bytes_max=max_bytes,
         )
         leader = await self._leader(topic, partition)
-        answer: FetchResponse = await self.call(leader, ApiKey.FETCH, FETCH_VERSION, request)
+        answer: FetchResponse = await self._ask(leader, ApiKey.FETCH, FETCH_VERSION, request)
         check(answer.error_code)
         result = answer.topics[0].partitions[0]
         check(result.error_code, self._out_of_range(result.error_code, place, offset))
@@ -322,6 +322,10 @@ class Client:
             request = build_request(key, version, request)
         return await self._send(broker_id, key, version, request)
 
+    async def _ask(self, broker_id: int, key: ApiKey, highest: int, request: Any) -> Any:
+        """Send a request that also works in older versions than `highest`."""
+        return await self.call(broker_id, key, highest, request)
+
     async def _send(self, broker_id: int, key: ApiKey, version: int, request: Any) -> Any:
         return await call(
             self._view, broker_id, key, version, request, client_id=self._client_id
@@ -357,7 +361,7 @@ class Client:
             "topics": [{"name": topic, "partitions": [asked]}],
         }
         leader = await self._leader(topic, partition)
-        answer = await self.call(leader, ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
+        answer = await self._ask(leader, ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
         result = answer.topics[0].partitions[0]
         check(result.error_code)
         return ListOffsetsResult(result.offset, int(result.timestamp), result.leader_epoch)
@@ -376,7 +380,7 @@ class Client:
             "producer_epoch": -1,
         }
         broker = self._any_broker()
-        answer = await self.call(
+        answer = await self._ask(
             broker, ApiKey.INIT_PRODUCER_ID, _INIT_PRODUCER_ID_VERSION, shape
         )
         check(answer.error_code)
@@ -417,6 +421,9 @@ class RemoteClient(Client):
     def __init__(self, cluster: RemoteCluster, clock: Clock) -> None:
         super().__init__(ClusterView({}), clock)
         self._cluster = cluster
+
+    async def _ask(self, broker_id: int, key: ApiKey, highest: int, request: Any) -> Any:
+        return await self._cluster.request(broker_id, key, request, highest)
 
     async def _send(self, broker_id: int, key: ApiKey, version: int, request: Any) -> Any:
         return await self._cluster.request(broker_id, key, request, version=version)

@@ -51,9 +51,11 @@ class AsyncExistingCluster:
     ) -> None:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`."""
         now = asyncio.get_running_loop().time
-        attempts = Attempts(holds(predicate), timeout, now, self._cluster.summary)
+        attempts = Attempts(
+            holds(predicate), timeout, now, self._cluster.summary, self._cluster.processor_time
+        )
         while not attempts.succeeded():  # noqa: ASYNC110 - a remote cluster reports no changes
-            await asyncio.sleep(min(attempts.left_s, _POLL_S))
+            await asyncio.sleep(min(attempts.left_s, max(attempts.rest_s, _POLL_S)))
 
 
 class _AwaitedClient:

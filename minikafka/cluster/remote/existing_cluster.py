@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
+from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
@@ -27,16 +28,16 @@ from minikafka.cluster.security.client_settings import (
 )
 from minikafka.cluster.sync import Cluster
 from minikafka.cluster.sync_client import SyncClient
-from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.cluster.timing.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.waiting import KAFKA_SESSION_MS, Attempts, Condition, waited_in_loop
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
     group_has_members,
     holds,
-    topic_has_records,
 )
 from minikafka.cluster.waits.group_view import Group
+from minikafka.cluster.waits.log_progress import RecordCounter, RecordsCondition
 from minikafka.cluster.waits.summary import summary
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.clock import LoopClock
@@ -75,6 +76,7 @@ class ExistingCluster:
         settings: Mapping[str, str] | None = None,
     ) -> None:
         self.bootstrap_servers = bootstrap_servers
+        self.bootstrap_server = bootstrap_servers.partition(",")[0].strip()
         self._refuse = refuse
         self._protocol = (settings or {}).get("security.protocol", "plaintext").lower()
         self._security: ClientSecurity | None = None
@@ -167,7 +169,8 @@ class ExistingCluster:
                 if (len(leaders) != partitions and partitions > 0) or -1 in leaders:
                     return f"broker {broker} does not know all leaders of topic {name!r}"
             # A leader answers this request only after it has begun to lead.
-            self._reader.spans(name)
+            if None in self._reader.spans(name):
+                return f"a leader of topic {name!r} is not ready"
             return None
 
         self._wait(ready, TOPIC_TIMEOUT_S)
@@ -253,16 +256,20 @@ class ExistingCluster:
 
     def summary(self) -> str:
         """Return the topics and groups that were created during the test, as text."""
-        topics = self._reader.topic_names() - self._topics_before
-
-        def count(topic: str, partition: int) -> int | None:
-            span = self._reader.spans(topic)[partition]
-            return None if span is None else span[1] - span[0]
-
-        return summary(self._reader.overview(sorted(topics)), self._new_groups(), count)
+        try:
+            topics = self._reader.topic_names() - self._topics_before
+            overview = self._reader.overview(sorted(topics))
+            try:
+                groups = self._new_groups()
+            except (KafkaError, ConnectionLost) as error:
+                return summary(overview, (), RecordCounter(self._reader), error)
+            return summary(overview, groups, RecordCounter(self._reader))
+        except ConnectionLost as error:
+            return f"topics and groups are unknown: {error}"
 
     def _new_groups(self) -> list[Group]:
-        return [each for each in self._reader.groups() if each.name not in self._groups_before]
+        names = self._reader.group_names() - self._groups_before
+        return [self._reader.group(name) for name in sorted(names)]
 
     def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true."""
@@ -283,19 +290,26 @@ class ExistingCluster:
     ) -> list[Record]:
         """Wait until a topic has at least `count` committed records, and return its records."""
         self._named.add(topic)
-        self._wait(topic_has_records(self._reader, topic, count), timeout)
-        return self.records(topic)
+        condition = RecordsCondition(self._reader, topic, count)
+        self._wait(condition, timeout)
+        return condition.records()
 
     def wait_in_sync(self, topic: str | None = None, timeout: float | None = None) -> None:
         """Wait until every partition has a leader and all its replicas in the ISR."""
         self._wait(all_in_sync(self._reader, topic), timeout)
 
+    def processor_time(self) -> float:
+        """Return the seconds that this object has spent on requests and responses."""
+        return self._thread.call(thread_time_s)
+
     def _wait(self, condition: Condition, timeout_s: float | None) -> None:
         now = self._thread.call(asyncio.get_running_loop).time
-        attempts = Attempts(condition, timeout_s, now, self.summary)
+        attempts = Attempts(condition, timeout_s, now, self.summary, self.processor_time)
         try:
             while not attempts.succeeded():
-                self._thread.run(asyncio.sleep(min(attempts.left_s, _POLL_S)))
+                if not attempts.is_unfinished:
+                    rest_s = min(attempts.left_s, max(attempts.rest_s, _POLL_S))
+                    self._thread.run(asyncio.sleep(rest_s))
         except TimeoutError as error:
             raise waited_in_loop(error).with_traceback(None) from None
 
@@ -313,6 +327,8 @@ class ExistingCluster:
         config = options.get("config") or {}
         if str(options.get("defaults")).strip().lower() == "kafka":
             config = {"broker.session.timeout.ms": KAFKA_SESSION_MS, **config}
+        if not config:
+            return None
         broker = self.brokers[0]
         resource: Shape = {
             "resource_type": _BROKER_RESOURCE,
@@ -320,6 +336,8 @@ class ExistingCluster:
             "configuration_keys": list(config),
         }
         answer = self._reader.ask(broker, ApiKey.DESCRIBE_CONFIGS, {"resources": [resource]})
+        if code := answer.results[0].error_code:
+            return f"configs that the cluster does not show: {ErrorCode(int(code)).name}"
         found = {each.name: each.value for each in answer.results[0].configs}
         for name, value in config.items():
             if found.get(name) != config_text(value):
@@ -336,7 +354,7 @@ class ExistingCluster:
         """
         outer = self._topics_before, self._groups_before, self._created, self._named
         self._topics_before = frozenset(self._reader.topic_names())
-        self._groups_before = frozenset(each.name for each in self._reader.groups())
+        self._groups_before = frozenset(self._reader.group_names())
         self._created, self._named = set(), set()
         try:
             yield

@@ -3,20 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Any
+from typing import Any, cast
 
-from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.errors import ConnectionLost, check
 from minikafka.cluster.client.remote_cluster import RemoteCluster, RemoteTopic
 from minikafka.cluster.client.single_requests import RemoteClient
+from minikafka.cluster.fetched_records import ISOLATION_LEVELS, fetch_request, without_aborted
 from minikafka.cluster.loop_thread import LoopThread
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
-from minikafka.cluster.waits.group_view import Group, groups_at, read_group
+from minikafka.cluster.waiting import is_temporary
+from minikafka.cluster.waits.conditions import ReplicaSet
+from minikafka.cluster.waits.group_view import Group, listed_groups, read_group
+from minikafka.cluster.waits.log_progress import LogChunk, ReadableRange, RecordFinder
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.wire.shapes import Shape
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.batch import Batch
+from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
 _EARLIEST, _LATEST = -2, -1
+_READ_UNCOMMITTED = ISOLATION_LEVELS["read_uncommitted"]
+_READ_COMMITTED = ISOLATION_LEVELS["read_committed"]
 
 
 class RemoteReader:
@@ -28,6 +36,7 @@ class RemoteReader:
         self._cluster = cluster
         self._client = client
         self._run = thread.run
+        self._leaders: dict[TopicPartition, int] = {}
 
     # --- groups ------------------------------------------------------------------------------
 
@@ -45,9 +54,11 @@ class RemoteReader:
         Raises:
             KafkaError: COORDINATOR_NOT_AVAILABLE.
         """
-        shape: Shape = {"key_type": 0, "coordinator_keys": [group_id]}
+        self._run(self._cluster.topics([]))  # brokers may have stopped or started
+        # Before version 4 (Kafka 3.0), the request and the response are about a single key.
+        shape: Shape = {"key_type": 0, "key": group_id, "coordinator_keys": [group_id]}
         answer = self.ask(min(self._cluster.brokers), ApiKey.FIND_COORDINATOR, shape)
-        (found,) = answer.coordinators
+        (found,) = optional(answer, "coordinators", [answer])
         check(found.error_code, found.error_message)
         return int(found.node_id)
 
@@ -59,22 +70,44 @@ class RemoteReader:
             if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 return ()
             raise
-        return [self._span(topic, each.number, each.leader) for each in known.partitions]
+        starts = self._offsets(known, _EARLIEST)
+        ends = self._offsets(known, _LATEST)
+        return [
+            (starts[number], ends[number]) if number in starts and number in ends else None
+            for number in range(len(known.partitions))
+        ]
 
-    def _span(self, topic: str, number: int, leader: int) -> tuple[int, int] | None:
-        if leader not in self._cluster.brokers:
-            return None
-        start = self._run(self._client.list_offsets(topic, number, _EARLIEST))
-        return start.offset, self._run(self._client.list_offsets(topic, number, _LATEST)).offset
+    def _offsets(
+        self, topic: RemoteTopic, timestamp: int, isolation: int | None = _READ_UNCOMMITTED
+    ) -> dict[int, int]:
+        """Return offsets by partition, without those of leaders that are unavailable."""
+        offsets: dict[int, int] = {}
+        for leader in sorted({partition.leader for partition in topic.partitions}):
+            numbers = [
+                partition.number for partition in topic.partitions if partition.leader == leader
+            ]
+            try:
+                offsets |= self._run(
+                    self._cluster.list_offsets(
+                        topic.name, leader, numbers, timestamp, isolation
+                    )
+                )
+            except (KafkaError, ConnectionLost) as error:
+                if not is_temporary(error):
+                    raise
+        return offsets
 
-    def group(self, name: str) -> Group:
+    def group(self, name: str, *, offsets: bool = True) -> Group:
         """Return a group."""
-        return read_group(self, name)
+        return read_group(self, name, offsets=offsets)
 
-    def groups(self) -> list[Group]:
-        """Return all groups, sorted by name."""
-        found = [each for broker in self._cluster.brokers for each in groups_at(self, broker)]
-        return sorted(found, key=lambda group: group.name)
+    def group_names(self) -> set[str]:
+        """Return the names of all groups."""
+        return {
+            listed.group_id
+            for broker in self._cluster.brokers
+            for listed in listed_groups(self, broker)
+        }
 
     # --- topics ------------------------------------------------------------------------------
 
@@ -97,31 +130,72 @@ class RemoteReader:
             for record in self._run(self._client.read(topic, number, isolation))
         ]
 
-    def record_count(self, topic: str) -> int:
-        """Return the number of committed records of a topic."""
-        # Offsets are an upper bound, and transaction markers take up offsets, too.
-        spans = self.spans(topic)
-        return (
-            len(self.records(topic)) if any(span and span[0] < span[1] for span in spans) else 0
+    def record_finder(self) -> RecordFinder:
+        """Return a new finder for the logs of the cluster."""
+        return RecordFinder(self)
+
+    def readable(self, topic: str) -> list[ReadableRange | None]:
+        """Return the range of each partition, or None for one without a running leader."""
+        known = self.topic(topic)
+        starts = self._offsets(known, _EARLIEST)
+        ends = self._offsets(known, _LATEST, _READ_COMMITTED)
+        ranges: list[ReadableRange | None] = [None] * len(known.partitions)
+        for partition in known.partitions:
+            number = partition.number
+            self._leaders[TopicPartition(topic, number)] = partition.leader
+            if number in starts and number in ends:
+                history = known.topic_id, partition.leader_epoch
+                ranges[number] = ReadableRange(starts[number], ends[number], history)
+        return ranges
+
+    def read(self, partition: TopicPartition, offset: int, max_bytes: int) -> LogChunk:
+        """Fetch committed batches from the leader that `readable` has found."""
+        request = fetch_request(
+            {partition: offset}, 0, isolation="read_committed", partition_bytes_max=max_bytes
+        )
+        result = self._run(self._cluster.fetch(self._leaders[partition], request)).get(
+            partition
+        )
+        if result is not None and result.error_code != ErrorCode.OFFSET_OUT_OF_RANGE:
+            check(result.error_code)
+        if result is None or not result.batches:
+            # The log has changed since `readable`, or a quota applies. Waits retry this error.
+            message = f"{partition} returned no records at offset {offset}"
+            raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE, message)
+        batches = cast("Sequence[Batch]", result.batches)
+        return LogChunk(
+            without_aborted(batches, result.aborted_transactions or ()),
+            batches[-1].next_offset,
+            sum(batch.size for batch in batches),
         )
 
-    def has_record_from(self, topic: str, partition: int, offset: int) -> bool:
-        """Return True if a consumer at `offset` would get a record."""
-        return any(each.offset >= offset for each in self.records(topic, partition))
+    def replica_sets(self, topic: str | None) -> Iterator[ReplicaSet]:
+        """Yield the replicas of each partition of a topic, or of all topics."""
+        topics = self._run(self._cluster.topics(None if topic is None else [topic]))
+        for name, known in sorted(topics.items()):
+            check(known.error, f"topic {name!r}")
+            for state in known.partitions:
+                has_leader = state.leader in self._cluster.brokers
+                yield ReplicaSet(name, state.number, has_leader, state.replicas, state.isr)
 
-    def partition_states(self, topic: str | None) -> Iterator[PartitionState]:
-        """Return the partitions of a topic, or of all topics."""
-        names = self.topic_names() if topic is None else {topic}
-        for name in sorted(names):
-            yield from self._states(self.topic(name))
+    def _leader_states(self, topic: RemoteTopic) -> dict[int, ReplicaState]:
+        """Return the offsets of the available leaders, by partition."""
+        # In this order, the offsets are consistent even while a producer writes.
+        starts = self._offsets(topic, _EARLIEST)
+        stable = self._offsets(topic, _LATEST, _READ_COMMITTED)
+        watermarks = self._offsets(topic, _LATEST)
+        ends = self._offsets(topic, _LATEST, None)
+        return {
+            number: ReplicaState(start, ends[number], watermarks[number], stable[number])
+            for number, start in starts.items()
+            if number in stable and number in watermarks and number in ends
+        }
 
     def _states(self, topic: RemoteTopic, *, offsets: bool = False) -> Iterator[PartitionState]:
+        states = self._leader_states(topic) if offsets else {}
         for each in topic.partitions:
             leader = each.leader if each.leader in self._cluster.brokers else None
-            replicas = {}
-            span = self._span(topic.name, each.number, each.leader) if offsets else None
-            if span is not None:
-                replicas[each.leader] = ReplicaState(span[0], span[1], span[1], span[1])
+            replicas = {each.leader: states[each.number]} if each.number in states else {}
             yield PartitionState(
                 topic=topic.name,
                 partition=each.number,

@@ -39,6 +39,9 @@ _TIME = _second_time_module()
 monotonic_s: Callable[[], float] = _TIME.monotonic
 """Returns the seconds of the machine's monotonic clock."""
 
+thread_time_s: Callable[[], float] = _TIME.thread_time
+"""Returns the processor time of the calling thread."""
+
 
 def fresh_seed() -> str:
     """Return a new random seed.

@@ -7,36 +7,42 @@ Kafka cluster over TCP.
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Protocol
+from collections.abc import Callable, Collection, Iterable
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
-from minikafka.cluster.waiting import Condition
+from minikafka.cluster.waiting import Condition, Unfinished
 from minikafka.core.base.words import counted
 
 if TYPE_CHECKING:
-    from minikafka.cluster.partition_state import PartitionState
     from minikafka.cluster.waits.group_view import Group
+    from minikafka.cluster.waits.log_progress import RecordFinder
 
 _SHOWN_MAX = 5
+
+
+class ReplicaSet(NamedTuple):
+    """The replicas of one partition."""
+
+    topic: str
+    partition: int
+    has_leader: bool
+    replicas: Collection[int]
+    isr: Collection[int]
 
 
 class ConditionSource(Protocol):
     """The view of a cluster that the conditions read. Each method may raise `KafkaError`."""
 
-    def group(self, name: str) -> Group:
-        """Return a group."""
+    def group(self, name: str, *, offsets: bool = True) -> Group:
+        """Return a group; `offsets=False` leaves out its offsets, which is quicker."""
         ...
 
-    def record_count(self, topic: str) -> int:
-        """Return the number of committed records of a topic."""
+    def record_finder(self) -> RecordFinder:
+        """Return a new finder for the logs of the cluster."""
         ...
 
-    def has_record_from(self, topic: str, partition: int, offset: int) -> bool:
-        """Return True if a consumer at `offset` would get a record."""
-        ...
-
-    def partition_states(self, topic: str | None) -> Iterable[PartitionState]:
-        """Return the partitions of a topic, or of all topics."""
+    def replica_sets(self, topic: str | None) -> Iterable[ReplicaSet]:
+        """Return the replicas of each partition of a topic, or of all topics."""
         ...
 
 
@@ -63,7 +69,7 @@ def group_has_members(cluster: ConditionSource, name: str, members: int) -> Cond
     """Return a `Condition` for a group with this many members and a stable assignment."""
 
     def condition() -> str | None:
-        group = cluster.group(name)
+        group = cluster.group(name, offsets=False)
         if group.is_stable and len(group.members) == members:
             return None
         if group.state == "Dead":
@@ -79,6 +85,7 @@ def group_has_members(cluster: ConditionSource, name: str, members: int) -> Cond
 
 def group_has_consumed(cluster: ConditionSource, name: str) -> Condition:
     """Return a `Condition` for a group that has committed every record of its topics."""
+    finder = cluster.record_finder()
 
     def condition() -> str | None:
         group = cluster.group(name)
@@ -88,30 +95,27 @@ def group_has_consumed(cluster: ConditionSource, name: str) -> Condition:
             return f"there is no group {name!r}"
         if not group.offsets:
             return f"group {name!r} has no partitions and has committed nothing ({group.state})"
-        behind = [
-            f"{partition} at {offset.committed} of {offset.high_watermark}"
-            for partition, offset in group.offsets.items()
+        return _uncommitted(group, finder)
+
+    return condition
+
+
+def _uncommitted(group: Group, finder: RecordFinder) -> str | None:
+    finder.begin_check()
+    behind = []
+    for partition, offset in group.offsets.items():
+        if offset.lag is None:
+            behind.append(f"{partition} at {offset.committed} of an unknown end")
+        elif offset.lag:
             # Offsets of transaction markers have no record: a lag alone proves nothing.
-            if offset.lag != 0
-            and cluster.has_record_from(*partition, offset=offset.committed or 0)
-        ]
-        if not behind:
-            return None
-        return f"group {name!r} has not committed everything: {_listed(behind)}"
-
-    return condition
-
-
-def topic_has_records(cluster: ConditionSource, topic: str, count: int) -> Condition:
-    """Return a `Condition` for a topic with at least `count` records."""
-
-    def condition() -> str | None:
-        found = cluster.record_count(topic)
-        if found >= count:
-            return None
-        return f"topic {topic!r} has {counted(found, 'record')}, expected {count:,}"
-
-    return condition
+            has_record = finder.has_record_from(partition, offset.committed)
+            if has_record is None and not behind:
+                return Unfinished(f"the rest of {partition} is still being read")
+            if has_record:
+                behind.append(f"{partition} at {offset.committed} of {offset.high_watermark}")
+    if not behind:
+        return None
+    return f"group {group.name!r} has not committed everything: {_listed(behind)}"
 
 
 def all_in_sync(cluster: ConditionSource, topic: str | None) -> Condition:
@@ -119,10 +123,10 @@ def all_in_sync(cluster: ConditionSource, topic: str | None) -> Condition:
 
     def condition() -> str | None:
         behind = []
-        for state in cluster.partition_states(topic):
+        for state in cluster.replica_sets(topic):
             missing = [str(each) for each in state.replicas if each not in state.isr]
             name = f"{state.topic}-{state.partition}"
-            if state.leader is None:
+            if not state.has_leader:
                 behind.append(f"{name} has no leader")
             elif missing:
                 behind.append(f"{name} lacks {' and '.join(missing)}")

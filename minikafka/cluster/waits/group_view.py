@@ -53,7 +53,8 @@ class GroupOffset:
 
     Args:
         committed: the committed offset, or None.
-        high_watermark: end of the partition for consumers; None if it has no running leader.
+        high_watermark: the end of the partition for consumers. None if the partition has no
+            running leader, or if a new leader has not confirmed the end yet.
         lag: number of offsets from the committed one to the high watermark; without a committed
             offset, from the start of the log. None if the high watermark is unknown.
     """
@@ -103,8 +104,24 @@ class Group:
 
     @property
     def lag(self) -> int:
-        """Number of offsets that the group has not committed yet, in all partitions together."""
-        return sum(offset.lag or 0 for offset in self.offsets.values())
+        """The number of offsets that the group has not committed yet, summed over `offsets`.
+
+        Raises:
+            KafkaError: LEADER_NOT_AVAILABLE if the end of a partition is unknown. `wait_until`
+                retries after this error.
+            ValueError: this is a share group, which commits no offsets.
+        """
+        if self.kind == "share":
+            raise ValueError(f"{self.name!r} is a share group, which commits no offsets")
+        total = 0
+        for partition, offset in self.offsets.items():
+            if offset.lag is None:
+                message = (
+                    f"the lag of group {self.name!r} is unknown: {partition} is unavailable"
+                )
+                raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, message)
+            total += offset.lag
+        return total
 
     @property
     def is_stable(self) -> bool:
@@ -113,7 +130,11 @@ class Group:
 
     def __str__(self) -> str:
         members = counted(len(self.members), "member")
-        return f"group {self.name}: {self.state}, {members}, lag {self.lag}"
+        is_unknown = self.kind == "share" or any(
+            offset.lag is None for offset in self.offsets.values()
+        )
+        lag = "unknown" if is_unknown else self.lag
+        return f"group {self.name}: {self.state}, {members}, lag {lag}"
 
 
 class GroupSource(Protocol):
@@ -136,7 +157,7 @@ class GroupSource(Protocol):
         ...
 
 
-def read_group(source: GroupSource, name: str) -> Group:
+def read_group(source: GroupSource, name: str, *, offsets: bool = True) -> Group:
     """Return a group; its state is `Dead` if it does not exist.
 
     Raises:
@@ -145,31 +166,40 @@ def read_group(source: GroupSource, name: str) -> Group:
     coordinator = source.group_coordinator(name)
     if coordinator is None:
         return Group(name)
-    found = groups_at(source, coordinator, only=name)
-    return found[0] if found else Group(name, coordinator=coordinator)
+    for listed in listed_groups(source, coordinator):
+        if listed.group_id == name:
+            return _group(source, coordinator, listed, members=True, offsets=offsets)
+    # A broker also omits a group that it does not coordinate yet, or that the user may not see.
+    # This request fails in both cases.
+    committed_offsets(source, coordinator, name)
+    return Group(name, coordinator=coordinator)
+
+
+def listed_groups(source: GroupSource, broker_id: int) -> Sequence[Any]:
+    """Return the entries of a broker's ListGroups response."""
+    shape: Shape = {"states_filter": [], "types_filter": []}
+    response = source.ask(broker_id, ApiKey.LIST_GROUPS, shape)
+    _check(response)
+    return list(response.groups)
 
 
 def groups_at(
-    source: GroupSource, broker_id: int, *, only: str | None = None, members: bool = True
+    source: GroupSource, broker_id: int, *, members: bool = True, offsets: bool = True
 ) -> list[Group]:
     """Return the groups that a broker coordinates.
 
     Args:
-        only: the group with this name, instead of all.
-        members: False leaves the members out, which takes one request less for each group.
+        members, offsets: False leaves them out, which saves requests for each group.
     """
-    listed = source.ask(
-        broker_id, ApiKey.LIST_GROUPS, {"states_filter": [], "types_filter": []}
-    )
-    _check(listed)
     return [
-        _group(source, broker_id, each, members=members)
-        for each in listed.groups
-        if only is None or each.group_id == only
+        _group(source, broker_id, listed, members=members, offsets=offsets)
+        for listed in listed_groups(source, broker_id)
     ]
 
 
-def _group(source: GroupSource, broker_id: int, listed: Any, *, members: bool) -> Group:
+def _group(
+    source: GroupSource, broker_id: int, listed: Any, *, members: bool, offsets: bool
+) -> Group:
     name = listed.group_id
     kind = str(optional(listed, "group_type", None) or "classic").lower()
     found = _members(source, broker_id, name, kind) if members else ()
@@ -180,7 +210,9 @@ def _group(source: GroupSource, broker_id: int, listed: Any, *, members: bool) -
         kind=kind,
         protocol_type=listed.protocol_type,
         coordinator=broker_id,
-        offsets={} if kind == "share" else _offsets(source, broker_id, listed, found),
+        offsets=_offsets(source, broker_id, listed, found)
+        if offsets and kind != "share"
+        else {},
     )
 
 
@@ -191,8 +223,9 @@ def _members(
     wanted = "groups" if key is ApiKey.DESCRIBE_GROUPS else "group_ids"
     shape: Shape = {wanted: [name], "include_authorized_operations": False}
     (described,) = source.ask(broker_id, key, shape).groups
-    if described.error_code != ErrorCode.NONE:
+    if described.error_code == ErrorCode.GROUP_ID_NOT_FOUND:
         return ()  # the group was deleted after the broker listed it
+    _check(described)
     if kind == "streams":
         return tuple(
             _member(each, _of_tasks(source, described.topology, each.assignment.active_tasks))
@@ -247,7 +280,7 @@ def _assigned(member: Any) -> Iterator[TopicPartition]:
 def _offsets(
     source: GroupSource, broker_id: int, listed: Any, members: Iterable[GroupMember]
 ) -> dict[TopicPartition, GroupOffset]:
-    committed = _committed(source, broker_id, listed.group_id)
+    committed = committed_offsets(source, broker_id, listed.group_id)
     read = [each for member in members for each in member.partitions]
     topics = sorted({each.topic for each in (*committed, *read)})
     spans = {topic: source.spans(topic) for topic in topics}
@@ -278,26 +311,33 @@ def _offset(committed: int | None, metadata: str, span: tuple[int, int] | None) 
     )
 
 
-def _committed(
+def committed_offsets(
     source: GroupSource, broker_id: int, name: str
 ) -> dict[TopicPartition, tuple[int, str]]:
     """Return the committed offsets with their metadata."""
     group: Shape = {"group_id": name, "member_id": None, "member_epoch": -1, "topics": None}
-    shape: Shape = {"groups": [group], "require_stable": False}
-    (answer,) = source.ask(broker_id, ApiKey.OFFSET_FETCH, shape, _NAMED).groups
-    if answer.error_code != ErrorCode.NONE:
-        return {}  # the group was deleted after the broker listed it
-    return {
-        TopicPartition(topic.name, each.partition_index): (
-            each.committed_offset,
-            each.metadata or "",
-        )
-        for topic in answer.topics
-        for each in topic.partitions
-        if each.error_code == ErrorCode.NONE and each.committed_offset >= 0
+    # Before version 8 (Kafka 3.0), the request and the response are about a single group.
+    shape: Shape = {
+        "groups": [group],
+        "group_id": name,
+        "topics": None,
+        "require_stable": False,
     }
+    response = source.ask(broker_id, ApiKey.OFFSET_FETCH, shape, _NAMED)
+    (answer,) = optional(response, "groups", [response])
+    if answer.error_code == ErrorCode.GROUP_ID_NOT_FOUND:
+        return {}  # the group was deleted after the broker listed it
+    _check(answer)
+    committed = {}
+    for topic in answer.topics:
+        for entry in topic.partitions:
+            _check(entry)
+            if entry.committed_offset >= 0:
+                partition = TopicPartition(topic.name, entry.partition_index)
+                committed[partition] = entry.committed_offset, entry.metadata or ""
+    return committed
 
 
 def _check(answer: Any) -> None:
     if answer.error_code != ErrorCode.NONE:
-        raise KafkaError(answer.error_code)
+        raise KafkaError(ErrorCode(int(answer.error_code)))

@@ -6,8 +6,6 @@ without waiting, and without the dispatcher, so that faults and logs of requests
 
 from __future__ import annotations
 
-import contextlib
-import dataclasses
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from types import CoroutineType
@@ -15,13 +13,23 @@ from typing import Any
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.context import RequestContext
+from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.calls import CLIENT_ID
-from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.fetched_records import without_aborted
+from minikafka.cluster.observe import ClusterView, unknown_topic
 from minikafka.cluster.overview import Overview
-from minikafka.cluster.partition_state import PartitionState
-from minikafka.cluster.waits.group_view import Group, groups_at, read_group
+from minikafka.cluster.waits.conditions import ReplicaSet
+from minikafka.cluster.waits.group_view import Group, committed_offsets, groups_at, read_group
+from minikafka.cluster.waits.log_progress import (
+    LogChunk,
+    ReadableRange,
+    RecordCounter,
+    RecordFinder,
+)
 from minikafka.cluster.waits.summary import summary
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER, TopicPartition
+from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.wire.shapes import Shape, build_request, build_response
 from minikafka.core.wire.versions import SERVED, ApiKey
 
@@ -32,17 +40,19 @@ class ObservedCluster:
     def __init__(self, view: ClusterView) -> None:
         self._view = view
 
-    def group(self, name: str) -> Group:
+    def group(self, name: str, *, offsets: bool = True) -> Group:
         """Return a group."""
-        return read_group(LocalGroups(self._view), name)
+        return read_group(LocalGroups(self._view), name, offsets=offsets)
 
     def groups(self, coordinator: int | None, *, members: bool) -> list[Group]:
         """Return all groups, or those of one coordinator, sorted by name.
 
         Raises:
-            KafkaError: BROKER_NOT_AVAILABLE if the coordinator is not running.
+            KafkaError: a coordinator is not running or is loading, so groups could be missing.
         """
-        if coordinator is not None:
+        if coordinator is None:
+            self._require_coordinators()
+        else:
             self._view.node(coordinator)
         source = LocalGroups(self._view)
         brokers = sorted(self._view.nodes) if coordinator is None else [coordinator]
@@ -51,12 +61,20 @@ class ObservedCluster:
         ]
         return sorted(found, key=lambda group: group.name)
 
-    def has_positions(self, group: Group) -> bool:
+    def _require_coordinators(self) -> None:
+        if OFFSETS_TOPIC in self._view.image().topics and None in self._view.leaders(
+            OFFSETS_TOPIC
+        ):
+            message = f"a partition of {OFFSETS_TOPIC} has no running leader"
+            raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
+
+    def has_positions(self, name: str) -> bool:
         """Return True if each member of a group has its position in all of its partitions.
 
         A fetch names no group, only a client id. If connected members of several groups share
         that id, each of them must have fetched the partition on a connection of its own.
         """
+        group = self.group(name, offsets=False)
         if group.kind == "streams":
             return True  # a task pauses its partitions while it restores its state
         nodes, image = self._view.nodes, self._view.image()
@@ -64,15 +82,19 @@ class ObservedCluster:
         for node in nodes.values():
             for client_id, partition, at_ms in node.broker.clients.fetches(image):
                 times[client_id, partition].append(at_ms)
+        source = LocalGroups(self._view)
         readers = Counter(
             (member.client_id, partition)
-            for each in self.groups(None, members=True)
+            for broker in nodes
+            for each in groups_at(source, broker, offsets=False)
             for member in each.members
             if (each.name, member.member_id) in nodes[each.coordinator].broker.groups.connected
             for partition in member.partitions
         )
         runner = nodes[group.coordinator].broker.groups.of(group.name)
-        changed_ms, committed = runner.changed_ms.get(group.name, -1), group.committed
+        changed_ms = runner.changed_ms.get(name, -1)
+        is_share = group.kind == "share"
+        committed = {} if is_share else committed_offsets(source, group.coordinator, name)
         own = [(each.client_id, place) for each in group.members for place in each.partitions]
         return all(
             len(times[key]) >= readers[key] and max(times[key], default=-1) > changed_ms
@@ -83,32 +105,56 @@ class ObservedCluster:
     def summary(self, state: Overview) -> str:
         """Return the topics and groups as text."""
         groups: list[Group] = []
+        problem = None
         for broker in sorted(self._view.nodes):
-            # A coordinator that is loading has no groups yet.
-            with contextlib.suppress(KafkaError):
+            try:
                 groups += self.groups(broker, members=True)
-        return summary(state, groups, self._view.record_count)
+                self._require_coordinators()
+            except KafkaError as error:
+                problem = error
+        return summary(state, groups, RecordCounter(self), problem)
 
-    def record_count(self, topic: str) -> int:
-        """Return the number of committed records of a topic."""
-        counts = (self._view.record_count(topic, each) for each in self._view.partitions(topic))
-        return sum(count or 0 for count in counts)
+    def record_finder(self) -> RecordFinder:
+        """Return a new finder for the logs of the cluster."""
+        return RecordFinder(self)
 
-    def has_record_from(self, topic: str, partition: int, offset: int) -> bool:
-        """Return True if a consumer at `offset` would get a record."""
-        return self._view.has_record_from(topic, partition, offset)
+    def readable(self, topic: str) -> list[ReadableRange | None]:
+        """Return the range of each partition, or None for one without a running leader."""
+        return [
+            None if leader is None else _readable(leader)
+            for leader in self._view.leaders(topic)
+        ]
 
-    def partition_states(self, topic: str | None) -> Iterator[PartitionState]:
-        """Yield the partitions of a topic, or of all topics."""
-        names = sorted(self._view.image().topics) if topic is None else [topic]
+    def read(self, partition: TopicPartition, offset: int, max_bytes: int) -> LogChunk:
+        """Read committed batches from the log of a running leader."""
+        log = self._view.leader_log(*partition)
+        assert log is not None
+        end = log.last_stable_offset
+        batches = log.read(offset, max_bytes, end, at_least_one=True).batches
+        next_offset = batches[-1].next_offset if batches else end
+        aborted = log.producers.transactions.aborted_within(offset, next_offset)
+        size_bytes = sum(batch.size for batch in batches)
+        return LogChunk(without_aborted(batches, aborted), next_offset, size_bytes)
+
+    def replica_sets(self, topic: str | None) -> Iterator[ReplicaSet]:
+        """Yield the replicas of each partition of a topic, or of all topics."""
+        image = self._view.image()
+        if topic is not None and topic not in image.topics:
+            raise unknown_topic(topic, image)
         # The controller removes a crashed broker from the ISR later.
         present = {
             n for n, node in self._view.nodes.items() if node.broker.lifecycle.is_unfenced
         }
-        for name in names:
-            for number in self._view.partitions(name):
-                state = self._view.describe(name, number)
-                yield dataclasses.replace(state, isr=state.isr & present)
+        for name in sorted(image.topics) if topic is None else [topic]:
+            for number, state in enumerate(image.topics[name].partitions):
+                isr = present.intersection(state.isr)
+                yield ReplicaSet(name, number, state.leader != NO_LEADER, state.replicas, isr)
+
+
+def _readable(leader: PartitionLeader) -> ReadableRange:
+    log = leader.log
+    history = log.topic_id, leader.leader_epoch, log.compacted_to
+    return ReadableRange(log.log_start_offset, log.last_stable_offset, history)
 
 
 class LocalGroups:
@@ -154,13 +200,16 @@ class LocalGroups:
         """Return log start and high watermark of each partition; None without a leader."""
         if topic not in self._spans:
             known = topic in self._view.image().topics
-            numbers = self._view.partitions(topic) if known else ()
-            self._spans[topic] = [self._span(topic, number) for number in numbers]
+            leaders = self._view.leaders(topic) if known else ()
+            self._spans[topic] = [_span(leader) for leader in leaders]
         return self._spans[topic]
 
-    def _span(self, topic: str, number: int) -> tuple[int, int] | None:
-        log = self._view.leader_log(topic, number)
-        return None if log is None else (log.log_start_offset, log.high_watermark)
+
+def _span(leader: PartitionLeader | None) -> tuple[int, int] | None:
+    # The high watermark of a new leader can be below that of the previous one (KIP-207).
+    if leader is None or leader.log.high_watermark < leader.leader_epoch_start_offset:
+        return None
+    return leader.log.log_start_offset, leader.log.high_watermark
 
 
 def _finished(coroutine: CoroutineType[Any, Any, Any]) -> Any:

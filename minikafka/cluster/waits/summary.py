@@ -13,8 +13,9 @@ from minikafka.cluster.overview import Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.waits.group_view import Group
+from minikafka.cluster.waits.log_progress import RecordCount
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.words import counted, printable
+from minikafka.core.base.words import printable
 
 LINES_MAX = 36
 """Lines of a summary. A message has a few more, and stays below 40."""
@@ -22,7 +23,7 @@ LINES_MAX = 36
 _PARTITIONS_MAX = 8
 _MEMBERS_MAX = 6
 
-CountRecords = Callable[[str, int], int | None]
+CountRecords = Callable[[str, int], RecordCount | None]
 _LINES_MAX = 38
 _FAULTS_MAX = 6
 _REQUESTS_MAX = 6
@@ -31,11 +32,17 @@ _EXAMINED_MAX = 1_000
 _USUAL = frozenset({ErrorCode.MEMBER_ID_REQUIRED})
 
 
-def summary(state: Overview, groups: Iterable[Group], count: CountRecords) -> str:
+def summary(
+    state: Overview,
+    groups: Iterable[Group],
+    count: CountRecords,
+    groups_error: Exception | None = None,
+) -> str:
     """Return brokers, topics and groups, in at most `LINES_MAX` lines.
 
     Args:
         count: returns the number of records of a partition, or None without a leader.
+        groups_error: the reason why `groups` may be incomplete.
     """
     lines = _brokers(state)
     if state.metadata_offset < 0:
@@ -45,6 +52,8 @@ def summary(state: Overview, groups: Iterable[Group], count: CountRecords) -> st
         lines += _topic(topic, count)
     if not own:
         lines.append("no topics")
+    if groups_error is not None:
+        lines.append(f"groups may be missing: {groups_error}")
     for group in groups:
         lines += _group(group)
     lines += [
@@ -78,7 +87,7 @@ def _topic(topic: TopicState, count: CountRecords) -> list[str]:
 
     def dull(each: PartitionState) -> tuple[bool, bool, int]:
         in_sync = each.leader is not None and len(each.isr) == len(each.replicas)
-        return in_sync, not records[each.partition], each.partition
+        return in_sync, records[each.partition] == RecordCount(0), each.partition
 
     is_long = len(records) > _PARTITIONS_MAX
     ranked = sorted(topic.partitions, key=dull)[_PARTITIONS_MAX - 1 :] if is_long else []
@@ -86,19 +95,27 @@ def _topic(topic: TopicState, count: CountRecords) -> list[str]:
     shown = (each for each in topic.partitions if each.partition not in hidden)
     lines = [_partition(each, records[each.partition]) for each in shown]
     if hidden:
-        others = counted(sum(records[number] or 0 for number in hidden), "record")
+        others = _total([records[number] for number in sorted(hidden)])
         lines.append(f"{topic.name}: {len(hidden)} more partitions with {others}")
     return lines
 
 
-def _partition(state: PartitionState, records: int | None) -> str:
+def _total(counts: Sequence[RecordCount | None]) -> str:
+    known = [count for count in counts if count is not None]
+    if len(known) < len(counts):
+        return "an unknown number of records"
+    is_exact = all(count.is_exact for count in known)
+    return str(RecordCount(sum(count.number for count in known), is_exact))
+
+
+def _partition(state: PartitionState, records: RecordCount | None) -> str:
     leader = "none" if state.leader is None else state.leader
     isr = ",".join(map(str, sorted(state.isr)))
     missing = [str(each) for each in state.replicas if each not in state.isr]
     line = f"{state.topic}-{state.partition}: leader={leader} isr={isr}"
     if missing:
         line += f" (not in sync: {','.join(missing)})"
-    return f"{line}, {'records unknown' if records is None else counted(records, 'record')}"
+    return f"{line}, {'records unknown' if records is None else records}"
 
 
 def _group(group: Group) -> list[str]:

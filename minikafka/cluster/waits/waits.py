@@ -8,13 +8,12 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.waiting import Condition, Countdown, default_timeout_s
+from minikafka.cluster.waiting import Attempts, Condition, Countdown, default_timeout_s
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
     group_has_members,
     holds,
-    topic_has_records,
 )
 from minikafka.core.base.arguments import checks_arguments
 
@@ -66,8 +65,8 @@ class Waits:
             members: False leaves the members out, which is quicker.
 
         Raises:
-            KafkaError: COORDINATOR_LOAD_IN_PROGRESS while a group moves to another broker;
-                BROKER_NOT_AVAILABLE if `coordinator` is not running.
+            KafkaError: COORDINATOR_NOT_AVAILABLE or COORDINATOR_LOAD_IN_PROGRESS while groups
+                move to another broker; BROKER_NOT_AVAILABLE if `coordinator` is not running.
         """
         return self._observed.groups(coordinator, members=members)
 
@@ -84,10 +83,11 @@ class Waits:
     async def wait_until(
         self, predicate: Callable[[], object], timeout: float | None = None
     ) -> None:
-        """Wait until `predicate()` returns true. It is called after every change of the cluster.
+        """Wait until `predicate()` returns true.
 
-        A `KafkaError` of the predicate that a client would retry counts as false: no leader, an
-        unknown topic, a coordinator that is loading.
+        The predicate is called every few milliseconds, or less often if it is expensive, so that
+        it does not slow the brokers down. If it raises a `KafkaError` that a client would retry,
+        such as a missing leader or an unknown topic, the wait continues.
 
         Args:
             predicate: must not block; in `Cluster` it runs in the caller's thread and may block.
@@ -123,7 +123,7 @@ class Waits:
         deadline = now() + self.seconds(timeout)
         unstable = group_has_members(observed, name, members)
         await self._wait_for(unstable, timeout)
-        ready = holds(lambda: not unstable() and observed.has_positions(observed.group(name)))
+        ready = holds(lambda: not unstable() and observed.has_positions(name))
         try:
             await self._wait_for(ready, min(self.seconds(None) / 2, deadline - now()))
         except TimeoutError:
@@ -159,8 +159,19 @@ class Waits:
         Raises:
             TimeoutError: there are fewer records; the message has their number.
         """
-        await self._wait_for(topic_has_records(self._observed, topic, count), timeout)
-        return self._view.records(topic)
+        from minikafka.cluster.waits.log_progress import RecordsCondition
+
+        condition = RecordsCondition(self._observed, topic, count)
+        await self._wait_for(condition, timeout)
+        return condition.records()
+
+    async def wait_for_count(self, topic: str, count: int, timeout: float | None) -> None:
+        """Wait as `wait_for_records` does, but neither keep nor decode the records."""
+        from minikafka.cluster.waits.log_progress import RecordsCondition
+
+        await self._wait_for(
+            RecordsCondition(self._observed, topic, count, keep=False), timeout
+        )
 
     async def wait_in_sync(
         self, topic: str | None = None, timeout: float | None = None
@@ -179,6 +190,11 @@ class Waits:
     async def next_change(self, timeout: float) -> None:
         """Wait for the next change of the cluster, for some milliseconds at most."""
         await self._changes.wait(timeout, self._brokers.hosting.time)
+
+    async def before_next_check(self, attempts: Attempts, countdown: Countdown) -> None:
+        """Sleep until a wait in another thread should check its condition again."""
+        countdown.update()
+        await self._changes.before_next_check(attempts, self._brokers.hosting.time)
 
     def countdown(self, seconds: float) -> Countdown:
         """Start the countdown of a wait in another thread."""

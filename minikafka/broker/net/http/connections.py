@@ -1,8 +1,8 @@
 """The connections of the HTTP API and of the schema registry: their limits, and their end.
 
-When a client disconnects, its GET request ends: a listener of events or a waiting fetch would
-otherwise keep its place among the connections. Other requests take effect as if their client had
-stayed.
+When a client disconnects, a request that only reads is cancelled: an event stream, a fetch or a wait
+would otherwise keep its place among the connections. Other requests take effect as if their client
+had stayed.
 """
 
 from __future__ import annotations
@@ -38,6 +38,7 @@ class ConnectionFactory(web.Server):
     Args:
         handler: returns the response to a request.
         refusal: returns the response for an error that occurs before `handler` runs.
+        read_only_paths: prefixes of the paths whose requests only read, whatever their method.
     """
 
     def __init__(
@@ -45,6 +46,7 @@ class ConnectionFactory(web.Server):
         handler: Callable[[web.BaseRequest], Awaitable[web.StreamResponse]],
         refusal: Callable[[HttpError], web.Response],
         limits: Limits,
+        read_only_paths: tuple[str, ...] = (),
     ) -> None:
         # Invalid requests of clients do not belong in the output of the cluster.
         logger = logging.Logger("minikafka.http")
@@ -57,6 +59,7 @@ class ConnectionFactory(web.Server):
             logger=logger,
         )
         self._answer, self.refusal, self._limits = handler, refusal, limits
+        self._read_only_paths = read_only_paths
         self._silent: dict[object, asyncio.TimerHandle] = {}
         self._reading: dict[object, asyncio.Task[None]] = {}
         self._open: dict[object, asyncio.WriteTransport] = {}
@@ -74,7 +77,7 @@ class ConnectionFactory(web.Server):
 
     async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
         self._stop_timer(request.protocol)
-        if request.method != "GET":
+        if request.method != "GET" and not request.path.startswith(self._read_only_paths):
             return await self._answer(request)
         self._reading[request.protocol] = request.task
         try:
@@ -96,7 +99,7 @@ class ConnectionFactory(web.Server):
     def connection_lost(
         self, handler: web.RequestHandler, exc: BaseException | None = None
     ) -> None:
-        """End the GET request of a client that has disconnected."""
+        """Cancel the read-only request of a client that has disconnected."""
         super().connection_lost(handler, exc)
         self._open.pop(handler, None)
         self._stop_timer(handler)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group, GroupMember
+from minikafka.cluster.waits.log_progress import RecordCount
 from minikafka.cluster.waits.summary import LINES_MAX, summary
 
 
@@ -31,7 +32,7 @@ def text(*topics: TopicState, groups: tuple[Group, ...] = (), records: int = 0) 
     brokers.append(BrokerState(2, "paused", False, None, None, None))
     brokers.append(BrokerState(3, "down", None, None, None, None))
     state = Overview("c", 1, 7, tuple(brokers), {each.name: each for each in topics}, 0)
-    return summary(state, groups, lambda _, number: records if number else None)
+    return summary(state, groups, lambda _, number: RecordCount(records) if number else None)
 
 
 def test_topics_are_shown_with_leader_isr_and_records() -> None:
