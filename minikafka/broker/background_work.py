@@ -32,6 +32,7 @@ class BackgroundWork:
         self._name = name
         self._tasks: dict[asyncio.Task[Any], None] = {}
         self._periodic: dict[str, Timer] = {}
+        self._first_calls: dict[str, tuple[float, Callable[[], None]]] = {}
 
     def spawn(self, coroutine: Coroutine[Any, Any, T]) -> Deferred[T]:
         """Run `coroutine` as a task; the returned value is set when the task ends."""
@@ -96,6 +97,13 @@ class BackgroundWork:
 
         delay_ms = interval_ms if first_ms is None else first_ms
         self._periodic[name] = self._timers.call_later(delay_ms / 1000, fire)
+        self._first_calls[name] = delay_ms / 1000, fire
+
+    def restart_periods(self) -> None:
+        """Schedule all periodic actions as if the broker had just started."""
+        for name, (delay_s, fire) in self._first_calls.items():
+            self._periodic[name].cancel()
+            self._periodic[name] = self._timers.call_later(delay_s, fire)
 
     async def pause(self, seconds: float) -> None:
         """Wait. Cancellation: safe."""
@@ -111,6 +119,7 @@ class BackgroundWork:
         for timer in self._periodic.values():
             timer.cancel()
         self._periodic.clear()
+        self._first_calls.clear()
         # Metadata that arrives meanwhile can start another task.
         while tasks := [task for task in self._tasks if not task.done()]:
             for task in tasks:

@@ -170,6 +170,7 @@ class AsyncCluster:
         self._voters = VoterAdmin(brokers)
         self._balancer = LoadBalancer(brokers)
         topics = TopicAdmin(brokers, waits, self._has_default_factor)
+        self._snapshots = Snapshots(brokers, waits, self._faults)
         parts = (
             self._view,
             waits,
@@ -183,7 +184,7 @@ class AsyncCluster:
             AclAdmin(brokers, waits),
             QuotaAdmin(brokers, waits),
             MetricsAdmin(brokers, waits),
-            Snapshots(brokers, waits, self._faults),
+            self._snapshots,
         )
         self._parts = {type(part).__name__: part for part in parts}
 

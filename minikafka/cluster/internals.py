@@ -7,6 +7,7 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.embedded_registry import EmbeddedRegistry
+from minikafka.cluster.restoring import Snapshots
 from minikafka.cluster.security_plan import SecurityPlan
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.metadata.image import MetadataImage
@@ -40,3 +41,8 @@ def admin_of(cluster: AsyncCluster, retry_s: float = 0.0) -> AdminClient:
 def waits_of(cluster: AsyncCluster) -> Waits:
     """Return the part of a cluster that waits for conditions."""
     return cluster._waits
+
+
+def snapshots_of(cluster: AsyncCluster) -> Snapshots:
+    """Return the part of a cluster that saves and restores its state."""
+    return cluster._snapshots

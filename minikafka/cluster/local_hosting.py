@@ -82,7 +82,8 @@ class LocalHosting:
         self.clock = clock
         self.time = network.time
         self._timers = MovableTimers(network.time)
-        self._storages: dict[int, MemoryStorage] = {}
+        self._storages: dict[int, SavedStorage] = {}
+        self.fault_count = 0  # includes advances of the clock
         self._directories = Directories(seeds)
         self._seeds = seeds
         self.reserved_ports = ReservedPorts()
@@ -109,11 +110,14 @@ class LocalHosting:
 
     def advance(self, ms: int) -> None:
         """Move the clock forward, and the timers that run on it."""
+        self.fault_count += 1
         self.clock.lead_ms += ms
         self._timers.advance(ms / 1000)
 
     def publish(self, fault: Fault) -> None:
         """Pass a fault that happens now to `on_fault`."""
+        if not isinstance(fault, Heal):
+            self.fault_count += 1
         for function in self.on_fault:
             function(fault)
 
@@ -241,7 +245,13 @@ class LocalHosting:
 
     def storage(self, broker: int) -> MemoryStorage | FileStorage:
         """Return the storage of a broker; an empty one if the broker is new."""
-        return self._storages.setdefault(broker, MemoryStorage())
+        return self.memory(broker)
+
+    def memory(self, broker: int) -> SavedStorage:
+        """Return the storage of a broker that has no files."""
+        if broker not in self._storages:
+            self._storages[broker] = SavedStorage(MemoryStorage(), {})
+        return self._storages[broker]
 
     def put_back(self, disks: Disks) -> None:
         """Replace the disks of all brokers by copies of `disks`, while every broker is down.

@@ -78,6 +78,7 @@ class RequestFaults:
             rules = self._traffic.rules = FaultRules(
                 lambda name: self._seeds.generator(name).random
             )
+        self._traffic.rules_added += 1
         return rules.add(rule, lambda fault: self._run(rules.remove, fault))
 
     def request_log(self) -> RequestLog:

@@ -57,23 +57,31 @@ class ContinuedLogs:
         down: Collection[Storage],
         disks: Disks,
         brokers: Collection[int],
+        only: Collection[TopicPartition] | None = None,
     ) -> None:
         """Find the newest replica of each log, in the running brokers and in those that are down.
 
         Args:
             disks, brokers: those of the snapshot.
+            only: the partitions that are restored; None for all.
         """
         for name in self._owners if view.nodes else ():
             self.image = _with_topic(self.image, view.image(), name, brokers)
-        for name, topic in self.image.topics.items():
-            for place in (TopicPartition(name, n) for n in range(len(topic.partitions))):
-                may_have_ended = TRANSACTIONS_TOPIC in self._owners and _is_open(disks, place)
-                if place in self._fetched or name in self._owners or may_have_ended:
-                    logs = [*view.logs(*place).values()]
-                    logs += [_stored_log(storage, self.image, place) for storage in down]
-                    logs = [log for log in logs if log.topic_id == topic.topic_id]
-                    logs.sort(key=lambda log: (log.epochs.latest_epoch, log.log_end_offset))
-                    self._later += logs[-1:]
+        topics = self.image.topics
+        if only is None:
+            only = [
+                TopicPartition(name, number)
+                for name, topic in topics.items()
+                for number in range(len(topic.partitions))
+            ]
+        for place in sorted(place for place in only if place.topic in topics):
+            may_have_ended = TRANSACTIONS_TOPIC in self._owners and _is_open(disks, place)
+            if place in self._fetched or place.topic in self._owners or may_have_ended:
+                logs = [*view.logs(*place).values()]
+                logs += [_stored_log(storage, self.image, place) for storage in down]
+                logs = [log for log in logs if log.topic_id == topics[place.topic].topic_id]
+                logs.sort(key=lambda log: (log.epochs.latest_epoch, log.log_end_offset))
+                self._later += logs[-1:]
 
     def write(self, storage_of: Callable[[int], Storage], image: MetadataImage) -> None:
         """Continue the logs on the disks that were put back, for the ISRs of this image."""

@@ -1,8 +1,9 @@
 """Takes snapshots of a whole cluster in memory, and restores them.
 
-A snapshot copies all disks and the applied metadata in one turn of the event loop. `restore` ends
-all brokers as killed processes, puts the disks back, and starts the brokers again behind the same
-listeners.
+A snapshot copies all disks and the applied metadata in one turn of the event loop. If only
+records, groups and new topics have to be undone, `restore` replaces the changed logs in the running
+brokers; see `rewinding`. Otherwise it ends all brokers as killed processes, puts the disks back, and
+starts the brokers again behind the same listeners.
 
 Rules of this file
     acknowledged-stays: A snapshot has every record that was acknowledged before it.
@@ -16,29 +17,32 @@ from __future__ import annotations
 
 import asyncio
 import warnings
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
 from minikafka.broker.broker import incarnation_id
-from minikafka.broker.connected_clients import ConnectedClients
 from minikafka.broker.purgatory import settled
 from minikafka.broker.quorum.quorum_driver import open_quorum_machine
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.local_hosting import Disks, LocalHosting
 from minikafka.cluster.node import Node
 from minikafka.cluster.request_faults import RequestFaults
+from minikafka.cluster.saved_cluster import (
+    LogMarks,
+    Member,
+    SavedCluster,
+    changed_partitions,
+    log_marks,
+)
 from minikafka.cluster.timing.cluster_clock import TURNS, pause
 from minikafka.cluster.waits.waits import Waits
-from minikafka.core.base.config import BrokerConfig
-from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.log.saved_log import SavedLog
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.machine import QuorumMachine
-from minikafka.core.quorum.voters import VoterSet
 from minikafka.faults import Heal
 
 if TYPE_CHECKING:
@@ -48,9 +52,6 @@ if TYPE_CHECKING:
 RESTORE_TIMEOUT_S = 30.0
 """Time for the brokers to register before `restore` fails."""
 
-_Member = tuple[str, str]
-"""A group id and a member id."""
-
 
 class ClusterSnapshot(Struct, frozen=True, eq=False):
     """The state of a cluster at one moment: from `snapshot`, for `restore` of the same cluster.
@@ -58,18 +59,7 @@ class ClusterSnapshot(Struct, frozen=True, eq=False):
     It stays valid while the cluster changes, and can be restored any number of times.
     """
 
-    # Ids of all brokers, of those that ran, and of those whose registration was valid.
-    _brokers: tuple[int, ...]
-    _running: tuple[int, ...]
-    _registered: tuple[int, ...]
-    _hosting: LocalHosting
-    _disks: Disks
-    _image: MetadataImage
-    _voters: VoterSet
-    _given: Mapping[str, ConfigInput]
-    _configs: Mapping[int, BrokerConfig]
-    _members: Mapping[_Member, int]  # with the partition of the coordinator
-    _clients: Collection[ConnectedClients]  # not copied: they outlive a broker that crashes
+    _saved: SavedCluster
 
     __repr__ = object.__repr__
 
@@ -82,7 +72,12 @@ class Snapshots:
         self._waits = waits
         self._faults = faults
         self._restoring = asyncio.Lock()
-        self._provisional: set[_Member] = set()
+        self._provisional: set[Member] = set()
+        self._saves = 0
+        self._restores = 0
+        self._last_restored = 0
+        self._saves_at_restore = 0
+        self._faults_at_restart = 0
 
     async def snapshot(self) -> ClusterSnapshot:
         """Return the state of the cluster, for `restore`.
@@ -94,6 +89,22 @@ class Snapshots:
         Raises:
             RuntimeError: the cluster is simulated or has `data`, or most voters of the metadata
                 quorum are down.
+        """
+        return ClusterSnapshot(self.save())
+
+    def version(self) -> object:
+        """Return a value that changes with the cluster's state, and costs the same at any size."""
+        hosting = self._local_hosting()
+        disks = [hosting.memory(broker) for broker in self._brokers.ids]
+        sizes = [(disk.size_bytes, disk.piece_count) for disk in disks]
+        offsets = [node.broker.image.offset for node in self._brokers.nodes.values()]
+        return self._restores, self._fault_count(), sizes, offsets
+
+    def save(self, previous: SavedCluster | None = None) -> SavedCluster:
+        """Return the state of the cluster; see `snapshot`.
+
+        Args:
+            previous: a state that is no longer needed. Its copies of unchanged logs are reused.
         """
         hosting = self._local_hosting()
         nodes = self._brokers.nodes
@@ -109,21 +120,51 @@ class Snapshots:
                 "before you take a snapshot"
             )
             raise RuntimeError(message)
-        return ClusterSnapshot(
-            _brokers=self._brokers.ids,
-            _running=tuple(sorted(nodes)),
-            _registered=tuple(
+        marks = log_marks(nodes)
+        self._saves += 1
+        return SavedCluster(
+            number=self._saves,
+            fault_count=self._fault_count(),
+            marks=marks,
+            brokers=self._brokers.ids,
+            running=tuple(sorted(nodes)),
+            registered=tuple(
                 broker for broker in sorted(nodes) if _is_registered(nodes[broker], image)
             ),
-            _hosting=hosting,
-            _disks=hosting.disks({broker: _saved_logs(node) for broker, node in nodes.items()}),
-            _image=image,
-            _voters=voters,
-            _given=self._brokers.given,
-            _configs=dict(self._brokers.configs),
-            _members=self._members(),
-            _clients=[node.broker.clients for node in nodes.values()],
+            hosting=hosting,
+            disks=self._copy_disks(previous, marks),
+            image=image,
+            voters=voters,
+            given=self._brokers.given,
+            configs=dict(self._brokers.configs),
+            members=self._members(),
+            clients=[node.broker.clients for node in nodes.values()],
         )
+
+    def _copy_disks(self, previous: SavedCluster | None, marks: LogMarks) -> Disks:
+        hosting = self._local_hosting()
+        nodes = self._brokers.nodes
+        if (
+            previous is None
+            or not self._descends_from(previous)
+            or previous.fault_count != self._fault_count()
+            or previous.marks.keys() != marks.keys()
+        ):
+            return hosting.disks({broker: _saved_logs(node) for broker, node in nodes.items()})
+        for partition in sorted(changed_partitions(previous.marks, marks)):
+            logs = self._brokers.view.logs(*partition)
+            for broker in nodes:
+                state = logs[broker].save() if broker in logs else None
+                storage = previous.disks.storages[broker]
+                storage.replace_log(str(partition), hosting.memory(broker), state)
+        return previous.disks
+
+    def _descends_from(self, saved: SavedCluster) -> bool:
+        """Return False if another snapshot was restored, so equal offsets may hide a change."""
+        return saved.number == self._last_restored or saved.number > self._saves_at_restore
+
+    def _fault_count(self) -> int:
+        return self._local_hosting().fault_count + self._brokers.traffic.rules_added
 
     async def restore(self, snapshot: ClusterSnapshot, *, keep_clients: bool = False) -> None:
         """Return to the state of a snapshot of this cluster.
@@ -147,32 +188,76 @@ class Snapshots:
         hosting = self._local_hosting()
         if not isinstance(snapshot, ClusterSnapshot):
             raise TypeError(f"snapshot must come from snapshot(), not {snapshot!r}")
-        if snapshot._hosting is not hosting:
+        if snapshot._saved.hosting is not hosting:
             raise ValueError("the snapshot is of another cluster: restore it there")
         async with self._restoring:
-            await self._restore(snapshot, keep_clients)
+            await self._restore(snapshot._saved, keep_clients)
 
-    async def _restore(self, snapshot: ClusterSnapshot, keep: bool) -> None:
+    async def _restore(self, snapshot: SavedCluster, keep: bool) -> None:
         from minikafka.cluster.restored_logs import ContinuedLogs
+        from minikafka.cluster.rewinding import can_rewind
 
-        brokers, hosting = self._brokers, snapshot._hosting
+        brokers, hosting = self._brokers, snapshot.hosting
         await self._end_faults(hosting)
         members = self._running_members(snapshot)
         if not keep:
-            members.intersection_update(snapshot._members)
+            members.intersection_update(snapshot.members)
             self._provisional.clear()
         groups, problems = self._running_groups(snapshot, members if keep else ())
-        clients = [*snapshot._clients, *(n.broker.clients for n in brokers.nodes.values())]
+        clients = [*snapshot.clients, *(n.broker.clients for n in brokers.nodes.values())]
+        continued = ContinuedLogs(snapshot.image, groups, clients if keep else ())
+        in_place = (
+            self._fault_count() == self._faults_at_restart
+            and self._descends_from(snapshot)
+            and can_rewind(brokers, snapshot)
+        )
+        self._restores += 1
+        self._last_restored = 0  # in case this restore is interrupted
+        self._saves_at_restore = self._saves
+        await (self._rewind if in_place else self._restart)(snapshot, continued, members, keep)
+        self._last_restored = snapshot.number
+        for problem in problems:
+            warnings.warn(problem, stacklevel=1)
+
+    async def _rewind(
+        self, snapshot: SavedCluster, continued: ContinuedLogs, members: set[Member], keep: bool
+    ) -> None:
+        from minikafka.cluster.rewinding import rewind
+
+        brokers = self._brokers
+        nodes = list(brokers.nodes.values())
+        servers = [server for node in nodes for server in node.client_servers]
+        for server in servers:
+            server.hold()
+        try:
+            for broker in () if keep else brokers.nodes:
+                brokers.connections.end_all(broker, "the cluster was restored")
+            offset = await rewind(brokers, snapshot, continued, keep)
+            await self._waits.wait_until(
+                lambda: all(node.broker.image.offset >= offset for node in nodes)
+            )
+            await self._keep_members(snapshot, members)
+            brokers.traffic.journal.clear()
+            brokers.connections.forget_closed()
+        finally:
+            for server in servers:
+                server.release()
+
+    async def _restart(
+        self, snapshot: SavedCluster, continued: ContinuedLogs, members: set[Member], keep: bool
+    ) -> None:
+        brokers = self._brokers
+        hosting = snapshot.hosting
+        self._faults_at_restart = self._fault_count()
         down = [hosting.storage(broker) for broker in self._down()]
-        continued = ContinuedLogs(snapshot._image, groups, clients if keep else ())
-        continued.find(brokers.view, down, snapshot._disks, snapshot._registered)
+        continued.find(brokers.view, down, snapshot.disks, snapshot.registered)
         machines = [node.broker.quorum.machine for node in brokers.nodes.values()]
         machines += [self._stored_machine(hosting, broker) for broker in self._down()]
         former = [node.broker.replicas for node in brokers.nodes.values()]
         reused = {
             broker: node
             for broker, node in brokers.nodes.items()
-            if broker in snapshot._running and broker not in brokers.rotated_keys
+            if broker in snapshot.running and broker not in brokers.rotated_keys
         }
         servers = [server for node in reused.values() for server in node.client_servers]
         for server in servers:
@@ -185,7 +270,7 @@ class Snapshots:
             self._put_back(snapshot, machines, continued)
             for replicas in former:
                 replicas.release()
-            for broker in snapshot._running:
+            for broker in snapshot.running:
                 await brokers.start_node(broker, reused.pop(broker, None))
             brokers.traffic.journal.clear()
             brokers.connections.forget_closed()
@@ -196,8 +281,6 @@ class Snapshots:
                 await node.unplug()
             for server in servers:
                 server.release()
-        for problem in problems:
-            warnings.warn(problem, stacklevel=1)
 
     async def _end_faults(self, hosting: LocalHosting) -> None:
         self._faults.clear()
@@ -206,36 +289,36 @@ class Snapshots:
         for _ in range(TURNS):  # the brokers notice which clients have closed their connections
             await pause(hosting.time, 0)
 
-    def _members(self) -> dict[_Member, int]:
+    def _members(self) -> dict[Member, int]:
         return {
             member: runner.partition.topic_partition.partition
             for runner in self._group_runners()
             for member in runner.coordinator.members()
         }
 
-    def _running_members(self, snapshot: ClusterSnapshot) -> set[_Member]:
+    def _running_members(self, snapshot: SavedCluster) -> set[Member]:
         """Return the members of the snapshot that have not left, and new ones with a client."""
         loaded = [each for each in self._group_runners() if not each.loading]
         known = {each.partition.topic_partition.partition for each in loaded}
         connected = [node.broker.groups.connected for node in self._brokers.nodes.values()]
-        return {member for member, at in snapshot._members.items() if at not in known} | {
+        return {member for member, at in snapshot.members.items() if at not in known} | {
             member
             for member in self._members()
-            if member in snapshot._members or any(member in each for each in connected)
+            if member in snapshot.members or any(member in each for each in connected)
         }
 
     def _running_groups(
-        self, snapshot: ClusterSnapshot, members: Collection[_Member]
+        self, snapshot: SavedCluster, members: Collection[Member]
     ) -> tuple[set[str], list[str]]:
         """Return the groups that can continue, and a warning for each one that loses a topic."""
         groups, problems = {name for name, _ in members}, []
         # Provisional members get no warning: a test may just have left its consumer open.
-        lasting = {name for name, _ in snapshot._members.keys() - self._provisional}
+        lasting = {name for name, _ in snapshot.members.keys() - self._provisional}
         for name in sorted(groups):
             with suppress(KafkaError):  # its coordinator is down
                 group = self._waits.group(name)
                 read = {each.topic for member in group.members for each in member.partitions}
-                lost = sorted(read - snapshot._image.topics.keys())
+                lost = sorted(read - snapshot.image.topics.keys())
                 if lost or group.kind == "share":  # the brokers have a share group's positions
                     groups.remove(name)
                 if lost and name in lasting:
@@ -270,7 +353,7 @@ class Snapshots:
         )
 
     def _put_back(
-        self, snapshot: ClusterSnapshot, machines: list[QuorumMachine], continued: ContinuedLogs
+        self, snapshot: SavedCluster, machines: list[QuorumMachine], continued: ContinuedLogs
     ) -> None:
         """Replace all disks by those of the snapshot, with metadata that continues the log."""
         from minikafka.cluster.restored_metadata import (
@@ -280,56 +363,50 @@ class Snapshots:
             store_metadata,
         )
 
-        hosting = snapshot._hosting
-        hosting.put_back(snapshot._disks)
+        hosting = snapshot.hosting
+        hosting.put_back(snapshot.disks)
         ends = [machine.log.log_end_offset for machine in machines]
-        offset = max(snapshot._image.offset, *ends) + len(snapshot._brokers) + 1
-        epoch = max(snapshot._image.epoch, *(machine.epoch for machine in machines))
+        offset = max(snapshot.image.offset, *ends) + len(snapshot.brokers) + 1
+        epoch = max(snapshot.image.epoch, *(machine.epoch for machine in machines))
         image = raised_image(
-            fenced_except(continued.image, snapshot._registered),
+            fenced_except(continued.image, snapshot.registered),
             offset,
             {
                 broker: incarnation_id(self._brokers.next_seeds(broker))
-                for broker in snapshot._registered
+                for broker in snapshot.registered
             },
         )
         continued.write(hosting.storage, image)
-        checkpoint = metadata_checkpoint(
-            image, epoch, snapshot._voters, hosting.clock.wall_ms()
-        )
-        for broker in snapshot._brokers:
+        checkpoint = metadata_checkpoint(image, epoch, snapshot.voters, hosting.clock.wall_ms())
+        for broker in snapshot.brokers:
             store_metadata(hosting.storage(broker), offset, epoch, checkpoint)
-        self._brokers.ids = snapshot._brokers
-        self._brokers.given, self._brokers.configs = snapshot._given, dict(snapshot._configs)
-        for broker in sorted(self._brokers.starts.keys() - snapshot._disks.storages.keys()):
+        self._brokers.ids = snapshot.brokers
+        self._brokers.given, self._brokers.configs = snapshot.given, dict(snapshot.configs)
+        for broker in sorted(self._brokers.starts.keys() - snapshot.disks.storages.keys()):
             del self._brokers.starts[broker]  # `add_broker` gives out its id again
 
-    async def _wait_until_ready(self, snapshot: ClusterSnapshot) -> None:
+    async def _wait_until_ready(self, snapshot: SavedCluster) -> None:
         """Elect a controller and wait until the brokers are registered."""
-        voters = [broker for broker in snapshot._running if broker in snapshot._voters.ids]
+        voters = [broker for broker in snapshot.running if broker in snapshot.voters.ids]
         self._brokers.nodes[voters[0]].broker.quorum.campaign()
         deadline = self._local_hosting().time.time() + RESTORE_TIMEOUT_S
-        for broker in snapshot._running:
+        for broker in snapshot.running:
             node = self._brokers.nodes[broker]
             await node.within(node.ready(deadline))
 
-    async def _keep_members(self, snapshot: ClusterSnapshot, members: set[_Member]) -> None:
+    async def _keep_members(self, snapshot: SavedCluster, members: set[Member]) -> None:
         """Remove the other members, because a rebalance would wait for them.
 
-        A group that began after the snapshot may belong to an application that was slow to start,
-        or to a consumer that a test has left open and that would never rejoin. So its members are
-        provisional, and give way to the next client of the group.
+        A member that joined after the snapshot may belong to an application that was slow to start,
+        or to a consumer that a test has left open and that would never rejoin. So it is
+        provisional, and gives way to the next client of its group.
         """
-        earlier = {name for name, _ in snapshot._members}
-        self._provisional = {
-            each for each in members if each[0] not in earlier or each in self._provisional
-        }
+        self._provisional = members - (snapshot.members.keys() - self._provisional)
         runners = self._group_runners()
         await self._waits.wait_until(lambda: not any(runner.loading for runner in runners))
         for runner in runners:
             await settled(runner.end_sessions({*members}))
-            if self._provisional:
-                runner.end_on_newcomer({*self._provisional})
+            runner.end_on_newcomer({*self._provisional}, members)
 
     def _group_runners(self) -> list[GroupCoordinatorRunner]:
         return [

@@ -104,13 +104,15 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         self.tick()
         return self.read_stable(lambda coordinator: None)
 
-    def end_on_newcomer(self, leaving: Container[tuple[str, ...]]) -> None:
-        """Remove these members from a group as soon as another client uses the group."""
+    def end_on_newcomer(
+        self, leaving: Container[tuple[str, ...]], known: Container[tuple[str, ...]]
+    ) -> None:
+        """Remove the members in `leaving` as soon as a client outside `known` uses their group."""
         coordinator = self.coordinator
 
         def check(command: MemberCommand, now: Moment) -> None:
             group = command.group_id
-            if (group, getattr(command, "member_id", "")) not in leaving:
+            if (group, getattr(command, "member_id", "")) not in known:
                 coordinator.end_sessions(lambda old: old[0] == group and old in leaving, now)
 
         coordinator.on_command = check

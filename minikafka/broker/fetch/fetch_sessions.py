@@ -299,6 +299,12 @@ class FetchSessionCache:
         for number in tuple(self._sessions):
             self.remove(number)
 
+    def close_consumers(self) -> None:
+        """Close the sessions of consumers, and keep those of followers."""
+        for number, session in tuple(self._sessions.items()):
+            if not session.from_replica:
+                self.remove(number)
+
     def _evict(self, for_replica: bool, now_ms: int) -> bool:
         """Remove the session that was unused for longest; only a follower may evict a follower."""
         candidates = [s for s in self._sessions.values() if for_replica or not s.from_replica]

@@ -170,7 +170,7 @@ class ReplicaManager:
         self._partitions[partition.topic_partition] = partition
 
     def __iter__(self) -> Iterator[Partition]:
-        return iter(tuple(p for p in self._partitions.values() if not p.internal))
+        return iter([p for p in self._partitions.values() if not p.internal])
 
     @property
     def records_lost(self) -> int:
@@ -550,8 +550,9 @@ class ReplicaManager:
                 partition.log, leader_id=state.leader, leader_epoch=state.leader_epoch
             )
 
-    def _delete(self, partition: Partition) -> None:
-        del self._partitions[partition.topic_partition]
+    def drop(self, topic_partition: TopicPartition) -> PartitionLog:
+        """Stop hosting a replica until its metadata changes again; return its log."""
+        partition = self._partitions.pop(topic_partition)
         self._lost_and_deleted += partition.records_lost
         partition.leader = partition.follower = None
         partition.deleted = True
@@ -559,7 +560,10 @@ class ReplicaManager:
         partition.wake_all()
         # Without these cycles, the partition is freed with its last reference.
         partition.log_end_moved.owner = partition.high_watermark_moved.owner = None
-        partition.log.delete()
+        return partition.log
+
+    def _delete(self, partition: Partition) -> None:
+        self.drop(partition.topic_partition).delete()
         if self._log_observer is not None:
             self._log_observer.deleted(partition.log)
 

@@ -128,13 +128,15 @@ class ClientTraffic:
 
     Attributes:
         rules: None until the first rule is added, so that most clusters never import them.
+        rules_added: the number of rules so far, including those that were removed.
     """
 
-    __slots__ = ("journal", "rules")
+    __slots__ = ("journal", "rules", "rules_added")
 
     def __init__(self) -> None:
         self.journal = RequestJournal()
         self.rules: FaultRules | None = None
+        self.rules_added = 0
 
     def refused(
         self, broker: int, client_id: str | None, reason: str, frame: memoryview | None

@@ -89,6 +89,7 @@ class ExistingCluster:
         self._groups_before: frozenset[str] = frozenset()
         self._created: set[str] = set()
         self._named: set[str] = set()
+        self._kept: set[str] = set()
 
     async def _connect(self) -> None:
         self._remote = await RemoteCluster.connect(
@@ -361,12 +362,27 @@ class ExistingCluster:
         finally:
             left = self._clean() if was_used is None or was_used() else []
             self._topics_before, self._groups_before, self._created, self._named = outer
+            self._named |= self._kept
             if left:
                 warnings.warn(
                     f"new topics of other programs are not deleted: {', '.join(left)}; create "
                     "topics with `create_topic` to have them deleted after the test",
                     stacklevel=3,
                 )
+
+    def begin_keeping(self) -> Callable[[], None]:
+        """Until the returned function is called, new topics and groups belong to the session."""
+        topics = self._reader.topic_names()
+        groups = self._reader.group_names()
+
+        def end() -> None:
+            new_topics = self._reader.topic_names() - topics
+            new_groups = self._reader.group_names() - groups
+            self._topics_before |= new_topics
+            self._groups_before |= new_groups
+            self._kept |= (new_topics | new_groups) & (self._created | self._named)
+
+        return end
 
     def _clean(self) -> list[str]:
         """Delete the topics and groups of the test, and return other new topics."""

@@ -51,6 +51,13 @@ class SavedStorage(MemoryStorage):
         self.copy_files(files)
         self.logs = dict(logs)
 
+    def replace_log(self, name: str, source: MemoryStorage, saved: SavedLog | None) -> None:
+        """Replace the files of one log by those in `source`, and its state by `saved`."""
+        self.replace_directory(f"{name}/", source)
+        self.logs.pop(name, None)
+        if saved is not None:
+            self.logs[name] = saved
+
     def take_log(self, name: str, topic_id: TopicId) -> SavedLog | None:
         """Return the state of a log once, or None if the files have to be read."""
         saved = self.logs.pop(name, None)

@@ -122,6 +122,13 @@ class MemoryStorage:
         for name, file in source._files.items():
             self._add(name, file.copy())
 
+    def replace_directory(self, directory: str, source: MemoryStorage) -> None:
+        """Replace the files of a directory, whose name ends with `/`, by those in `source`."""
+        for name in self.list(directory):
+            self.delete(name)
+        for name in source.list(directory):
+            self._add(name, source._files[name].copy())
+
     def clear(self) -> None:
         """Delete all files, and so free their memory even if the storage is still referenced."""
         self._files.clear()
