@@ -1,0 +1,88 @@
+"""A base class that takes the place of `DockerContainer` below the Kafka classes."""
+
+from __future__ import annotations
+
+from types import FunctionType
+from typing import Any, NoReturn, Self
+
+from testcontainers.core.container import DockerContainer
+
+from minikafka.cluster.sync import Cluster
+from minikafka.testcontainers.container_settings import HOST, needs_docker
+from minikafka.testcontainers.local_container import LocalContainer
+
+
+class WithoutDocker(DockerContainer):
+    """Overrides the methods of `DockerContainer` that call the Docker client."""
+
+    _container: Any
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        # The constructor connects to Docker. Run a copy of it that sees no client, because a
+        # patch of its module would also affect containers that other threads create.
+        original = DockerContainer.__init__
+        names = {**original.__globals__, "DockerClient": lambda **_: None}
+        copy = FunctionType(
+            original.__code__, names, None, original.__defaults__, original.__closure__
+        )
+        copy.__kwdefaults__ = original.__kwdefaults__
+        copy(self, *args, **kwargs)
+
+    @property
+    def cluster(self) -> Cluster:
+        """The running `minikafka.Cluster`, with its faults, waits and records."""
+        return self._running().cluster
+
+    def start(self) -> Self:
+        """Choose the ports. The broker starts when it gets the start script, as in Docker."""
+        self._configure()
+        if getattr(self, "_network", None) or self._kwargs.get("network"):
+            raise needs_docker("a Docker network")
+        script = getattr(self, "TC_START_SCRIPT", "")
+        command = str(self._command or "")
+        WithoutDocker.stop(self)
+        self._container = LocalContainer(
+            self.image,
+            self.env,
+            self.ports,
+            script_path=script,
+            redpanda_port=getattr(self, "redpanda_port", None),
+            registry_port=getattr(self, "schema_registry_port", None),
+        )
+        for source, mount in self.volumes.items():
+            self._container.mount(source, mount["bind"])
+        for transfer in getattr(self, "_transferable_specs", ()):
+            self._transfer_into_container(*transfer)
+        if script not in command:
+            self._container.launch(command)
+        return self
+
+    def stop(self, force: bool = True, delete_volume: bool = True) -> None:
+        """Stop the broker and discard its data."""
+        if self._container is not None:
+            self._container.remove()
+
+    def get_container_host_ip(self) -> str:
+        """Return the host name at which clients reach the broker."""
+        return HOST
+
+    def get_exposed_port(self, port: int) -> int:
+        """Return the port on this machine for a port of the container."""
+        return self._running().host_port(port)
+
+    def get_docker_client(self) -> NoReturn:
+        """Raise NotImplementedError, because there is no Docker client."""
+        raise needs_docker("get_docker_client()")
+
+    def get_container_info(self) -> NoReturn:
+        """Raise NotImplementedError, because there is no container to inspect."""
+        raise needs_docker("get_container_info()")
+
+    def exec(self, command: object) -> NoReturn:
+        """Raise NotImplementedError, because there is no container to run a command in."""
+        raise needs_docker("exec()")
+
+    def _running(self) -> LocalContainer:
+        if not isinstance(self._container, LocalContainer):
+            raise RuntimeError("the container is not started: call start() or use `with`")
+        return self._container
