@@ -1,6 +1,6 @@
 """The pytest plugin: the fixtures with Kafka clusters, and the options of simulated tests.
 
-If minikafka is installed, every pytest run imports this module. So it imports only pytest; the
+If minikafka is installed, every pytest run imports this module. So it imports very little; the
 first test that needs a cluster imports the rest. It uses only what pytest 6.2 and pluggy 0.12
 have: no `StashKey`, and no hook with `wrapper=True`.
 """
@@ -21,14 +21,22 @@ from collections.abc import (
     Mapping,
     Sequence,
 )
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext, suppress
 from functools import partial
 from importlib.machinery import PathFinder
+from importlib.util import find_spec
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 import pytest
+
+from minikafka.pytest_support.names import (
+    PluginOptions,
+    active_fixture,
+    options_of,
+    prefer_other_fixtures,
+)
 
 if TYPE_CHECKING:
     from importlib.machinery import ModuleSpec
@@ -43,7 +51,9 @@ __all__ = [
     "kafka_session_options",
     "pytest_addoption",
     "pytest_configure",
+    "pytest_fixture_setup",
     "pytest_load_initial_conftests",
+    "pytest_plugin_registered",
     "pytest_pyfunc_call",
     "pytest_report_header",
     "pytest_runtest_makereport",
@@ -89,91 +99,157 @@ sys.meta_path.insert(0, _UnchangedModules)
 def pytest_configure(config: pytest.Config) -> None:
     """Register the marker `kafka`, and the fixtures that depend on pytest-asyncio."""
     config.addinivalue_line("markers", f"{_MARKER}: {_MARKER_HELP}")
-    has_settings = config.getoption("kafka_command_config") is not None
-    if has_settings and not config.getoption("kafka_bootstrap"):
+    options_of(config).validate(config)
+    servers = _option(config, "--kafka-bootstrap")
+    if _option(config, "--kafka-command-config") is not None and not servers:
         raise pytest.UsageError("--kafka-command-config needs --kafka-bootstrap HOST:PORT")
-    if config.getoption("kafka_bootstrap") and getattr(config.option, "tx", None):
+    if servers and getattr(config.option, "tx", None):
         config.option.dist, config.option.tx = "no", []  # pytest-xdist reads them later
     _add_asyncio_fixtures(config)
+    _update_container_hook(config)
+    if _replaces_containers(config) and find_spec("testcontainers") is None:
+        raise pytest.UsageError(
+            "--kafka-testcontainers needs testcontainers: run pip install testcontainers"
+        )
     if _is_exporting(config):
         _exported(config)  # if a conftest.py has loaded this plugin
 
 
 def pytest_report_header(config: pytest.Config) -> list[str]:
-    """Say why pytest-xdist starts no workers."""
-    if config.getoption("kafka_bootstrap") and getattr(config.option, "numprocesses", None):
-        return [
+    """Report the options that change how the tests run."""
+    lines = []
+    if _option(config, "--kafka-bootstrap") and getattr(config.option, "numprocesses", None):
+        lines.append(
             "--kafka-bootstrap: the tests run in one process, because they share topic names"
-        ]
-    return []
+        )
+    if _replaces_containers(config):
+        lines.append("minikafka serves KafkaContainer and RedpandaContainer instead of Docker")
+    return lines
+
+
+def pytest_plugin_registered(plugin: object, manager: pytest.PytestPluginManager) -> None:
+    """Give precedence to other plugins that have a fixture with one of our names."""
+    if isinstance(plugin, ModuleType) and plugin.__name__ == __name__:
+        prefer_other_fixtures(manager, plugin)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the options for an existing Kafka cluster and for simulated tests."""
-    _add_settings(parser)
-    _add_cluster_options(parser.getgroup("kafka", "Kafka clusters in tests (minikafka)"))
+    """Add the command-line options and the settings of the configuration file."""
+    options = PluginOptions(parser)
+    options.add_setting(
+        "kafka_env",
+        "environment variables, as NAME={address}, for a Kafka cluster that starts before your "
+        "code is imported",
+        "linelist",
+    )
+    options.add_setting(
+        "kafka_options",
+        "arguments, as NAME=VALUE, for the shared cluster of kafka_env and kafka_session",
+        "linelist",
+    )
+    options.add_setting("kafka_testcontainers", "always use --kafka-testcontainers", "bool")
+    group = parser.getgroup("kafka", "Kafka clusters in tests (minikafka)")
+    _add_cluster_options(partial(options.add, group))
     group = parser.getgroup("minikafka", "simulated Kafka clusters (minikafka.sim)")
-    add_count = partial(group.addoption, type=_count, metavar="N")
-    group.addoption("--sim-seed", type=int, metavar="N", help="run only this seed")
-    add_count("--sim-seeds", help="number of seeds per test, instead of the test's own number")
-    add_count("--sim-jobs", help="seeds to run in parallel; default: one per core")
-    group.addoption(
-        "--sim-in-process",
-        action="store_true",
-        help="run one seed (--sim-seed, otherwise the first) in the pytest process, for a debugger",
+    _add_simulation_options(partial(options.add, group))
+    options.give_way()
+
+
+def _add_cluster_options(add: Callable[..., None]) -> None:
+    add(
+        "--kafka-testcontainers",
+        help="run KafkaContainer and RedpandaContainer of testcontainers on minikafka, without "
+        "Docker",
     )
-    group.addoption(
-        "--sim-shrink",
-        action="store_true",
-        help="after a failure, find the few faults that it needs; Ctrl-C ends the search",
+    add(
+        "--kafka-bootstrap",
+        str,
+        metavar="HOST:PORT",
+        help="run the tests against this Kafka cluster, and skip those that inject faults",
     )
-    add_count("--sim-shrink-seconds", default=60, help="time for --sim-shrink; default: 60")
-    group.addoption(
-        "--sim-write",
-        type=_new_file,
+    add(
+        "--kafka-command-config",
+        _client_settings,
         metavar="FILE",
-        help="write a test with only these faults; includes --sim-shrink",
+        help="Java client properties file with the TLS or SASL settings for --kafka-bootstrap",
     )
-    group.addoption(
+
+
+def _add_simulation_options(add: Callable[..., None]) -> None:
+    add("--sim-seed", _seed, metavar="N", help="run only this seed")
+    add("--sim-seeds", _count, metavar="N", help="run this many seeds for each test")
+    add(
+        "--sim-jobs",
+        _count,
+        metavar="N",
+        help="seeds to run in parallel (default: one per core)",
+    )
+    add(
+        "--sim-in-process",
+        help="run one seed (--sim-seed, or the first) in the pytest process, so you can debug it",
+    )
+    add(
+        "--sim-shrink",
+        help="after a failure, search for the fewest faults that reproduce it; Ctrl-C stops",
+    )
+    add(
+        "--sim-shrink-seconds",
+        _count,
+        metavar="N",
+        default=60,
+        help="time limit for --sim-shrink (default: 60)",
+    )
+    add(
+        "--sim-write",
+        _new_file,
+        metavar="FILE",
+        help="run --sim-shrink, and write a test that reproduces the failure to this file",
+    )
+    add(
         "--sim-timeline",
-        type=_count,
+        _count,
         metavar="LINES",
         help="show the last requests, responses and faults of a failed seed",
     )
-    group.addoption(
+    add(
         "--sim-picture",
-        type=_new_file,
+        _new_file,
         metavar="FILE.html",
-        help="draw the run of the failed seed, or of --sim-seed",
+        help="write a diagram of the failed seed, or of --sim-seed, to this file",
     )
 
 
-def _add_settings(parser: pytest.Parser) -> None:
-    parser.addini(
-        "kafka_env",
-        "NAME={address}: start one Kafka cluster before any import, and set these variables",
-        type="linelist",
-    )
-    parser.addini(
-        "kafka_options",
-        "NAME=VALUE: options of the cluster of kafka_env and kafka_session, as in the marker kafka",
-        type="linelist",
+def _option(config: pytest.Config, flag: str) -> Any:
+    return options_of(config).value(config, flag)
+
+
+def _setting(config: pytest.Config, name: str) -> Any:
+    return options_of(config).setting(config, name)
+
+
+def _replaces_containers(config: pytest.Config) -> bool:
+    return bool(
+        _option(config, "--kafka-testcontainers") or _setting(config, "kafka_testcontainers")
     )
 
 
-def _add_cluster_options(group: pytest.OptionGroup) -> None:
-    group.addoption(
-        "--kafka-bootstrap",
-        metavar="HOST:PORT",
-        help="run the tests on this Kafka cluster; those that need a fault are skipped",
-    )
-    group.addoption(
-        "--kafka-command-config",
-        type=_client_settings,
-        metavar="FILE",
-        help="properties file with the settings of a Java client, if --kafka-bootstrap needs TLS "
-        "or SASL",
-    )
+def _update_container_hook(config: pytest.Config) -> None:
+    """Install the hook for testcontainers, or remove it if the option is the project's own."""
+    hook = vars(config).get("_minikafka_container_hook")
+    if hook is None and _replaces_containers(config):
+        from minikafka.pytest_support.container_hook import ContainerHook
+
+        hook = vars(config)["_minikafka_container_hook"] = ContainerHook()
+        config.add_cleanup(hook.close)
+    elif hook is not None and not _replaces_containers(config):
+        hook.close()
+
+
+def _seed(text: str) -> int:
+    try:
+        return int(text)
+    except ValueError:
+        raise ArgumentTypeError(f"must be a whole number, not {text!r}") from None
 
 
 def _count(text: str) -> int:
@@ -210,26 +286,26 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     simulation: Any = getattr(pyfuncitem.obj, "simulation", None)
     if not hasattr(simulation, "check_in_process"):
         return None
-    option = pyfuncitem.config.getoption
-    if option("sim_in_process"):
+    option = partial(_option, pyfuncitem.config)
+    if option("--sim-in-process"):
         simulation.check_in_process(
-            seed=option("sim_seed"),
+            seed=option("--sim-seed"),
             test_id=pyfuncitem.nodeid,
-            timeline_lines=option("sim_timeline") or 0,
+            timeline_lines=option("--sim-timeline") or 0,
         )
         return True
     problem = None
-    shrinks = option("sim_shrink") or option("sim_write")
+    shrinks = option("--sim-shrink") or option("--sim-write")
     try:
         simulation.check(
-            seed=option("sim_seed"),
-            seeds=option("sim_seeds"),
-            jobs=option("sim_jobs"),
+            seed=option("--sim-seed"),
+            seeds=option("--sim-seeds"),
+            jobs=option("--sim-jobs"),
             test_id=pyfuncitem.nodeid,
-            timeline_lines=option("sim_timeline") or 0,
-            shrink_s=option("sim_shrink_seconds") if shrinks else None,
-            write_to=option("sim_write"),
-            picture_file=option("sim_picture"),
+            timeline_lines=option("--sim-timeline") or 0,
+            shrink_s=option("--sim-shrink-seconds") if shrinks else None,
+            write_to=option("--sim-write"),
+            picture_file=option("--sim-picture"),
         )
     except AssertionError as error:
         problem = str(error)
@@ -357,11 +433,8 @@ def _creating(cluster: object, topic: str) -> Iterator[None]:
 
 def _existing(config: pytest.Config, options: Mapping[str, Any]) -> Any:
     """Return the cluster of `--kafka-bootstrap`, or None; skip a test that it cannot run."""
-    # Before the conftest.py files are loaded, only the namespace of known options is filled.
-    servers, settings = (
-        getattr(config.option, name, None) or getattr(config.known_args_namespace, name, None)
-        for name in ("kafka_bootstrap", "kafka_command_config")
-    )
+    servers = _option(config, "--kafka-bootstrap")
+    settings = _option(config, "--kafka-command-config")
     if servers is None:
         return None
     from minikafka.cluster.remote.existing_cluster import ExistingCluster
@@ -382,19 +455,9 @@ def _is_existing(cluster: object) -> bool:
     return hasattr(type(cluster), "cleaned")
 
 
-@contextmanager
-def _cleaned(cluster: Any, was_used: Callable[[], object] | None = None) -> Iterator[None]:
-    """Undo the changes of a test if `was_used()`; without it, only on an existing cluster."""
-    if _is_existing(cluster):
-        with cluster.cleaned(was_used):
-            yield
-        return
-    snapshot = cluster.snapshot() if was_used else None
-    try:
-        yield
-    finally:
-        if was_used and was_used():
-            cluster.restore(snapshot, keep_clients=True)
+def _cleaned(cluster: Any) -> AbstractContextManager[object]:
+    """Delete the new topics and groups afterwards, if the cluster is an existing one."""
+    return cluster.cleaned() if _is_existing(cluster) else nullcontext()
 
 
 # --- the fixtures --------------------------------------------------------------------------
@@ -518,7 +581,7 @@ def _loop_scope(request: pytest.FixtureRequest) -> str:
 
 @pytest.fixture(scope="session")
 def kafka_session_options() -> Mapping[str, Any]:
-    """The options of the cluster in `kafka_session`: override this fixture in a conftest.py."""
+    """The arguments for the `kafka_session` cluster. Override this fixture in conftest.py."""
     return {}
 
 
@@ -526,10 +589,10 @@ def kafka_session_options() -> Mapping[str, Any]:
 def kafka_session(
     request: pytest.FixtureRequest, kafka_session_options: Mapping[str, Any]
 ) -> Iterator[Cluster]:
-    """One `minikafka.Cluster` for all tests. Each test leaves it as it was before the test.
+    """One `minikafka.Cluster` that all tests share. It is reset after each test.
 
-    Fixtures of the session, a module or a class may use it, too. Their changes stay for all
-    their tests. Of the marker `kafka`, only `topics` applies to tests with this cluster.
+    Session, module and class fixtures can also use it, and the reset keeps their data. With this
+    fixture, `@pytest.mark.kafka` can only set `topics`.
     """
     if not _is_exporting(request.config):
         with _session_cluster(request.config, kafka_session_options) as cluster:
@@ -569,10 +632,15 @@ def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
 
     pytest runs this after the fixtures of the session and the module, before those of the test.
     """
-    config, names = request.config, request.fixturenames
+    config = request.config
     cluster = getattr(config, "_minikafka_cluster", None)
-    if "kafka_session" in names and not _is_exporting(config):
-        cluster = request.getfixturevalue("kafka_session")
+    # The project may have a fixture of its own with this name, with or without a cluster.
+    requested = active_fixture(request, "kafka_session")
+    is_cluster = any(
+        base.__module__.startswith("minikafka.cluster.") for base in type(requested).__mro__
+    )
+    if is_cluster and not _is_exporting(config):
+        cluster = requested
     elif getattr(config, "_minikafka_pid", None) not in (None, os.getpid()):
         cluster = None  # a forked test cannot call the cluster, and has not asked for it
     with ExitStack() as stack:
@@ -583,8 +651,7 @@ def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
         if cluster is None:
             vars(config)["_minikafka_isolate"] = isolate
             stack.callback(vars(config).pop, "_minikafka_isolate")
-        # The project may have a fixture of its own with this name.
-        elif any(each.__module__.startswith("minikafka.") for each in type(cluster).__mro__):
+        else:
             isolate(cluster)
         yield
 
@@ -605,19 +672,92 @@ def _isolated(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[None
             "fixture kafka_session_options, or use the setting kafka_options"
         )
 
-    def offset() -> int:
-        return cluster.overview(with_topics=False).metadata_offset
+    resets = _resets(request.config, cluster)
 
     def was_used() -> object:
         # Most tests of a project have nothing to do with Kafka.
-        has_fixture = ours.intersection(request.fixturenames)
-        if has_fixture or before is None:
-            return has_fixture or is_exporting
-        return len(cluster.requests) or offset() != before
+        if ours.intersection(request.fixturenames):
+            return True
+        return is_exporting if _is_existing(cluster) else resets.has_changed()
 
-    before = None if _is_existing(cluster) else offset()
-    with _cleaned(cluster, was_used), _reported(request.node, cluster, was_used):
-        _create_topics(cluster, topics)
+    wider = _wider_fixtures(request.config)
+    with resets.cleaned(was_used), _reported(request.node, cluster, was_used):
+        _create_topics(cluster, wider.without_kept(cluster, topics))
+        with wider.during_test(resets, topics):
+            yield
+
+
+def _resets(config: pytest.Config, cluster: Cluster) -> Any:
+    """Return the object that undoes the changes of tests in a shared cluster."""
+    if _is_existing(cluster):
+        return cluster
+    resets = vars(config).get("_minikafka_resets")
+    if resets is None or resets.cluster is not cluster:
+        from minikafka.pytest_support.resets import Resets
+
+        resets = vars(config)["_minikafka_resets"] = Resets(cluster)
+    return resets
+
+
+class _WiderFixtures:
+    """Keeps the data of session, module and class fixtures that are set up during a test.
+
+    That happens if a test, or one of its fixtures, calls `request.getfixturevalue`.
+    """
+
+    def __init__(self) -> None:
+        self._resets: Any = None
+        self._is_setting_up = False
+        self._end_keeping: Callable[[], None] | None = None
+        self._marked: Iterable[str] = ()
+        self._maybe_kept: set[str] = set()
+
+    @contextmanager
+    def during_test(self, resets: Any, marked: Iterable[str]) -> Iterator[None]:
+        """Note that a test runs, which has created these topics of its marker."""
+        self._resets = resets
+        self._marked = marked
+        if self._is_setting_up:  # the fixture itself has asked for the cluster
+            self._end_keeping = resets.begin_keeping()
+        try:
+            yield
+        finally:
+            self._resets = None
+
+    @contextmanager
+    def during_setup(self) -> Iterator[None]:
+        """Exempt the changes of a fixture from the reset after the running test."""
+        if self._is_setting_up:
+            yield
+            return
+        self._end_keeping = None if self._resets is None else self._resets.begin_keeping()
+        self._is_setting_up = True
+        try:
+            yield
+        finally:
+            self._is_setting_up = False
+            if self._end_keeping is not None:
+                self._end_keeping()
+                self._maybe_kept.update(self._marked)
+
+    def without_kept(self, cluster: Cluster, topics: _Topics) -> _Topics:
+        """Leave out the topics of a marker that have stayed because a fixture wrote to them."""
+        if self._maybe_kept.isdisjoint(topics) or _is_existing(cluster):
+            return topics
+        self._maybe_kept.intersection_update(cluster.overview().topics)
+        return {name: topics[name] for name in topics if name not in self._maybe_kept}
+
+
+def _wider_fixtures(config: pytest.Config) -> _WiderFixtures:
+    wider: _WiderFixtures = vars(config).setdefault("_minikafka_wider", _WiderFixtures())
+    return wider
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Iterator[None]:
+    """Keep what a fixture with a wider scope than the test writes to the shared cluster."""
+    is_wider = request.scope != "function" and fixturedef.func.__module__ != __name__
+    with _wider_fixtures(request.config).during_setup() if is_wider else nullcontext():
         yield
 
 
@@ -627,12 +767,21 @@ def _isolated(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[None
 @pytest.hookimpl(tryfirst=True)
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     """Export the address before pytest-django reads the settings, and before any conftest.py."""
-    if _is_exporting(early_config):
+    # A conftest.py may define these settings for itself, with other kinds of values. So anything
+    # that does not look like ours is left to `pytest_configure`.
+    with suppress(TypeError, ValueError):
+        _update_container_hook(early_config)
+    try:
+        variables = _pairs(early_config, "kafka_env", "")
+        has_options = bool(_setting(early_config, "kafka_options"))
+    except (TypeError, pytest.UsageError):
+        return
+    if any(has_options or "{" in text for text in variables.values()):
         _exported(early_config)
 
 
 def _is_exporting(config: pytest.Config) -> bool:
-    return bool(config.getini("kafka_env"))
+    return bool(_setting(config, "kafka_env"))
 
 
 def _exported(config: pytest.Config) -> Cluster:
@@ -661,7 +810,7 @@ def _exported(config: pytest.Config) -> Cluster:
 def _pairs(config: pytest.Config, setting: str, example: str) -> dict[str, str]:
     """Return the lines of a setting, each of the form NAME=VALUE."""
     found = {}
-    for line in config.getini(setting):
+    for line in _setting(config, setting) or ():
         name, sign, value = (part.strip() for part in str(line).partition("="))
         if not (name and sign):
             raise pytest.UsageError(
@@ -687,7 +836,7 @@ def _configured_options(config: pytest.Config) -> dict[str, Any]:
 
 def _filled(text: str, cluster: Cluster) -> str:
     """Return the value of a variable with the addresses of a cluster for its placeholders."""
-    address = cluster.bootstrap_servers.partition(",")[0]
+    address = cluster.bootstrap_server
     host, _, port = address.rpartition(":")
     values: dict[str, Callable[[], str]] = {
         "address": lambda: address,

@@ -16,7 +16,6 @@ import sys
 import textwrap
 from collections.abc import Iterator, Mapping
 from typing import Any, TypeAlias
-from unittest.mock import Mock
 
 __all__ = ["Surface", "current_surface", "read_surface", "removals", "surface_text"]
 
@@ -153,12 +152,14 @@ def command_surface() -> Found:
 
 def pytest_surface() -> Found:
     """Yield the fixtures and options of the pytest plugin."""
+    import pytest
+
     from minikafka import pytest_plugin
 
-    parser = Mock()
+    parser = pytest.Parser(_ispytest=True)
     pytest_plugin.pytest_addoption(parser)
-    added = parser.getgroup.return_value.addoption.call_args_list
-    yield "pytest takes", [f"{call.args[0]}=" for call in added]
+    added = [option for group in parser._groups for option in group.options]
+    yield "pytest takes", [f"{option.names()[0]}=" for option in added]
     yield "pytest has", [name for name in pytest_plugin.__all__ if "pytest_" not in name]
 
 

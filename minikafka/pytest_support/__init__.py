@@ -1,0 +1,1 @@
+"""The parts of the pytest plugin that are neither hooks nor fixtures."""

@@ -1,0 +1,57 @@
+"""Replaces Docker in the Kafka classes of testcontainers when a project imports them.
+
+testcontainers reads its environment variables at import, and projects set them in conftest.py.
+So importing it any earlier would change how their other containers start.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from contextlib import ExitStack
+from importlib.machinery import ModuleSpec, PathFinder
+from types import ModuleType
+
+_MODULES = ("testcontainers.community.kafka", "testcontainers.kafka")
+
+
+class ContainerHook:
+    """An import hook that is active until `close`."""
+
+    def __init__(self) -> None:
+        self._undo = ExitStack()
+        sys.meta_path.insert(0, self)
+        for name in _MODULES:
+            if name in sys.modules:
+                self._patch(sys.modules[name])
+
+    def find_spec(
+        self, name: str, path: Sequence[str] | None = None, target: object = None
+    ) -> ModuleSpec | None:
+        """Find the Kafka module of testcontainers, and arrange to patch it after it has run."""
+        spec = PathFinder.find_spec(name, path) if name in _MODULES else None
+        if spec is None or spec.loader is None:
+            return None
+        execute = spec.loader.exec_module
+
+        def execute_and_patch(module: ModuleType) -> None:
+            execute(module)
+            self._patch(module)
+
+        vars(spec.loader)["exec_module"] = execute_and_patch
+        return spec
+
+    def close(self) -> None:
+        """Let the classes use Docker again."""
+        if self in sys.meta_path:
+            sys.meta_path.remove(self)
+        self._undo.close()
+
+    def _patch(self, module: ModuleType) -> None:
+        from minikafka.testcontainers.without_docker import WithoutDocker
+
+        for container in (module.KafkaContainer, module.RedpandaContainer):
+            if not issubclass(container, WithoutDocker):
+                # A new base class also reaches subclasses, and names that are already imported.
+                self._undo.callback(setattr, container, "__bases__", container.__bases__)
+                container.__bases__ = (WithoutDocker,)

@@ -1,0 +1,64 @@
+"""Resets the cluster that the tests of a session share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+
+from minikafka.cluster.internals import snapshots_of
+from minikafka.cluster.restoring import ClusterSnapshot
+from minikafka.cluster.saved_cluster import SavedCluster, with_changes
+from minikafka.cluster.sync import Cluster, parts_of
+
+
+class Resets:
+    """Keeps one snapshot of a cluster up to date between tests, and restores it after them.
+
+    `ExistingCluster` has the same `cleaned` and `begin_keeping`.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        inner, self._thread = parts_of(cluster)
+        self._snapshots = snapshots_of(inner)
+        self._saved: SavedCluster | None = None
+        self._version: object = None
+
+    @contextmanager
+    def cleaned(self, was_used: Callable[[], object]) -> Iterator[None]:
+        """Undo the changes of a test at its end, unless `was_used()` is false."""
+        self._thread.call(self._update)
+        try:
+            yield
+        finally:
+            if was_used():
+                assert self._saved is not None
+                self.cluster.restore(ClusterSnapshot(self._saved), keep_clients=True)
+
+    def has_changed(self) -> bool:
+        """Return True if the cluster got a request, or has changed, since the test began."""
+        has_requests = len(self.cluster.requests) > 0
+        return has_requests or self._thread.call(self._snapshots.version) != self._version
+
+    def begin_keeping(self) -> Callable[[], None]:
+        """Exempt the changes from the reset until the returned function is called."""
+        before = self._save()
+
+        def end() -> None:
+            after = self._save()
+            base = self._saved
+            if base and before and after and base.running == before.running == after.running:
+                self._saved = with_changes(base, before, after)
+
+        return end
+
+    def _save(self) -> SavedCluster | None:
+        with suppress(RuntimeError):  # the test has stopped most brokers
+            return self._thread.call(self._snapshots.save)
+        return None
+
+    def _update(self) -> None:
+        version = self._snapshots.version()
+        if version != self._version:
+            self._saved = self._snapshots.save(self._saved)
+            self._version = version
