@@ -27,7 +27,10 @@ _NOT_WHOLE = ("value_size", "key_error", "payload_error")
 _DECODER = json.JSONDecoder(parse_float=Raw, parse_constant=Raw)
 _SPACES, _COMMA = re.compile(r"\s*"), re.compile(r"\s*,?\s*")
 _LAYOUT = re.compile(r'("(?:[^"\\]|\\.)*+")|([,:])|\s+')
-_DOCUMENT = re.compile(r'(?:\s*(?:```|//|/\*|#).*\n)*+\s*(?:\[\s*\{\s*"|[\[{] *\n|\[.*, *\n)')
+_LOG_LINE = r"\[[^][\n\"]*\] *[^,\s]"  # for example `[INFO] a, b,`
+_DOCUMENT = re.compile(
+    r'(?:\s*(?:```|//|/\*|#).*\n)*+\s*(?:\[\s*\{\s*"|[\[{] *\n|' rf"(?!{_LOG_LINE})\[.*, *\n)"
+)
 """The start of a file that is meant as a JSON document, also after a fence or a comment."""
 _HAND_WRITTEN = {"key", "value", "headers", "topic", "partition", "timestamp_ms"}
 _OF_CONSUME = {*_HAND_WRITTEN, "offset", "key_schema", "value_schema"}
@@ -140,7 +143,8 @@ def are_records(entries: Sequence[str]) -> bool:
         except ValueError:
             hand_written += bool(_RECORD_START.match(entry))
             continue
-        if _dumping_tool(fields):
+        # An event of an application can have just a position and a time, too.
+        if _dumping_tool(fields) and fields.keys() != {*_POSITION, "timestamp"}:
             return True
         hand_written += {"key", "value"} <= fields.keys() <= _HAND_WRITTEN
     return 2 * hand_written >= len(entries)
