@@ -33,9 +33,9 @@ def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
         ValueError: the schema is refused, or the library is missing.
     """
     root = json.loads(schema.text)
-    draft = draft_of(root)
+    draft = MODERN if _implies_modern_draft(schema.text) else draft_of(root)
     name = "202012" if draft == MODERN else str(draft)
-    name = "201909" if draft == MODERN and "2019" in root["$schema"] else name
+    name = "201909" if draft == MODERN and "2019" in root.get("$schema", "") else name
     seen: set[str] = set()
 
     def without_draft(node: dict[str, Any]) -> dict[str, Any]:
@@ -70,6 +70,28 @@ def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
     }
     counted = {keyword: _counted(each) for keyword, each in keywords.items()}
     return validators.extend(base, counted)(root, registry=registry)
+
+
+def _implies_modern_draft(text: str) -> bool:
+    """Return True if a schema names no draft, and draft 7 would refuse values that it allows.
+
+    These two keywords relax `items` and `contains`, and draft 7 ignores them.
+    """
+    nodes: list[dict[str, Any]] = []
+
+    def collect(node: dict[str, Any]) -> dict[str, Any]:
+        nodes.append(node)
+        return node
+
+    root = json.loads(text, object_hook=collect)
+    return (
+        any(
+            isinstance(node.get("prefixItems"), list) or node.get("minContains") == 0
+            for node in nodes
+        )
+        and "$schema" not in root
+        and not any(isinstance(node.get("items"), list) for node in nodes)  # only up to draft 7
+    )
 
 
 def _counted(keyword: _Keyword) -> _Keyword:
