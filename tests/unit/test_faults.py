@@ -174,12 +174,23 @@ RIGHT_CALLS = [
 ]
 
 
-def check_link_calls(network, on_fault):
+RELEASED_IN_SIMULATION = [
+    ("set_link", {"a": 1, "b": 2}),
+    ("set_link", {"a": 1, "b": 2, "oneway": True}),
+    ("set_link", {"a": 1, "b": 2, "bandwidth": 0}),
+    ("disconnect", {"client": "typo"}),
+    ("disconnect", {"client": "shop", "broker": 9}),
+    ("drop_idle", {"after": 0}),
+]
+"""`Simulation.network` has accepted these calls in a release, so it keeps accepting them."""
+
+
+def check_link_calls(network, on_fault, released=()):
     """Check that the wrong calls raise an error and have no effect, and that the others work."""
     seen, accepted = [], []
     on_fault.append(seen.append)
     for name, calls in WRONG_CALLS.items():
-        for arguments in calls:
+        for arguments in (call for call in calls if (name, call) not in released):
             with suppress(TypeError, ValueError, RuntimeError):
                 getattr(network, name)(**arguments)
                 accepted.append((name, arguments))
@@ -215,9 +226,23 @@ def test_simulation_refuses_the_same_link_faults(network):
     async def scenario(s):
         s.host("shop")
         s.broker(3).crash()
-        check_link_calls(s.network if network == "s.network" else s.cluster.network, s.on_fault)
+        if network == "s.network":
+            check_link_calls(s.network, s.on_fault, RELEASED_IN_SIMULATION)
+        else:
+            check_link_calls(s.cluster.network, s.on_fault)
 
     assert sim.run(scenario, seed=1, voters=1).error is None
+
+
+def test_simulation_accepts_released_calls_and_logs_those_without_effect(caplog):
+    async def scenario(s):
+        s.host("shop")
+        for name, arguments in RELEASED_IN_SIMULATION:
+            getattr(s.network, name)(**arguments)
+        return s.network.drop_idle_ns
+
+    assert sim.run(scenario, seed=1).value == 1
+    assert caplog.text.count("has no effect") == 4
 
 
 def test_simulation_keeps_the_calls_that_only_it_can_carry_out():

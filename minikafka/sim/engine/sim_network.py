@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextvars
 import errno
+import logging
 import socket
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
@@ -58,6 +59,8 @@ class Link:
 
 
 _WITHIN_HOST = Link(latency=(0.00002, 0.00005))
+
+logger = logging.getLogger(__name__)
 
 
 class SimNetwork:
@@ -250,17 +253,22 @@ class SimNetwork:
             latency: seconds, or (least, greatest) to draw from.
             jitter: each delay is shorter or longer by up to so many seconds, and at least 0.
             loss: probability that a segment is lost and has to be sent again; less than 1.
-            bandwidth: bytes per second, shared by all connections of the link.
+            bandwidth: bytes per second, shared by all connections of the link; 0 for no limit.
             oneway: change only the direction from `a` to `b`.
 
         Raises:
-            ValueError: a value is out of range, or none is given.
+            ValueError: a value is out of range.
         """
         ones, others = self._names(a), self._names(b)
         pairs = _directions(ones, others, oneway=oneway)
         links = {pair: self._links.get(pair, self.default) for pair in pairs}
-        if bandwidth == 0 and any(link.bandwidth for link in links.values()):
-            bandwidth = inf  # released scenarios lift a limit with 0
+        if latency is jitter is loss is bandwidth is None:
+            logger.warning(
+                "set_link has no effect without a latency, jitter, loss or bandwidth"
+            )
+            return
+        if bandwidth == 0:
+            bandwidth = inf
         ends = self.endpoints(ones), self.endpoints(others)
         fault = SetLink(*ends, latency, loss, bandwidth, oneway, jitter)
         bounds = latency if isinstance(latency, tuple | None) else (latency, latency)
@@ -299,12 +307,17 @@ class SimNetwork:
     def disconnect(self, client: str, broker: int | None = None, how: Ending = "close") -> None:
         """End the connections that the host named `client` has opened to one broker, or to all.
 
-        Raises:
-            ValueError: the host or the broker does not exist.
+        A host or broker that does not exist yet has no connections, so the call only logs a warning.
         """
         fault = Disconnect(client, broker, how)
-        self._existing(client)
-        only = None if broker is None else self._existing(broker)
+        if not isinstance(broker, int | None):
+            raise TypeError(f"broker must be a broker id, not {broker!r}")
+        try:
+            self._existing(client)
+            only = None if broker is None else self._existing(broker)
+        except ValueError as error:
+            logger.warning("disconnect has no effect: %s", error)
+            return
         self.publish(fault)
         for near, far in list(self._ends.values()):
             target = far.incarnation.host
@@ -322,7 +335,7 @@ class SimNetwork:
 
     def drop_idle(self, after: float) -> None:
         """Silently drop each connection from a client to a broker that is idle for `after` seconds."""
-        self.publish(DropIdle(after))
+        self.publish(DropIdle(1 / NS if after == 0 else after))
         self._set_drop_idle(max(1, int(min(after * NS, FOREVER_NS))))
 
     def _set_drop_idle(self, after_ns: int) -> None:
