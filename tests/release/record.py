@@ -20,6 +20,7 @@ from pathlib import Path
 
 from tests.house.tree import ROOT
 from tests.release.examples import examples_text, manual_examples, run_examples
+from tests.release.own_suite import record_suite
 from tests.release.releases import RECORDED, version_key
 from tests.release.running import GROUPS, run_probes, run_python
 
@@ -45,6 +46,7 @@ def record(version: str, commit: str) -> None:
         with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
             tar.extractall(tree, filter="data")
         record_names_and_data(tree, target)
+        record_suite(tree, target / "tests.tar.xz")
         # The probes are those of the present tests, so the tests of the release must not hide them.
         shutil.copytree(tree / "minikafka", code / "minikafka")
         record_outputs(version, code, target)

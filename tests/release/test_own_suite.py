@@ -1,0 +1,33 @@
+"""The previous release's own tests of the public API pass with the present package."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.release.own_suite import GATE, NIGHTLY, run_suite
+from tests.release.releases import recordings
+
+*_, PREVIOUS = recordings("surface.txt")
+
+OUTDATED = {
+    "0.4.0": {
+        "test_plugin_imports_neither_brokers_nor_an_event_loop": "lists private modules",
+    },
+}
+"""Tests that check something that a release does not promise, each with the reason."""
+
+
+@pytest.mark.parametrize(
+    "paths",
+    [
+        pytest.param(GATE, id="gate"),
+        pytest.param(NIGHTLY, id="nightly", marks=pytest.mark.nightly),
+    ],
+)
+def test_tests_of_the_previous_release_pass(paths: tuple[str, ...], tmp_path: Path) -> None:
+    selection = " and ".join(f"not {name}" for name in OUTDATED.get(PREVIOUS, ()))
+    archive = recordings("tests.tar.xz")[PREVIOUS]
+    done = run_suite(archive, tmp_path, "--tier", "quick,test", "-k", selection, *paths)
+    assert done.returncode == 0, done.stdout + done.stderr

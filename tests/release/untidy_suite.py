@@ -1,0 +1,126 @@
+"""A user's test suite that is untidy on purpose. `test_untidy_suite.py` runs it in random order.
+
+It leaves clients open and threads running, and requests fixtures of every scope by name.
+"""
+
+from __future__ import annotations
+
+import queue
+import threading
+
+import pytest
+from confluent_kafka import Consumer, Producer
+from kafka import KafkaConsumer
+
+PATIENCE_S = 60
+SCOPES = ("session", "package", "module", "class", "function")
+LEFT_OPEN = []
+
+
+@pytest.fixture(scope="session")
+def kafka_session_options():
+    return {"topics": ["orders", "payments", "pings", "scratch", "noise"]}
+
+
+def values(cluster, topic):
+    return [record.value for record in cluster.records(topic)]
+
+
+def prices_fixture(scope):
+    @pytest.fixture(scope=scope, name=f"{scope}_prices")
+    def prices(request):
+        cluster = request.getfixturevalue("kafka_session")
+        cluster.create_topic(scope, config={"retention.ms": -1})
+        cluster.produce(scope, b"price")
+        yield cluster
+        cluster.delete_topic(scope)
+
+    return prices
+
+
+_session, _package, _module, _class, _function = map(prices_fixture, SCOPES)
+
+
+@pytest.mark.parametrize("scope", SCOPES)
+class TestFixturesByName:
+    def test_data_of_the_fixture_stays(self, request, scope):
+        cluster = request.getfixturevalue(f"{scope}_prices")
+        cluster.produce(scope, b"own")
+        assert values(cluster, scope) == [b"price", b"own"]
+
+    @pytest.mark.kafka(topics=["marked"])
+    def test_earlier_data_of_the_test_does_not_stay(self, request, kafka_session, scope):
+        kafka_session.produce("scratch", b"own")
+        kafka_session.produce("marked", b"own")
+        request.getfixturevalue(f"{scope}_prices")
+        assert values(kafka_session, scope) == [b"price"]
+        assert values(kafka_session, "scratch") == values(kafka_session, "marked") == [b"own"]
+
+
+@pytest.mark.parametrize("order", [b"tea", b"milk", b"rum", b"gin"])
+def test_unclosed_kafka_python_consumer(kafka_session, order):
+    kafka_session.produce("orders", order)
+    consumer = KafkaConsumer(
+        "orders",
+        bootstrap_servers=[kafka_session.bootstrap_server],
+        group_id="billing",
+        auto_offset_reset="earliest",
+        consumer_timeout_ms=PATIENCE_S * 1000,
+    )
+    LEFT_OPEN.append(consumer)
+    assert next(consumer).value == order
+
+
+@pytest.mark.parametrize("payment", [b"cash", b"card", b"gold"])
+def test_unclosed_confluent_clients(kafka_session, payment):
+    servers = {"bootstrap.servers": kafka_session.bootstrap_servers, "log_level": 0}
+    producer = Producer(servers)
+    producer.produce("payments", payment)
+    assert producer.flush(PATIENCE_S) == 0
+    consumer = Consumer({**servers, "group.id": "bank", "auto.offset.reset": "earliest"})
+    LEFT_OPEN.extend([producer, consumer])
+    consumer.subscribe(["payments"])
+    assert consumer.poll(PATIENCE_S).value() == payment
+
+
+@pytest.fixture(scope="session")
+def received(kafka_session):
+    """Run an application that is never stopped."""
+    pings = queue.Queue()
+    servers = kafka_session.bootstrap_servers
+    consumer = KafkaConsumer("pings", bootstrap_servers=servers, group_id="app")
+
+    def application():
+        for record in consumer:
+            pings.put(record.value)
+
+    threading.Thread(target=application, daemon=True).start()
+    kafka_session.wait_for_group("app", timeout=PATIENCE_S)
+    return pings
+
+
+@pytest.mark.parametrize("ping", [b"1", b"2", b"3"])
+def test_running_application(kafka_session, request, ping):
+    pings = request.getfixturevalue("received")
+    kafka_session.produce("pings", ping)
+    assert pings.get(timeout=PATIENCE_S) == ping
+
+
+def test_thread_that_keeps_writing(kafka_session):
+    producer = Producer({"bootstrap.servers": kafka_session.bootstrap_servers, "log_level": 0})
+
+    def write():
+        while not threading.Event().wait(0.02):
+            producer.produce("noise", b"noise")
+
+    threading.Thread(target=write, daemon=True).start()
+    assert kafka_session.wait_for_records("noise", 1, timeout=PATIENCE_S)
+
+
+def test_fault_that_is_not_removed(kafka_session):
+    kafka_session.fail_next("Produce", "INVALID_RECORD", topic="scratch", times=100)
+    assert len(kafka_session.faults) == 1
+
+
+def test_own_cluster_beside_the_shared_one(kafka):
+    assert not kafka.overview().topics
