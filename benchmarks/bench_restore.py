@@ -21,6 +21,7 @@ from rich.table import Table
 
 from benchmarks.report import publish, table_of
 from minikafka import AsyncCluster
+from minikafka.cluster.restoring import ClusterSnapshot
 
 __all__ = ["main"]
 
@@ -42,9 +43,26 @@ async def _measure(table: Table, records: int, rounds: int) -> None:
         async with AsyncCluster(brokers=3) as cluster:
             await _fill(cluster, records, batch)
             snapshot = await cluster.snapshot()
-            median = await _median(partial(cluster.restore, snapshot), rounds)
-            table.add_row(f"`restore`, in batches of {batch:,}", *median)
+            median = await _median(partial(_restore_after_fault, cluster, snapshot), rounds)
+            table.add_row(f"`restore` after a fault, in batches of {batch:,}", *median)
+    for topics in (1, 100):
+        async with AsyncCluster(brokers=3) as cluster:
+            for number in range(topics + 1):
+                await cluster.create_topic(f"topic-{number}", partitions=PARTITIONS)
+            work = partial(_write_and_reset, cluster, await cluster.snapshot())
+            label = f"write one record and reset; untouched topics: {topics}"
+            table.add_row(label, *await _median(work, rounds))
     table.add_row("start and close a new cluster", *await _median(_start, rounds))
+
+
+async def _write_and_reset(cluster: AsyncCluster, snapshot: ClusterSnapshot) -> None:
+    await cluster.produce("topic-0", b"one coffee")
+    await cluster.restore(snapshot, keep_clients=True)
+
+
+async def _restore_after_fault(cluster: AsyncCluster, snapshot: ClusterSnapshot) -> None:
+    cluster.pause(1)
+    await cluster.restore(snapshot)
 
 
 async def _start() -> None:

@@ -16,7 +16,7 @@ import os
 import sys
 from pathlib import Path
 
-__all__ = ["library_path", "main"]
+__all__ = ["POINTER", "library_path", "load", "main", "start_mock"]
 
 POINTER = ctypes.c_void_p
 PRODUCER = 0
@@ -57,12 +57,8 @@ def load(path: Path) -> ctypes.CDLL:
     return lib
 
 
-def main() -> None:
-    """Serve until stdin ends."""
-    path = library_path()
-    if path is None:
-        sys.exit("no librdkafka beside confluent_kafka")
-    lib = load(path)
+def start_mock(lib: ctypes.CDLL) -> tuple[int, int]:
+    """Start three mock brokers; return the client that owns them, and their cluster."""
     message = ctypes.create_string_buffer(512)
     config = lib.rd_kafka_conf_new()
     for name, value in ((b"test.mock.num.brokers", b"3"), (b"log_level", b"0")):
@@ -71,7 +67,16 @@ def main() -> None:
     handle = lib.rd_kafka_new(PRODUCER, config, message, len(message))
     if not handle:
         sys.exit(message.value.decode())
-    cluster = lib.rd_kafka_handle_mock_cluster(handle)
+    return handle, lib.rd_kafka_handle_mock_cluster(handle)
+
+
+def main() -> None:
+    """Serve until stdin ends."""
+    path = library_path()
+    if path is None:
+        sys.exit("no librdkafka beside confluent_kafka")
+    lib = load(path)
+    _, cluster = start_mock(lib)
     bootstrap = lib.rd_kafka_mock_cluster_bootstraps(cluster).decode()
     print(f"bootstrap.servers={bootstrap}", flush=True)
     for line in sys.stdin:
