@@ -769,7 +769,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     """Export the address before pytest-django reads the settings, and before any conftest.py."""
     # A conftest.py may define these settings for itself, with other kinds of values. So anything
     # that does not look like ours is left to `pytest_configure`.
-    with suppress(TypeError, ValueError):
+    with suppress(TypeError, ValueError, pytest.UsageError):
         _update_container_hook(early_config)
     try:
         variables = _pairs(early_config, "kafka_env", "")

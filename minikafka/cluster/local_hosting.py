@@ -31,6 +31,8 @@ from minikafka.faults import (
     CLIENTS,
     Crash,
     CrashMode,
+    CreateTopic,
+    DeleteTopic,
     Disconnect,
     DropConnects,
     DropIdle,
@@ -116,7 +118,7 @@ class LocalHosting:
 
     def publish(self, fault: Fault) -> None:
         """Pass a fault that happens now to `on_fault`."""
-        if not isinstance(fault, Heal):
+        if not isinstance(fault, Heal | CreateTopic | DeleteTopic):
             self.fault_count += 1
         for function in self.on_fault:
             function(fault)

@@ -30,7 +30,8 @@ class ContainerHook:
     ) -> ModuleSpec | None:
         """Find the Kafka module of testcontainers, and arrange to patch it after it has run."""
         spec = PathFinder.find_spec(name, path) if name in _MODULES else None
-        if spec is None or spec.loader is None:
+        # In later releases, the old name is a plain module that only imports the new package.
+        if spec is None or spec.loader is None or not spec.submodule_search_locations:
             return None
         execute = spec.loader.exec_module
 

@@ -8,6 +8,7 @@ import pytest
 
 from minikafka import Cluster
 from minikafka.cli.broker_settings import security_lines
+from minikafka.core.wire.releases import RELEASES
 from tests.support.portable_suite import PORTABLE
 
 OPTIONS = ("-p", "no:anyio", "--asyncio-mode=auto", "-rs")
@@ -182,3 +183,22 @@ def test_settings_are_checked_first(pytester: pytest.Pytester) -> None:
     result = pytester.runpytest_inprocess("--kafka-command-config", "client.properties")
     assert result.ret == pytest.ExitCode.USAGE_ERROR
     result.stderr.fnmatch_lines(["*--kafka-command-config needs --kafka-bootstrap HOST:PORT*"])
+
+
+OLDEST_LAYOUTS = ("2.8", "3.0")
+
+
+@pytest.mark.parametrize(
+    "release",
+    [
+        pytest.param(release, marks=() if release in OLDEST_LAYOUTS else pytest.mark.nightly)
+        for release in RELEASES
+    ],
+)
+def test_same_tests_pass_on_each_release(pytester: pytest.Pytester, release: str) -> None:
+    pytester.makepyfile(PORTABLE)
+    with Cluster(brokers=1, version=release) as cluster:
+        address = f"--kafka-bootstrap={cluster.bootstrap_server}"
+        result = pytester.runpytest_inprocess(*OPTIONS, address, "-k", "not failing")
+        result.assert_outcomes(passed=6, skipped=2)
+        assert cluster.groups() == []

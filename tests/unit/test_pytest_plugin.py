@@ -70,6 +70,8 @@ def test_plugin_imports_neither_brokers_nor_an_event_loop() -> None:
         "minikafka",
         "minikafka.moved_modules",
         "minikafka.pytest_plugin",
+        "minikafka.pytest_support",
+        "minikafka.pytest_support.names",
     ]
 
 

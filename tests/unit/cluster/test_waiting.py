@@ -8,7 +8,7 @@ from collections.abc import Callable
 import pytest
 
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.waiting import Changes, waited_in_loop
+from minikafka.cluster.waiting import Changes, Pace, waited_in_loop
 from minikafka.cluster.waits.conditions import holds
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
@@ -128,3 +128,14 @@ async def test_cancelled_waiter_is_forgotten() -> None:
     task.cancel()
     await asyncio.gather(task, return_exceptions=True)
     assert changes._waiters == []
+
+
+def test_expensive_checks_get_a_small_share_of_the_time() -> None:
+    pace = Pace()
+    rests = [pace.rest_s(0.01) for _ in range(100)]
+    assert sum(rests) / 10 > 100 * 0.01
+
+
+def test_one_slow_check_does_not_delay_a_wait() -> None:
+    pace = Pace()
+    assert [pace.rest_s(cost) for cost in (0.5, 0.0, 0.5, 0.0)] == [0, 0, 0, 0]

@@ -54,7 +54,7 @@ def test_internal_topic_appears_only_if_it_has_a_problem() -> None:
 def test_large_clusters_stay_short() -> None:
     """Partitions with records come first, and the rest is counted."""
     one = text(topic("orders", 50), records=2).splitlines()
-    assert one[-1] == "orders: 43 more partitions with 84 records"
+    assert one[-1] == "orders: 43 more partitions with 86 records"
     many = text(*(topic(f"t{number}", 5) for number in range(20))).splitlines()
     assert len(many) == LINES_MAX
     assert many[-1] == "… 66 more lines"
