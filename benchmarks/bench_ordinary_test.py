@@ -78,8 +78,6 @@ def with_aiokafka(servers: str, tuned: bool) -> None:
 def with_kafka_python(servers: str, tuned: bool) -> None:
     """Run the body of the test with kafka-python."""
     config: dict[str, Any] = {"bootstrap_servers": servers}
-    if tuned:
-        config["retry_backoff_ms"] = 1
     producer = kafka.KafkaProducer(**config, bootstrap_timeout_ms=1000)
     for value in VALUES:
         producer.send("orders", value)

@@ -10,6 +10,7 @@ import sys
 from collections.abc import Sequence
 from contextlib import ExitStack
 from importlib.machinery import ModuleSpec, PathFinder
+from importlib.util import find_spec
 from types import ModuleType
 
 _MODULES = ("testcontainers.community.kafka", "testcontainers.kafka")
@@ -30,9 +31,10 @@ class ContainerHook:
     ) -> ModuleSpec | None:
         """Find the Kafka module of testcontainers, and arrange to patch it after it has run."""
         spec = PathFinder.find_spec(name, path) if name in _MODULES else None
-        # In later releases, the old name is a plain module that only imports the new package.
-        if spec is None or spec.loader is None or not spec.submodule_search_locations:
+        if spec is None or spec.loader is None:
             return None
+        if name == "testcontainers.kafka" and find_spec("testcontainers.community"):
+            return None  # it only imports the new module, with a warning for the user's line
         execute = spec.loader.exec_module
 
         def execute_and_patch(module: ModuleType) -> None:

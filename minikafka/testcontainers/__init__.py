@@ -18,7 +18,7 @@ try:
         from testcontainers.kafka import RedpandaContainer as _Redpanda
 except ImportError as error:
     raise ImportError(
-        "minikafka needs testcontainers 4.1 or later for this: run pip install -U testcontainers"
+        "minikafka needs testcontainers 4.3 or later for this: run pip install -U testcontainers"
     ) from error
 
 from minikafka.testcontainers.without_docker import WithoutDocker

@@ -35,7 +35,8 @@ class WithoutDocker(DockerContainer):
 
     def start(self) -> Self:
         """Choose the ports. The broker starts when it gets the start script, as in Docker."""
-        self._configure()
+        if hasattr(self, "_configure"):  # since testcontainers 4.4.1
+            self._configure()
         if getattr(self, "_network", None) or self._kwargs.get("network"):
             raise needs_docker("a Docker network")
         script = getattr(self, "TC_START_SCRIPT", "")
