@@ -382,7 +382,8 @@ class Snapshots:
             store_metadata(hosting.storage(broker), offset, epoch, checkpoint)
         self._brokers.ids = snapshot.brokers
         self._brokers.given, self._brokers.configs = snapshot.given, dict(snapshot.configs)
-        for broker in sorted(self._brokers.starts.keys() - snapshot.disks.storages.keys()):
+        known = {*snapshot.brokers, *snapshot.disks.storages}
+        for broker in sorted(self._brokers.starts.keys() - known):
             del self._brokers.starts[broker]  # `add_broker` gives out its id again
 
     async def _wait_until_ready(self, snapshot: SavedCluster) -> None:

@@ -107,3 +107,11 @@ def test_undone_records_do_not_return_after_a_crash(kafka):
     kafka.wait_in_sync(timeout=60)
     assert [record.value for record in kafka.wait_for_records("orders", 2)] == [b"kept", b"new"]
     assert len({kafka.log_bytes(broker, "orders", 0) for broker in kafka.brokers}) == 1
+
+
+def test_broker_with_a_replaced_disk_can_start_after_a_restore(kafka):
+    kafka.crash(3)
+    kafka.replace_disk(3)
+    kafka.restore(kafka.snapshot())
+    kafka.restart(3)
+    assert [broker.condition for broker in kafka.overview().brokers] == ["up"] * 3
