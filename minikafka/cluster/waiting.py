@@ -125,12 +125,14 @@ class Changes:
         timeout_s: float,
         status: Callable[[], str],
         time: TimeSource | None = None,
+        rest_min_s: float = 0.0,
     ) -> None:
         """Return when the condition holds.
 
         Args:
             condition: called often in the loop's thread; must not block.
             time: the default is the loop.
+            rest_min_s: the shortest time between two checks, except in a simulation.
 
         Raises:
             TimeoutError: see `Attempts`.
@@ -138,6 +140,8 @@ class Changes:
         time = time or asyncio.get_running_loop()
         attempts = Attempts(condition, timeout_s, time.time, status, self._processor_time)
         while not attempts.succeeded():
+            if self._processor_time is not None:
+                attempts.rest_s = max(attempts.rest_s, rest_min_s)
             await self.before_next_check(attempts, time)
 
 

@@ -68,13 +68,15 @@ class ObservedCluster:
             message = f"a partition of {OFFSETS_TOPIC} has no running leader"
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
 
-    def has_positions(self, name: str) -> bool:
-        """Return True if each member of a group has its position in all of its partitions.
+    def has_positions(self, name: str, members: int) -> bool:
+        """Return True if a stable group has this many members, each with all of its positions.
 
         A fetch names no group, only a client id. If connected members of several groups share
         that id, each of them must have fetched the partition on a connection of its own.
         """
         group = self.group(name, offsets=False)
+        if not group.is_stable or len(group.members) != members:
+            return False
         if group.kind == "streams":
             return True  # a task pauses its partitions while it restores its state
         nodes, image = self._view.nodes, self._view.image()

@@ -25,6 +25,9 @@ if TYPE_CHECKING:
 
 logger = logging.getLogger(__name__)
 
+_GROUP_REST_S = 0.04
+"""A rebalance mostly waits for timers, so frequent checks would cost more than it does."""
+
 
 @checks_arguments
 class Waits:
@@ -122,10 +125,12 @@ class Waits:
         now, observed = self._brokers.hosting.time.time, self._observed
         deadline = now() + self.seconds(timeout)
         unstable = group_has_members(observed, name, members)
-        await self._wait_for(unstable, timeout)
-        ready = holds(lambda: not unstable() and observed.has_positions(name))
+        await self._wait_for(unstable, timeout, _GROUP_REST_S)
+        ready = holds(lambda: observed.has_positions(name, members))
         try:
-            await self._wait_for(ready, min(self.seconds(None) / 2, deadline - now()))
+            await self._wait_for(
+                ready, min(self.seconds(None) / 2, deadline - now()), _GROUP_REST_S
+            )
         except TimeoutError:
             logger.warning(
                 "not all members of the group %r have fetched yet, so one with "
@@ -207,7 +212,13 @@ class Waits:
         config = next(iter(self._brokers.configs.values()))
         return default_timeout_s(config.get_int("broker.session.timeout.ms"))
 
-    async def _wait_for(self, condition: Condition, timeout: float | None) -> None:
+    async def _wait_for(
+        self, condition: Condition, timeout: float | None, rest_min_s: float = 0.0
+    ) -> None:
         await self._changes.wait_until(
-            condition, self.seconds(timeout), self.summary, self._brokers.hosting.time
+            condition,
+            self.seconds(timeout),
+            self.summary,
+            self._brokers.hosting.time,
+            rest_min_s,
         )
