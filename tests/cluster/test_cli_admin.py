@@ -37,7 +37,7 @@ def cli(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> Cli:
     return run
 
 
-@pytest.mark.parametrize("cluster", [None, "3.0"], indirect=True)
+@pytest.mark.parametrize("cluster", [None, "2.8"], indirect=True)
 def test_group_is_reset_described_and_deleted(cluster: Cluster, cli: Cli) -> None:
     assert "there is no group 'billing'" in cli("groups reset billing --to 3", 1)
     cli("groups reset billing --to 3 --topic orders")

@@ -20,10 +20,13 @@ GATE = (
     "tests/cluster/test_ready_waits.py",
     "tests/cluster/test_wrong_calls.py",
     "tests/cluster/test_restoring.py",
-    "tests/clients/test_restored_cluster.py",
-    "examples/recipes",
+    "examples/recipes/test_brokers_fail.py",
+    "examples/recipes/test_snapshots.py",
+    "examples/recipes/test_transactions.py",
 )
 NIGHTLY = (
+    "examples/recipes",
+    "tests/clients/test_restored_cluster.py",
     "tests/cluster/test_async_cluster.py",
     "tests/cluster/test_compaction.py",
     "tests/cluster/test_existing_cluster.py",
@@ -32,7 +35,13 @@ NIGHTLY = (
     "tests/clients/test_running_application.py",
     "tests/clients/test_schema_registry.py",
 )
-_SETUP = ("pyproject.toml", "tests/conftest.py", "tests/clients/conftest.py", "tests/tiers.py")
+_SETUP = (
+    "pyproject.toml",
+    "tests/conftest.py",
+    "tests/clients/conftest.py",
+    "tests/tiers.py",
+    "tests/support/relay_app.py",
+)
 
 
 def record_suite(tree: Path, archive: Path) -> None:

@@ -179,6 +179,8 @@ def test_uuid_identifies_its_record(spelling):
     record = input_of(options, input_sources(options), {"orders": 1}).records[6]
     text = f"{spelling(record.value.decode())}|00000000-0000-4000-8000-000000000000"
     assert record_names(["orders"], text) == ("order-7",)
+
+
 @pytest.mark.parametrize(
     "line",
     ["[INFO] a, b,", "[2024-05-01 10:00] [main] a,", "{" + PLACE + ', "timestamp": 5}'],
