@@ -82,21 +82,20 @@ def test_failed_wait_does_not_read_a_large_topic(kafka, observer, reads):
 
 
 @pytest.mark.kafka(topics=["orders"])
-async def test_markers_and_aborted_records_do_not_count(kafka, observer, monkeypatch):
-    monkeypatch.setattr(log_progress, "_COUNT_BYTES", 1)  # each read returns one batch
-    monkeypatch.setattr(log_progress, "_SEARCH_BYTES", 1)
+async def test_markers_and_aborted_records_do_not_count(kafka, observer):
+    large = bytes(600_000)  # a read returns one such batch, so it splits the transactions
     servers = kafka.bootstrap_servers
     async with AIOKafkaProducer(bootstrap_servers=servers, transactional_id="t") as producer:
         for end in (producer.commit_transaction, producer.abort_transaction):
             await producer.begin_transaction()
-            await producer.send_and_wait("orders", b"a")
-            await producer.send_and_wait("orders", b"b")
+            await producer.send_and_wait("orders", large)
+            await producer.send_and_wait("orders", large)
             await end()
     commit_offset(kafka, "billing", "orders", 2)
     observer.wait_consumed("billing", timeout=PATIENCE_S)
     kafka.produce("orders", b"c")
     records = observer.wait_for_records("orders", 3, timeout=PATIENCE_S)
-    assert [record.value for record in records] == [b"a", b"b", b"c"]
+    assert [len(record.value) for record in records] == [600_000, 600_000, 1]
 
 
 async def test_wait_forgets_the_records_of_a_deleted_topic():
