@@ -1,4 +1,4 @@
-"""A test that claims "breaks R7" must fail where nobody checks R7; clients that die are buried."""
+"""Check that a "breaks R7" test fails without rule R7, and clean up after crashed clients."""
 
 from __future__ import annotations
 
@@ -15,10 +15,7 @@ from tests.support.rules_off import rule_off, rules_shown
 
 @pytest.fixture(scope="module")
 def buried() -> Iterator[None]:
-    """Collect, unheard, what a client says that died with its machine, and whose loop is gone.
-
-    Once for all tests: a collection takes half a second.
-    """
+    """Collect crashed clients without their warnings; once per module, because it is slow."""
     gc.disable()
     yield
     hook, sys.unraisablehook = sys.unraisablehook, lambda _: None

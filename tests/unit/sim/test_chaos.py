@@ -1,4 +1,4 @@
-"""Every kind of fault happens, and is taken back."""
+"""The cluster recovers from every kind of fault."""
 
 from __future__ import annotations
 
@@ -54,9 +54,7 @@ PLANS = {
 @pytest.mark.filterwarnings("ignore:Unclosed AIOKafka:ResourceWarning")
 @pytest.mark.parametrize("kind", KINDS.values(), ids=lambda kind: kind.__name__)
 @pytest.mark.long
-def test_cluster_is_whole_again_after_it(kind: Callable[..., Any]) -> None:
-    """Five seconds of one kind of fault, and all replicas are in sync again."""
-
+def test_cluster_recovers_from_each_kind_of_fault(kind: Callable[..., Any]) -> None:
     async def scenario(simulation: Simulation) -> int:
         await simulation.cluster.client().produce("t", 0, [b"x"])
         plans = GROUP if kind in GROUP_KINDS else CONSUMERS if kind in RARE_GROUP_KINDS else ()
@@ -81,8 +79,7 @@ def test_cluster_is_whole_again_after_it(kind: Callable[..., Any]) -> None:
     assert result.value >= (2 if kind in ALL_KINDS else 1)
 
 
-def test_no_more_brokers_are_down_at_once_than_may_be() -> None:
-    """Kills wait for who is down to come back."""
+def test_chaos_kills_only_one_broker_at_a_time() -> None:
     down: list[int] = []
 
     async def scenario(simulation: Simulation) -> None:
@@ -99,8 +96,8 @@ def test_no_more_brokers_are_down_at_once_than_may_be() -> None:
     assert set(down) == {1}
 
 
-def test_mute_leader_asks_again_while_no_broker_knows_the_topic() -> None:
-    """Brokers that have all begun anew know nothing before they have a controller."""
+def test_silent_group_leader_fault_retries_while_the_topic_is_unknown() -> None:
+    """After a full restart, brokers have no metadata until a controller is elected."""
 
     async def scenario(simulation: Simulation) -> bool:
         mute = asyncio.ensure_future(group_faults._lead_mutely(simulation, ()))

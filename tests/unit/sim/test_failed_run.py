@@ -1,4 +1,4 @@
-"""The report of a failed run has the text of users as text."""
+"""The report of a failed run escapes text that comes from users."""
 
 from __future__ import annotations
 

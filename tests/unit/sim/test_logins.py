@@ -1,4 +1,4 @@
-"""Clients that log in, in simulations: the broker's code is the same, and the seed decides all."""
+"""Client authentication in simulations."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ async def send(simulation: Simulation, **settings: object) -> None:
         await producer.stop()
 
 
-def test_seed_decides_all_with_passwords() -> None:
+def test_runs_with_sasl_passwords_are_deterministic() -> None:
     """SASL_SSL is SASL_PLAINTEXT here; two runs are equal."""
 
     async def scenario(simulation: Simulation) -> None:
@@ -46,9 +46,7 @@ def test_seed_decides_all_with_passwords() -> None:
 
 
 @pytest.mark.parametrize("fault", [expired_tokens, ended_certificate])
-def test_clients_connect_again_after_the_fault(fault: object) -> None:
-    """While it lasts, new connections fail."""
-
+def test_clients_reconnect_after_an_expired_token_or_certificate_fault(fault: object) -> None:
     async def scenario(simulation: Simulation) -> None:
         settings = {"bootstrap_servers": simulation.bootstrap, **simulation.logins.options()}
         await send(simulation, **settings)
@@ -64,9 +62,7 @@ def test_clients_connect_again_after_the_fault(fault: object) -> None:
     assert run.verdict == "ok", run
 
 
-def test_delegation_tokens_end_in_virtual_time() -> None:
-    """The active controller deletes them after their days."""
-
+def test_delegation_tokens_expire_in_virtual_time() -> None:
     async def scenario(simulation: Simulation) -> None:
         broker = simulation.cluster._view.nodes[1].broker
         wanted = NewToken(Principal("app"), Principal("app"), (), -1)

@@ -27,11 +27,8 @@ print(*(name for name in set(sys.modules) - modules if name.startswith("minikafk
 """
 
 
-def test_trial_with_members_and_transactions_imports_and_loads_nothing() -> None:
-    """Modules of the package and requests are there before a run.
-
-    Else each of hundreds of children would load them anew, as none keeps what it loads.
-    """
+def test_trial_loads_no_modules_or_schemas_after_prepare() -> None:
+    """Otherwise each of hundreds of child processes would load them again."""
     ran = subprocess.run(
         [sys.executable, "-c", PROGRAM], capture_output=True, text=True, check=False
     )

@@ -63,9 +63,7 @@ def test_leader_that_dies_is_replaced_and_comes_back(mode: Any) -> None:
     assert value(scenario) == [b"before", b"meanwhile"]
 
 
-def test_check_finds_what_is_missing() -> None:
-    """An acknowledged record that is not there is a violation with its place."""
-
+def test_no_acked_lost_check_reports_a_missing_record() -> None:
     async def scenario(s: Simulation) -> None:
         client = s.cluster.client()
         await client.produce("t", 0, [b"there"])
@@ -81,8 +79,7 @@ def test_check_finds_what_is_missing() -> None:
     assert "t-0 has no record at offset 9" in str(error)
 
 
-def test_violation_ends_the_run_whoever_catches_it() -> None:
-    """A check of one's own is called at its hook, and stops everything."""
+def test_custom_invariant_violation_stops_the_run() -> None:
     reached: list[str] = []
 
     async def scenario(s: Simulation) -> None:
@@ -97,9 +94,7 @@ def test_violation_ends_the_run_whoever_catches_it() -> None:
     assert reached == []
 
 
-def test_broker_code_that_asks_a_clock_is_a_leak() -> None:
-    """minikafka has seams for time and chance, so past them there is an error with the line."""
-
+def test_real_clock_call_in_broker_code_fails_the_run() -> None:
     async def scenario(s: Simulation) -> None:
         names = {"__name__": "minikafka.broker.planted", "time": __import__("time")}
         exec(compile("time.time()", "planted.py", "exec"), names)
@@ -109,9 +104,7 @@ def test_broker_code_that_asks_a_clock_is_a_leak() -> None:
     assert "planted.py:1" in str(error)
 
 
-def test_exception_that_nobody_looked_at_breaks_d3() -> None:
-    """It would be told when nobody listens any more, or never."""
-
+def test_unhandled_broker_exception_breaks_d3() -> None:
     async def scenario(s: Simulation) -> None:
         s.loop.unhandled.append(
             (s.broker(1).host.name, "planted", RuntimeError("nobody looks"))
@@ -120,9 +113,7 @@ def test_exception_that_nobody_looked_at_breaks_d3() -> None:
     assert outcome(scenario).violations == ["D3"]
 
 
-def test_waiting_in_vain_shows_the_cluster() -> None:
-    """The message of `until` says what stands still; the details are on request."""
-
+def test_wait_timeout_reports_the_cluster_state() -> None:
     async def scenario(s: Simulation) -> None:
         s.broker(2).pause()
         await s.until(lambda: False, timeout=5)
@@ -136,8 +127,6 @@ def test_waiting_in_vain_shows_the_cluster() -> None:
 
 
 def test_timeline_shows_requests_faults_and_notes() -> None:
-    """A run that kept its trace can be read."""
-
     async def scenario(s: Simulation) -> None:
         s.note("now")
         s.broker(2).pause(1)
@@ -150,7 +139,7 @@ def test_timeline_shows_requests_faults_and_notes() -> None:
 
 
 def test_broker_with_a_failing_disk_halts_and_is_started_again() -> None:
-    """As in Kafka: without its log directory a broker is none."""
+    """As in Kafka, a broker cannot run without its log directory."""
 
     async def scenario(s: Simulation) -> tuple[bool, list[bytes | None]]:
         client = s.cluster.client()
@@ -165,8 +154,7 @@ def test_broker_with_a_failing_disk_halts_and_is_started_again() -> None:
     assert value(scenario) == (False, [b"x"])
 
 
-def test_a_listener_is_a_port_of_every_host() -> None:
-    """Clients of a listener get the names of the hosts with its port, also after a crash."""
+def test_each_listener_advertises_every_broker_host_with_its_port() -> None:
     config = {
         **CONFIG,
         "listeners": "PLAINTEXT://:9092,EXTERNAL://:9093",
@@ -196,7 +184,7 @@ def test_a_listener_is_a_port_of_every_host() -> None:
     assert result.value == (",".join(outside), inside, outside), result.error
 
 
-def test_calls_happen_at_their_virtual_times() -> None:
+def test_scheduled_calls_run_at_their_virtual_times() -> None:
     """Functions and coroutine functions are called; what is impossible becomes a note."""
     called: list[tuple[str, float]] = []
 
@@ -222,7 +210,7 @@ def test_calls_happen_at_their_virtual_times() -> None:
     assert "NOTE BrokerHost.restart has no effect: b2 is up" in result.timeline(500)
 
 
-def test_wrong_call_ends_the_run() -> None:
+def test_scheduled_call_with_wrong_arguments_fails_the_run() -> None:
     """A mistake in a test must not pass for a fault without effect."""
 
     async def scenario(s: Simulation) -> None:

@@ -39,8 +39,7 @@ WRONG: dict[str, str] = {
 
 
 @pytest.mark.filterwarnings("ignore:coroutine")
-def test_wrong_calls_in_a_scenario() -> None:
-    """Each is refused at once, with the value and what to write instead."""
+def test_invalid_scenario_calls_raise_helpful_errors() -> None:
     found: dict[str, str] = {}
 
     async def try_all(s: Simulation) -> None:
@@ -64,14 +63,13 @@ def test_wrong_calls_in_a_scenario() -> None:
         (scenario, r"needs parentheses: write @sim.test\(\)"),
     ],
 )
-def test_test_without_seeds(seeds: Any, message: str) -> None:
+def test_sim_test_rejects_empty_or_invalid_seeds(seeds: Any, message: str) -> None:
     """It would pass without a run."""
     with pytest.raises((TypeError, ValueError), match=message):
         sim.test(seeds)
 
 
-def test_what_is_no_scenario() -> None:
-    """A plain function would do its work without the loop."""
+def test_invalid_scenario_topics_and_run_count_are_rejected() -> None:
     for wrong in (lambda _: None, None):
         error = sim.run(wrong, seed=1, brokers=1).error  # type: ignore[arg-type]
         assert "the scenario must be an `async def` function, not " in str(error)

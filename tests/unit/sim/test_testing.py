@@ -1,4 +1,4 @@
-"""`sim.test` makes a test function that runs many seeds, and says all there is to a failure."""
+"""`sim.test` creates a test function that runs many seeds and reports failures."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def failure(test: Any, **options: object) -> str:
 
 
 def test_decorator_makes_a_plain_function() -> None:
-    """pytest sees a function without arguments, by the scenario's name, place and words."""
+    """pytest sees no arguments, and the scenario's name, module and docstring."""
     made: Any = sim_scenarios.passes
     assert inspect.isfunction(made)
     assert not inspect.iscoroutinefunction(made)
@@ -39,14 +39,12 @@ def test_decorator_makes_a_plain_function() -> None:
 
 
 @pytest.mark.realtime
-def test_scenario_that_holds_passes() -> None:
-    """All seeds run on the cluster asked for, and nothing is raised."""
+def test_sim_test_passes_if_all_seeds_pass() -> None:
     sim_scenarios.passes()
 
 
 @pytest.mark.realtime
-def test_first_failing_seed_fails_the_test_and_says_how_to_have_it_again() -> None:
-    """Seed, verdict, command, versions, the replay and the error are in one message."""
+def test_failing_seed_is_reported_with_a_replay_command() -> None:
     message = failure(sim_scenarios.evens_only)
     first, again, versions, replayed, *rest = message.splitlines()
     seed = 1 if first.startswith("seed 1:") else 3  # of four seeds the odd ones fail
@@ -61,7 +59,7 @@ def test_first_failing_seed_fails_the_test_and_says_how_to_have_it_again() -> No
 
 
 @pytest.mark.realtime
-def test_timeline_comes_on_request() -> None:
+def test_failure_message_includes_the_timeline_on_request() -> None:
     """It ends with the notes of the scenario, and the state of the cluster follows."""
     message = failure(sim_scenarios.evens_only, seed=1, timeline_lines=3)
     assert "NOTE about to look at seed 1" in message
@@ -70,12 +68,12 @@ def test_timeline_comes_on_request() -> None:
 
 
 @pytest.mark.realtime
-def test_number_of_seeds_can_be_another() -> None:
+def test_seed_count_can_be_overridden() -> None:
     """One seed, the even 0, passes where the decorator's four do not."""
     simulation(sim_scenarios.evens_only).check(seeds=1)
 
 
-def test_test_may_name_its_seeds() -> None:
+def test_sim_test_accepts_a_list_of_seeds() -> None:
     """A list runs these seeds only; in this process the first of them runs."""
 
     @sim.test(seeds=[4, 7], brokers=1)
@@ -88,10 +86,9 @@ def test_test_may_name_its_seeds() -> None:
 
 
 @pytest.mark.realtime
-def test_leak_is_told_with_the_first_event_that_differs(
+def test_nondeterminism_is_reported_with_the_first_differing_event(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """A scenario that depends on its process fails with where its runs part."""
     monkeypatch.setenv("LEAK", "process ")
     message = failure(sim_scenarios.leaks)
     assert "replayed: NOT the same run" in message
@@ -122,13 +119,12 @@ def test_scenario_that_no_worker_can_import_is_refused() -> None:
         local()
 
 
-def test_decorator_is_no_test_itself() -> None:
-    """pytest leaves it alone in a module that imports it by name."""
+def test_pytest_does_not_collect_the_decorator_as_a_test() -> None:
     assert not getattr(sim.test, "__test__", True)
 
 
 @pytest.mark.realtime
-def test_situation_that_no_run_reaches_fails_the_test() -> None:
+def test_sometimes_condition_that_no_run_reaches_fails_the_test() -> None:
     """A call that no run executes counts, too; a single seed is a replay and need not reach it."""
     assert failure(sim_scenarios.reaches_some) == (
         "none of 2 runs reached: a high seed, a late minute. "

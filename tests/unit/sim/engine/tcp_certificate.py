@@ -1,4 +1,4 @@
-"""A certificate for localhost that nobody has signed but itself, valid for a hundred years."""
+"""A self-signed certificate for localhost, valid for a hundred years."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ zj0EAwIDSAAwRQIhAMeNWBQ5K1OibwIDxXnr0/RItmZKPpGGgEQpxC2k5ICKAiBw
 
 
 def contexts(folder: Path) -> tuple[ssl.SSLContext, ssl.SSLContext]:
-    """Return those of a client that looks at no certificate, and of a server that shows one."""
+    """Return the TLS contexts of a client that verifies no certificate, and of a server."""
     client = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     client.check_hostname = False
     client.verify_mode = ssl.CERT_NONE

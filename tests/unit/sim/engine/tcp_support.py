@@ -71,7 +71,7 @@ def in_many_simulations(main: Main) -> None:
 
 
 async def _watched(main: Main) -> None:
-    """Await `main()`; what only the loop's exception handler hears is an error too."""
+    """Await `main()`, and fail if the loop's exception handler was called."""
     heard: list[dict[str, Any]] = []
     loop = asyncio.get_running_loop()
     loop.set_exception_handler(lambda _, context: heard.append(context))
@@ -139,7 +139,7 @@ class _Notes(asyncio.BaseProtocol):
         return bytes(self.received)
 
     async def lost(self) -> Exception | None:
-        """Wait for the end, and return what it was given."""
+        """Wait for `connection_lost`, and return its argument."""
         await self.saw("connection_lost")
         return self.error
 
@@ -177,7 +177,7 @@ class Recorder(_Notes, asyncio.Protocol):
 
 
 class BufferedRecorder(_Notes, asyncio.BufferedProtocol):
-    """A protocol whose buffer, of a size that fits nothing, is filled."""
+    """A buffered protocol with an odd buffer size, so that writes do not align with it."""
 
     def __init__(self, *, buffer_bytes: int = 999, keeps_open: bool | None = None) -> None:
         super().__init__(keeps_open=keeps_open)
@@ -224,7 +224,7 @@ async def connected(
     far: _Notes,
     tls: tuple[ssl.SSLContext | None, ssl.SSLContext | None] = (None, None),
 ) -> AsyncIterator[None]:
-    """Connect two protocols for the length of the block: `near` asked, `far` was asked."""
+    """Connect the client protocol `near` to the server protocol `far` during the block."""
     loop = asyncio.get_running_loop()
     server = await loop.create_server(lambda: far, HOST, 0, ssl=tls[1])
     with contextlib.closing(server):
@@ -238,7 +238,7 @@ async def connected(
 
 @contextlib.asynccontextmanager
 async def streams(limit: int = 2**16) -> AsyncIterator[tuple[End, End]]:
-    """Connect two pairs of streams for the length of the block: who asked, who was asked."""
+    """Yield the client's and the server's streams of a new connection."""
     accepted: asyncio.Future[End] = asyncio.get_running_loop().create_future()
 
     def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -283,7 +283,7 @@ async def settle() -> None:
 
 
 async def meanwhile() -> None:
-    """Let everything arrive that is on its way: a few round trips of somebody else pass."""
+    """Let data in flight arrive, by making a few round trips on another connection."""
     async with streams() as (near, far):
         for _ in range(3):
             near.writer.write(b"?")
@@ -294,7 +294,7 @@ async def meanwhile() -> None:
 
 @functools.cache
 def payload(size: int) -> bytes:
-    """Return bytes that cannot be taken for one another's."""
+    """Return reproducible random bytes, so that reordered data is detected."""
     return random.Random(size).randbytes(size)
 
 

@@ -41,9 +41,7 @@ def content(disk: SimDisk, name: str) -> bytes:
 
 
 @pytest.mark.slow
-def test_power_loss_keeps_what_was_flushed_and_some_of_the_rest() -> None:
-    """The durable part stays; of the tail any first part may, torn in the middle."""
-
+def test_power_loss_keeps_flushed_bytes_and_a_prefix_of_the_rest() -> None:
     def work(loop: SimLoop, disk: SimDisk) -> int:
         disk.append("f", b"durable")
         disk.fsync("f")
@@ -58,7 +56,7 @@ def test_power_loss_keeps_what_was_flushed_and_some_of_the_rest() -> None:
     assert len(lengths) > 5
 
 
-def test_kill_keeps_everything_written() -> None:
+def test_process_kill_keeps_unflushed_writes() -> None:
     """A dead process has left its writes to the kernel."""
 
     def work(loop: SimLoop, disk: SimDisk) -> bytes:
@@ -70,9 +68,7 @@ def test_kill_keeps_everything_written() -> None:
 
 
 @pytest.mark.slow
-def test_disk_that_forgets_fsync_loses_what_it_promised() -> None:
-    """With such hardware even flushed bytes may go."""
-
+def test_disk_that_ignores_fsync_can_lose_flushed_bytes() -> None:
     def work(loop: SimLoop, disk: SimDisk) -> bytes:
         disk.forgets_fsync = True
         disk.append("f", b"promised")
@@ -117,9 +113,7 @@ def test_failing_operation_raises_once(operation: str) -> None:
     with_disk(work)
 
 
-def test_full_disk_refuses_to_grow() -> None:
-    """Beyond its capacity a disk says ENOSPC, and holds what it held."""
-
+def test_full_disk_rejects_appends_with_enospc() -> None:
     def work(loop: SimLoop, disk: SimDisk) -> bytes:
         disk.capacity_bytes = 4
         disk.append("f", b"1234")
@@ -131,9 +125,7 @@ def test_full_disk_refuses_to_grow() -> None:
     assert with_disk(work) == b"1234"
 
 
-def test_mended_disk_works() -> None:
-    """A repair cancels the disk failures that have not happened yet."""
-
+def test_disk_repair_cancels_pending_failures() -> None:
     def work(loop: SimLoop, disk: SimDisk) -> bytes:
         disk.fail_next("append")
         disk.capacity_bytes = 0

@@ -27,9 +27,7 @@ def value(main: Callable[[SimLoop], Awaitable[Any]], seed: int = 1) -> Any:
 
 
 @pytest.mark.parametrize("mode", ["kill", "power"])
-def test_no_line_of_a_crashed_process_runs(mode: Any) -> None:
-    """A crash runs no `finally` and no `except`: the process is gone in the middle of a line."""
-
+def test_crashed_process_runs_no_finally_blocks(mode: Any) -> None:
     async def main(loop: SimLoop) -> list[str]:
         log: list[str] = []
 
@@ -51,9 +49,7 @@ def test_no_line_of_a_crashed_process_runs(mode: Any) -> None:
     assert value(main) == ["tick"] * 3
 
 
-def test_restart_runs_the_program_as_another_incarnation() -> None:
-    """A restart starts the machine's program anew, with nothing of the old process."""
-
+def test_host_restart_runs_the_program_as_a_new_incarnation() -> None:
     async def main(loop: SimLoop) -> list[int]:
         host = loop.network.host("h")
         numbers: list[int] = []
@@ -72,9 +68,7 @@ def test_restart_runs_the_program_as_another_incarnation() -> None:
     assert value(main) == [1, 2]
 
 
-def test_restart_of_a_living_host_is_refused() -> None:
-    """There are never two incarnations of one machine at a time."""
-
+def test_restarting_a_running_host_is_rejected() -> None:
     async def main(loop: SimLoop) -> None:
         loop.network.host("h").restart()
 
@@ -82,9 +76,7 @@ def test_restart_of_a_living_host_is_refused() -> None:
         value(main)
 
 
-def test_pause_lets_time_pass_and_nothing_run() -> None:
-    """After a pause every timer that came due meanwhile fires at once."""
-
+def test_timers_due_during_a_pause_fire_when_it_ends() -> None:
     async def main(loop: SimLoop) -> list[float]:
         host = loop.network.host("h")
         ticks: list[float] = []
@@ -103,9 +95,7 @@ def test_pause_lets_time_pass_and_nothing_run() -> None:
     assert value(main) == pytest.approx([10.5] * 3, abs=0.01)
 
 
-def test_pause_without_end_is_ended_by_resume() -> None:
-    """A process stopped for good goes on when it is told to."""
-
+def test_indefinitely_paused_host_continues_on_resume() -> None:
     async def main(loop: SimLoop) -> float:
         host = loop.network.host("h")
 
@@ -124,9 +114,7 @@ def test_pause_without_end_is_ended_by_resume() -> None:
     assert value(main) == pytest.approx(50, abs=0.01)
 
 
-def test_wall_clock_of_a_host_may_be_wrong() -> None:
-    """Skew moves `time.time()` of one host, and no monotonic clock."""
-
+def test_clock_skew_moves_only_the_wall_clock_of_one_host() -> None:
     async def main(loop: SimLoop) -> tuple[float, float, float]:
         host = loop.network.host("h")
         host.clock_skew(90)
@@ -143,7 +131,7 @@ def test_wall_clock_of_a_host_may_be_wrong() -> None:
     assert driver == pytest.approx(0, abs=0.01)
 
 
-def test_tasks_and_timers_stay_on_the_host_that_made_them() -> None:
+def test_tasks_die_with_the_host_that_created_them() -> None:
     """A host's tasks die with the host, even if they wait for another host's future."""
 
     async def main(loop: SimLoop) -> list[str]:
@@ -169,7 +157,7 @@ def test_tasks_and_timers_stay_on_the_host_that_made_them() -> None:
     assert value(main) == []
 
 
-def test_hooks_hear_of_each_crash_once() -> None:
+def test_crash_hooks_run_once_per_crash() -> None:
     """Crashing a host that is already down does not call the hooks again."""
 
     async def main(loop: SimLoop) -> int:
@@ -183,9 +171,7 @@ def test_hooks_hear_of_each_crash_once() -> None:
     assert value(main) == 1
 
 
-def test_signal_runs_the_handler_of_the_present_process() -> None:
-    """A restarted process must install its handler again."""
-
+def test_signal_handlers_do_not_survive_a_restart() -> None:
     async def main(loop: SimLoop) -> list[object]:
         log: list[object] = []
 

@@ -1,4 +1,4 @@
-"""Virtual time: how it moves, who runs when, and what ends a run."""
+"""Virtual time, the order of callbacks, and the errors that stop a run."""
 
 from __future__ import annotations
 
@@ -30,9 +30,7 @@ def value(main: Callable[[SimLoop], Awaitable[Any]], seed: int = 1) -> Any:
     return outcome.value
 
 
-def test_a_day_passes_in_no_time() -> None:
-    """Sleeping costs virtual time only."""
-
+def test_sleeping_for_a_day_takes_only_virtual_time() -> None:
     async def main(loop: SimLoop) -> float:
         await asyncio.sleep(86_400)
         return loop.time()
@@ -67,9 +65,7 @@ def test_callbacks_of_one_host_run_in_order() -> None:
     assert value(main) == list(range(100))
 
 
-def test_hosts_take_turns_as_the_seed_says() -> None:
-    """Which host runs next is drawn, so seeds try different interleavings."""
-
+def test_seed_determines_the_interleaving_of_hosts() -> None:
     async def main(loop: SimLoop) -> str:
         order: list[str] = []
 
@@ -88,9 +84,7 @@ def test_hosts_take_turns_as_the_seed_says() -> None:
     assert orders == [value(main, seed) for seed in range(10)]
 
 
-def test_waiting_for_nothing_is_a_deadlock_that_names_the_task() -> None:
-    """Nothing scheduled and the main coroutine waiting: an error with a report."""
-
+def test_deadlock_error_names_the_waiting_task() -> None:
     async def main(loop: SimLoop) -> None:
         await loop.create_future()
 
@@ -99,9 +93,7 @@ def test_waiting_for_nothing_is_a_deadlock_that_names_the_task() -> None:
     assert "driver task-1 at test_loop.py" in str(outcome.error)
 
 
-def test_spinning_at_one_instant_is_a_livelock() -> None:
-    """Callbacks without end while the clock stands are an error, not a hang."""
-
+def test_busy_loop_that_never_advances_the_clock_is_a_livelock() -> None:
     async def main(loop: SimLoop) -> None:
         while True:
             await asyncio.sleep(0)
@@ -112,8 +104,6 @@ def test_spinning_at_one_instant_is_a_livelock() -> None:
 
 
 def test_time_limit_ends_a_run() -> None:
-    """A run that goes on for ever ends at its limit of virtual time."""
-
     async def main(loop: SimLoop) -> None:
         while True:
             await asyncio.sleep(1)
@@ -123,7 +113,7 @@ def test_time_limit_ends_a_run() -> None:
     assert 99 <= outcome.virtual_s <= 100
 
 
-def test_sets_of_tasks_iterate_alike_in_every_run() -> None:
+def test_task_sets_iterate_in_the_same_order_in_every_run() -> None:
     """The sets that `asyncio.wait` returns are ordered by a task number, not by address."""
 
     async def main(loop: SimLoop) -> list[str]:
@@ -146,9 +136,7 @@ def test_executor_runs_inline() -> None:
     assert value(main) == (3, 4)
 
 
-def test_executor_hands_errors_on() -> None:
-    """An exception of the function is raised where its result is awaited."""
-
+def test_executor_propagates_exceptions() -> None:
     async def main(loop: SimLoop) -> None:
         await asyncio.to_thread(int, "x")
 
@@ -207,9 +195,7 @@ def test_spent_time_moves_the_clock_of_the_running_host_alone() -> None:
 
 
 @pytest.mark.parametrize("name", ["add_reader", "create_datagram_endpoint", "subprocess_exec"])
-def test_what_is_not_simulated_says_so(name: str) -> None:
-    """File descriptors, datagrams and processes raise instead of escaping."""
-
+def test_unsupported_loop_operations_raise(name: str) -> None:
     async def main(loop: SimLoop) -> None:
         getattr(loop, name)(None, None)
 

@@ -1,4 +1,4 @@
-"""Connections are made, refused and given up."""
+"""Opening, refusing and cancelling connections."""
 
 from __future__ import annotations
 
@@ -31,9 +31,7 @@ pytestmark = [pytest.mark.realtime, in_both_worlds]
 # --- who answers --------------------------------------------------------------------------
 
 
-def test_closed_port_refuses(run: Run) -> None:
-    """Where nobody listens, connecting is a ConnectionRefusedError."""
-
+def test_closed_port_refuses_connections(run: Run) -> None:
     async def main() -> None:
         with contextlib.closing(await listen()) as server:
             address = address_of(server)
@@ -44,9 +42,7 @@ def test_closed_port_refuses(run: Run) -> None:
     run(main)
 
 
-def test_unknown_name_is_not_resolved(run: Run) -> None:
-    """A host name that nobody has is a gaierror."""
-
+def test_unknown_host_name_raises_gaierror(run: Run) -> None:
     async def main() -> None:
         with pytest.raises(socket.gaierror):
             await asyncio.open_connection("no such host", 9092)
@@ -54,9 +50,7 @@ def test_unknown_name_is_not_resolved(run: Run) -> None:
     run(main)
 
 
-def test_localhost_is_this_host(run: Run) -> None:
-    """A server on 127.0.0.1 is reached as `localhost`."""
-
+def test_localhost_resolves_to_the_loopback_address(run: Run) -> None:
     async def main() -> None:
         with contextlib.closing(await listen()) as server:
             near = await knock(("localhost", address_of(server)[1]))
@@ -69,8 +63,6 @@ def test_localhost_is_this_host(run: Run) -> None:
 
 
 def test_both_ends_agree_on_their_addresses(run: Run) -> None:
-    """The name of one end is the peer of the other, also when all is over."""
-
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -86,9 +78,7 @@ def test_both_ends_agree_on_their_addresses(run: Run) -> None:
     run(main)
 
 
-def test_socket_behind_a_transport_can_be_asked_and_tuned(run: Run) -> None:
-    """`get_extra_info("socket")` knows the addresses and takes the options that clients set."""
-
+def test_transport_socket_reports_addresses_and_accepts_options(run: Run) -> None:
     async def main() -> None:
         async with streams() as (near, _):
             behind = near.writer.get_extra_info("socket")
@@ -103,9 +93,7 @@ def test_socket_behind_a_transport_can_be_asked_and_tuned(run: Run) -> None:
 
 
 @pytest.mark.parametrize("first", ["client", "server"])
-def test_either_side_may_speak_first(run: Run, first: str) -> None:
-    """Data that either side writes in `connection_made` arrives."""
-
+def test_data_written_in_connection_made_arrives_from_either_side(run: Run, first: str) -> None:
     class Speaking(Recorder):
         def connection_made(self, transport: asyncio.BaseTransport) -> None:
             super().connection_made(transport)
@@ -121,9 +109,7 @@ def test_either_side_may_speak_first(run: Run, first: str) -> None:
 
 
 @pytest.mark.parametrize("how", ["close", "abort"])
-def test_server_may_hang_up_at_once(run: Run, how: str) -> None:
-    """A connection that is ended in `connection_made` was one: connecting works, then it ends."""
-
+def test_server_can_close_a_connection_as_soon_as_it_is_made(run: Run, how: str) -> None:
     class Hanging(Recorder):
         def connection_made(self, transport: asyncio.BaseTransport) -> None:
             super().connection_made(transport)
@@ -163,9 +149,7 @@ def test_fifty_connections_echo_independently(run: Run) -> None:
 # --- giving up ----------------------------------------------------------------------------
 
 
-def test_cancelled_connecting_leaves_nothing_behind(run: Run) -> None:
-    """Whenever connecting is cancelled, both ends that came to be also end."""
-
+def test_cancelled_connect_leaves_no_open_connection(run: Run) -> None:
     async def main() -> None:
         loop = asyncio.get_running_loop()
         made: list[Recorder] = []
@@ -192,9 +176,7 @@ def test_cancelled_connecting_leaves_nothing_behind(run: Run) -> None:
     run(main)
 
 
-def test_connecting_can_be_cancelled_when_the_server_has_accepted(run: Run) -> None:
-    """The server's end of a connection that nobody waits for any more ends, too."""
-
+def test_connect_cancelled_after_accept_closes_the_server_side(run: Run) -> None:
     class Cancelling(Recorder):
         def connection_made(self, transport: asyncio.BaseTransport) -> None:
             super().connection_made(transport)
@@ -217,9 +199,7 @@ def test_connecting_can_be_cancelled_when_the_server_has_accepted(run: Run) -> N
     run(main)
 
 
-def test_cancelled_client_hangs_up(run: Run) -> None:
-    """A client that closes in its `finally` is seen to end by the server when it is cancelled."""
-
+def test_server_sees_eof_when_a_cancelled_client_closes(run: Run) -> None:
     async def main() -> None:
         far = Recorder()
 

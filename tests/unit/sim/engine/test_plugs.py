@@ -1,4 +1,4 @@
-"""Nothing of the outside gets into a run: clocks, chance, threads, sockets, processes."""
+"""A run is isolated from real clocks, randomness, threads, sockets and processes."""
 
 from __future__ import annotations
 
@@ -61,14 +61,12 @@ def test_clocks_of_client_code_are_virtual(clock: Callable[[], float]) -> None:
     assert since_epoch == pytest.approx(1, abs=0.01)
 
 
-def test_calendar_is_virtual() -> None:
-    """Dates are those of the run."""
+def test_current_date_comes_from_the_virtual_clock() -> None:
     outcome = run(lambda: (datetime.date.today(), datetime.datetime.utcnow().year))
     assert outcome.value == (datetime.date(2025, 1, 1), 2025)
 
 
-def test_real_dates_are_still_dates_in_a_run() -> None:
-    """A date that was created before the run still passes `isinstance` during it."""
+def test_date_created_before_a_run_passes_isinstance_during_it() -> None:
     outcome = run(
         lambda: isinstance(EPOCH, datetime.datetime) and isinstance(EPOCH, datetime.date)
     )
@@ -88,13 +86,12 @@ def test_real_dates_are_still_dates_in_a_run() -> None:
         lambda: random.SystemRandom().random(),
     ],
 )
-def test_chance_of_client_code_comes_from_the_seed(draw: Callable[[], Any]) -> None:
-    """The same seed draws the same, another seed something else."""
+def test_randomness_in_client_code_comes_from_the_seed(draw: Callable[[], Any]) -> None:
     assert run(draw, seed=1).value == run(draw, seed=1).value
     assert run(draw, seed=1).value != run(draw, seed=2).value
 
 
-def test_generator_made_at_import_is_seeded_too() -> None:
+def test_random_generator_created_before_a_run_is_seeded() -> None:
     """A generator that a library keeps from its import draws from the seed (aiohttp has one)."""
     kept = random.Random()
     sys.modules["imported_just_now"] = types.ModuleType("imported_just_now")
@@ -104,7 +101,7 @@ def test_generator_made_at_import_is_seeded_too() -> None:
         del sys.modules["imported_just_now"]
 
 
-def test_generator_of_a_module_that_a_run_imports_is_seeded_too(
+def test_random_generator_imported_during_a_run_is_seeded(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Its later runs draw from the seed; generators that the run itself made are left alone."""
@@ -127,8 +124,8 @@ def test_generator_of_a_module_that_a_run_imports_is_seeded_too(
         sys.modules.pop("imported_in_a_run", None)
 
 
-def test_names_are_replaced_in_modules_that_come_and_go_between_runs() -> None:
-    """A run sees its own clock in each module that there is, also if as many went as came."""
+def test_clocks_are_patched_in_modules_imported_between_runs() -> None:
+    """The number of modules stays the same, so counting them would not find the new one."""
     names = ("first_to_come", "second_to_come")
     try:
         for name in names:
@@ -142,8 +139,7 @@ def test_names_are_replaced_in_modules_that_come_and_go_between_runs() -> None:
             sys.modules.pop(name, None)
 
 
-def test_everything_is_put_back() -> None:
-    """After a run the process has its clocks and its chance again."""
+def test_patched_clocks_and_randomness_are_restored_after_a_run() -> None:
     names = [(time, "time"), (time, "sleep"), (random, "random"), (os, "urandom")]
     names += [(datetime, "datetime"), (threading.Thread, "start"), (socket.socket, "connect")]
     before = [getattr(owner, name) for owner, name in names]
@@ -154,7 +150,7 @@ def test_everything_is_put_back() -> None:
 
 
 @pytest.mark.realtime
-def test_modules_that_a_run_imports_get_the_real_names_and_clocks(
+def test_module_imported_during_a_run_gets_real_clocks_afterwards(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The next ordinary test must not see the time of the run; a later run must see its own."""
@@ -202,10 +198,9 @@ def _connect() -> None:
         pytest.param(lambda: os.fork(), "fork", marks=OF_UNIX),
     ],
 )
-def test_what_no_seed_controls_raises_with_its_line(
+def test_nondeterministic_call_fails_the_run_and_names_its_line(
     what: Callable[[], Any], words: str
 ) -> None:
-    """Threads, real sockets, processes and blocking sleeps end the run and are named."""
     outcome = run(lambda: what())
     assert isinstance(outcome.error, Leak)
     assert words in str(outcome.error)
@@ -228,18 +223,17 @@ def test_what_no_seed_controls_raises_with_its_line(
         lambda: secrets.token_hex(),
     ],
 )
-def test_clock_and_chance_in_a_forbidden_package_raise_with_the_line(
+def test_real_clock_or_randomness_in_a_forbidden_package_fails_the_run(
     what: Callable[[], Any],
 ) -> None:
-    """Broker code has seams for time and chance: going past them ends the run at that line."""
+    """Broker code must use the clock and the random generator that it is given."""
     outcome = run(what, forbidden=(__name__,))
     assert isinstance(outcome.error, Leak)
     line = what.__code__.co_firstlineno
     assert f"test_plugs.py:{line} " in str(outcome.error)
 
 
-def test_leak_that_is_caught_ends_the_run_all_the_same() -> None:
-    """Nobody can swallow a leak: the run ends at once."""
+def test_nondeterministic_call_fails_the_run_even_if_the_error_is_caught() -> None:
     reached: list[str] = []
 
     async def main() -> None:
@@ -255,6 +249,5 @@ def test_leak_that_is_caught_ends_the_run_all_the_same() -> None:
     assert reached == ["caught"]
 
 
-def test_other_packages_may_use_clocks_beside_a_forbidden_one() -> None:
-    """Only the package named is held to its seams."""
+def test_packages_that_are_not_forbidden_may_read_clocks() -> None:
     assert run(lambda: time.time(), forbidden=("minikafka",)).error is None

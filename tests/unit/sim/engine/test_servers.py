@@ -29,9 +29,7 @@ pytestmark = [pytest.mark.realtime, in_both_worlds]
 # --- ports --------------------------------------------------------------------------------
 
 
-def test_port_of_a_listener_is_taken(run: Run) -> None:
-    """Two servers cannot listen on one port: EADDRINUSE."""
-
+def test_listening_on_a_used_port_raises_eaddrinuse(run: Run) -> None:
     async def main() -> None:
         with contextlib.closing(await listen()) as server:
             with pytest.raises(OSError, match="address already in use") as taken:
@@ -58,9 +56,7 @@ def test_port_of_a_closed_listener_is_free(run: Run) -> None:
     run(main)
 
 
-def test_port_zero_is_a_port_of_ones_own(run: Run) -> None:
-    """Servers that ask for any port each get another one."""
-
+def test_port_zero_gives_each_server_a_different_port(run: Run) -> None:
     async def main() -> None:
         with contextlib.ExitStack() as stack:
             servers = [stack.enter_context(contextlib.closing(await listen())) for _ in "12345"]
@@ -70,9 +66,7 @@ def test_port_zero_is_a_port_of_ones_own(run: Run) -> None:
     run(main)
 
 
-def test_bound_server_refuses_until_it_serves(run: Run) -> None:
-    """With start_serving=False a server has its port but takes no connection."""
-
+def test_bound_server_refuses_connections_until_start_serving(run: Run) -> None:
     async def main() -> None:
         with contextlib.closing(await listen(start_serving=False)) as server:
             assert not server.is_serving()
@@ -88,9 +82,7 @@ def test_bound_server_refuses_until_it_serves(run: Run) -> None:
 # --- the end of a server ------------------------------------------------------------------
 
 
-def test_closed_server_refuses(run: Run) -> None:
-    """Closing a server ends its listening at once; closing it twice is harmless."""
-
+def test_closed_server_refuses_connections(run: Run) -> None:
     async def main() -> None:
         with contextlib.closing(await listen()) as server:
             address = address_of(server)
@@ -117,9 +109,7 @@ def test_connections_outlive_their_server(run: Run) -> None:
     run(main)
 
 
-def test_leaving_the_block_of_a_server_closes_it(run: Run) -> None:
-    """`async with server` ends with nobody listening."""
-
+def test_server_context_manager_closes_the_server(run: Run) -> None:
     async def main() -> None:
         async with await listen() as server:
             address = address_of(server)
@@ -131,9 +121,7 @@ def test_leaving_the_block_of_a_server_closes_it(run: Run) -> None:
     run(main)
 
 
-def test_serving_for_ever_ends_by_cancellation(run: Run) -> None:
-    """A cancelled `serve_forever` closes the server."""
-
+def test_cancelling_serve_forever_closes_the_server(run: Run) -> None:
     async def main() -> None:
         server = await listen(start_serving=False)
         serving = asyncio.create_task(server.serve_forever())
@@ -150,9 +138,7 @@ def test_serving_for_ever_ends_by_cancellation(run: Run) -> None:
     run(main)
 
 
-def test_serving_for_ever_ends_with_the_server(run: Run) -> None:
-    """`close` cancels whoever awaits `serve_forever`; a closed server cannot serve again."""
-
+def test_closing_a_server_cancels_serve_forever(run: Run) -> None:
     async def main() -> None:
         server = await listen()
         serving = asyncio.create_task(server.serve_forever())
@@ -166,9 +152,7 @@ def test_serving_for_ever_ends_with_the_server(run: Run) -> None:
     run(main)
 
 
-def test_waiting_for_a_server_waits_for_its_connections(run: Run) -> None:
-    """`wait_closed` returns only when the closed server's last connection has closed."""
-
+def test_wait_closed_waits_for_open_connections(run: Run) -> None:
     async def main() -> None:
         loop = asyncio.get_running_loop()
         near, far = Recorder(), Recorder()

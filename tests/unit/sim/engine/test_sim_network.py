@@ -70,9 +70,7 @@ async def on(loop: SimLoop, name: str, work: Awaitable[Any]) -> Any:
     return await loop.network.host(name).spawn(cast("Any", work))
 
 
-def test_latency_is_what_the_link_says() -> None:
-    """A request and its answer cross the link once each."""
-
+def test_round_trip_takes_twice_the_link_latency() -> None:
     async def main(loop: SimLoop) -> float:
         serve(loop)
         loop.network.set_link("client", "server", latency=(0.1, 0.1))
@@ -113,9 +111,7 @@ def test_bandwidth_is_shared_by_the_connections_of_a_link() -> None:
     assert 2.0 <= value(main) < 3.0
 
 
-def test_unknown_name_is_what_a_resolver_says() -> None:
-    """A host that nobody mentioned does not resolve."""
-
+def test_unknown_host_name_raises_gaierror() -> None:
     async def main(loop: SimLoop) -> None:
         await asyncio.open_connection("nowhere", 1)
 
@@ -123,9 +119,7 @@ def test_unknown_name_is_what_a_resolver_says() -> None:
         value(main)
 
 
-def test_partition_holds_what_is_sent_until_the_heal() -> None:
-    """Nothing arrives through a cut; a retransmission brings it after the heal, in order."""
-
+def test_network_partition_delays_data_until_it_heals() -> None:
     async def main(loop: SimLoop) -> list[tuple[float, object]]:
         seen = serve(loop)
 
@@ -147,9 +141,7 @@ def test_partition_holds_what_is_sent_until_the_heal() -> None:
     assert 6.0 <= seen[0][0] < 12.0
 
 
-def test_what_overtakes_a_lost_segment_waits_for_it() -> None:
-    """The cut takes the first write only; the second is there before it has been sent again."""
-
+def test_later_segment_waits_for_the_retransmission_of_a_lost_one() -> None:
     async def main(loop: SimLoop) -> list[tuple[float, object]]:
         async def send() -> None:
             await asyncio.sleep(1)
@@ -169,9 +161,7 @@ def test_what_overtakes_a_lost_segment_waits_for_it() -> None:
     assert b"".join(cast("bytes", data) for _, data in value(main)) == b"onetwo"
 
 
-def test_oneway_partition_lets_requests_in_and_no_answer_out() -> None:
-    """The server hears and is not heard."""
-
+def test_one_way_partition_passes_requests_but_blocks_responses() -> None:
     async def main(loop: SimLoop) -> tuple[list[tuple[float, object]], bool]:
         seen = serve(loop)
 
@@ -194,7 +184,7 @@ def test_oneway_partition_lets_requests_in_and_no_answer_out() -> None:
     assert timed_out
 
 
-def test_connecting_through_a_cut_is_retried_and_succeeds_after_the_heal() -> None:
+def test_connect_during_a_network_partition_succeeds_after_it_heals() -> None:
     """SYNs are sent again after 1, 2, 4 ... seconds."""
 
     async def main(loop: SimLoop) -> float:
@@ -211,7 +201,7 @@ def test_connecting_through_a_cut_is_retried_and_succeeds_after_the_heal() -> No
     assert value(main) == pytest.approx(7.0, abs=0.1)
 
 
-def test_connecting_to_silence_gives_up_after_two_minutes() -> None:
+def test_connect_to_a_powered_off_host_times_out_after_two_minutes() -> None:
     """A machine without power answers no SYN: ETIMEDOUT after 127 s."""
 
     async def main(loop: SimLoop) -> float:
@@ -230,7 +220,7 @@ def test_connecting_to_silence_gives_up_after_two_minutes() -> None:
 
 
 def test_killed_process_closes_its_connections_and_refuses_new_ones() -> None:
-    """Its kernel lives on and says so at once."""
+    """The kernel is still running, so the peer finds out at once."""
 
     async def main(loop: SimLoop) -> bytes:
         serve(loop)
@@ -250,7 +240,7 @@ def test_killed_process_closes_its_connections_and_refuses_new_ones() -> None:
 
 
 def test_connection_to_a_machine_that_lost_power_is_half_open() -> None:
-    """Its peer believes in it until it hears from the restarted machine that there is none."""
+    """The peer notices only when the restarted machine resets the connection."""
 
     async def main(loop: SimLoop) -> tuple[bool, bool]:
         serve(loop)
@@ -271,7 +261,7 @@ def test_connection_to_a_machine_that_lost_power_is_half_open() -> None:
     assert value(main) == (False, True)
 
 
-def test_sender_gives_up_after_a_quarter_of_an_hour() -> None:
+def test_unacknowledged_data_times_out_after_fifteen_minutes() -> None:
     """Unacknowledged data fails with ETIMEDOUT at the sender, as with `tcp_retries2`."""
 
     async def main(loop: SimLoop) -> float:
@@ -311,9 +301,7 @@ def test_reset_ends_connections_at_both_ends() -> None:
     assert value(main) == (1, ConnectionResetError)
 
 
-def test_refusing_host_accepts_again_afterwards() -> None:
-    """Connections are refused while a host refuses, and established ones live on."""
-
+def test_refusing_new_connections_is_reversible_and_keeps_open_ones() -> None:
     async def main(loop: SimLoop) -> bytes:
         serve(loop)
 
@@ -356,7 +344,7 @@ def test_lossy_link_is_slow_and_loses_nothing() -> None:
     assert at > 1.2
 
 
-def test_paused_process_is_connected_to_and_answers_later() -> None:
+def test_paused_process_accepts_connections_and_responds_after_resuming() -> None:
     """Its kernel takes connections and data; the program sees them when it goes on."""
 
     async def main(loop: SimLoop) -> float:
@@ -376,9 +364,7 @@ def test_paused_process_is_connected_to_and_answers_later() -> None:
     assert value(main) == pytest.approx(21, abs=0.1)
 
 
-def test_cut_in_the_middle_of_a_stream_keeps_its_order() -> None:
-    """Data in flight when the link is cut arrives before the data that is sent later."""
-
+def test_network_partition_in_mid_stream_preserves_byte_order() -> None:
     async def main(loop: SimLoop) -> bytes:
         seen = serve(loop)
         loop.network.set_link("client", "server", latency=(0.05, 0.05))

@@ -1,4 +1,4 @@
-"""Connections end: in order, or one direction at a time."""
+"""Closing, aborting and half-closing connections."""
 
 from __future__ import annotations
 
@@ -20,9 +20,7 @@ pytestmark = [pytest.mark.realtime, in_both_worlds]
 # --- in order -----------------------------------------------------------------------------
 
 
-def test_close_sends_what_was_written(run: Run) -> None:
-    """`close` returns at once; all that was written arrives, then the end."""
-
+def test_close_flushes_buffered_data(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -55,9 +53,7 @@ def test_closing_waits_for_the_reader_and_abort_does_not(run: Run) -> None:
     run(main)
 
 
-def test_abort_ends_behind_what_the_kernel_took(run: Run) -> None:
-    """The peer of an aborted connection reads a first part of what was written, then EOF."""
-
+def test_abort_delivers_a_prefix_of_the_data_and_then_eof(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -88,9 +84,7 @@ def test_both_ends_may_close_at_once(run: Run) -> None:
     run(main)
 
 
-def test_stream_is_closed_when_it_says_so(run: Run) -> None:
-    """`wait_closed` returns after `close`; the peer reads what was written, and the end."""
-
+def test_closed_stream_delivers_its_data_and_then_eof(run: Run) -> None:
     async def main() -> None:
         async with streams() as (near, far):
             near.writer.write(b"bye")
@@ -107,9 +101,7 @@ def test_stream_is_closed_when_it_says_so(run: Run) -> None:
 # --- half ---------------------------------------------------------------------------------
 
 
-def test_half_closed_connection_carries_the_other_way(run: Run) -> None:
-    """After write_eof the peer reads to the end, answers at length, and is read to its end."""
-
+def test_half_closed_connection_still_carries_data_the_other_way(run: Run) -> None:
     async def main() -> None:
         async with streams() as (near, far):
             assert near.writer.can_write_eof()
@@ -125,9 +117,7 @@ def test_half_closed_connection_carries_the_other_way(run: Run) -> None:
     run(main)
 
 
-def test_eof_comes_behind_all_that_was_written(run: Run) -> None:
-    """write_eof with a full buffer sends the buffer first."""
-
+def test_write_eof_flushes_buffered_data_first(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder(keeps_open=True)
         async with connected(near, far):
@@ -140,9 +130,7 @@ def test_eof_comes_behind_all_that_was_written(run: Run) -> None:
     run(main)
 
 
-def test_nothing_can_be_written_behind_eof(run: Run) -> None:
-    """Writing after write_eof is a RuntimeError."""
-
+def test_write_after_eof_raises(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder(keeps_open=True)
         async with connected(near, far):
@@ -156,9 +144,7 @@ def test_nothing_can_be_written_behind_eof(run: Run) -> None:
 
 
 @pytest.mark.parametrize("answer", [None, False])
-def test_eof_closes_where_the_protocol_does_not_object(run: Run, answer: bool | None) -> None:
-    """A false value from `eof_received` closes, but first sends what was written."""
-
+def test_connection_closes_if_eof_received_returns_false(run: Run, answer: bool | None) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder(keeps_open=answer)
         async with connected(near, far):
@@ -172,9 +158,7 @@ def test_eof_closes_where_the_protocol_does_not_object(run: Run, answer: bool | 
     run(main)
 
 
-def test_eof_leaves_open_what_the_protocol_keeps(run: Run) -> None:
-    """True from `eof_received` keeps the connection, until it is closed, after both ends too."""
-
+def test_connection_stays_open_if_eof_received_returns_true(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(keeps_open=True), Recorder(keeps_open=True)
         async with connected(near, far):

@@ -127,9 +127,7 @@ def test_only_bytes_can_be_written(run: Run) -> None:
     run(main)
 
 
-def test_written_buffer_can_be_used_again(run: Run) -> None:
-    """A bytearray that the kernel took belongs to the writer again when `write` returns."""
-
+def test_buffer_can_be_reused_after_write_returns(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -213,9 +211,7 @@ def test_write_buffer_limits_are_honoured(run: Run) -> None:
     run(main)
 
 
-def test_lowered_limit_pauses_what_is_above_it(run: Run) -> None:
-    """Setting a high limit below the size of the buffer pauses the writer at once."""
-
+def test_lowering_the_buffer_limit_below_its_size_pauses_the_writer(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -270,7 +266,7 @@ def test_cancelled_drain_loses_nothing(run: Run) -> None:
 
 
 def test_paused_reading_loses_nothing(run: Run) -> None:
-    """While paused neither data nor the end is heard of; afterwards all is, in order."""
+    """Data and EOF are delivered in order after reading resumes."""
 
     async def main() -> None:
         near, far = Recorder(), Recorder()
@@ -291,11 +287,9 @@ def test_paused_reading_loses_nothing(run: Run) -> None:
 
 
 @pytest.mark.parametrize("kind", [Recorder, BufferedRecorder])
-def test_pause_takes_effect_at_once(
+def test_pause_reading_takes_effect_immediately(
     run: Run, kind: type[Recorder] | type[BufferedRecorder]
 ) -> None:
-    """A protocol that pauses while it is handed data is handed no more until it resumes."""
-
     class Hesitant(kind):  # type: ignore[misc, valid-type]
         called_while_paused = 0
 
@@ -316,9 +310,7 @@ def test_pause_takes_effect_at_once(
     run(main)
 
 
-def test_pausing_twice_is_pausing_once(run: Run) -> None:
-    """Pause and resume are states, not counters, and is_reading tells which."""
-
+def test_pause_and_resume_reading_are_idempotent(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -340,7 +332,7 @@ def test_pausing_twice_is_pausing_once(run: Run) -> None:
     run(main)
 
 
-def test_full_stream_reader_stops_its_peer(run: Run) -> None:
+def test_full_stream_reader_applies_backpressure(run: Run) -> None:
     """A StreamReader that holds twice its limit stops reading, and goes on when it is read."""
 
     async def main() -> None:
@@ -361,9 +353,7 @@ def test_full_stream_reader_stops_its_peer(run: Run) -> None:
 
 
 @pytest.mark.parametrize("how", ["cancelled", "timed out"])
-def test_read_that_is_given_up_loses_nothing(run: Run, how: str) -> None:
-    """The next read gets the data from both before and after a cancelled read."""
-
+def test_cancelled_read_loses_no_data(run: Run, how: str) -> None:
     async def main() -> None:
         async with streams() as (near, far):
             near.writer.write(b"he")

@@ -32,9 +32,7 @@ class DeliberateError(Exception):
 
 
 @pytest.mark.parametrize("size", [1, 100_000, len(BIG)])
-def test_calls_come_in_order_and_once(run: Run, size: int) -> None:
-    """Made, data, end of data, lost; all but data exactly once, at either end."""
-
+def test_protocol_callbacks_are_called_in_order(run: Run, size: int) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -52,8 +50,6 @@ def test_calls_come_in_order_and_once(run: Run, size: int) -> None:
 
 
 def test_buffered_protocol_is_called_in_order(run: Run) -> None:
-    """A BufferedProtocol hears the same, with buffers filled instead of data handed over."""
-
     async def main() -> None:
         near, far = Recorder(), BufferedRecorder(buffer_bytes=7)
         async with connected(near, far):
@@ -69,9 +65,7 @@ def test_buffered_protocol_is_called_in_order(run: Run) -> None:
 
 
 @pytest.mark.parametrize("how", ["close", "abort"])
-def test_connection_lost_is_never_called_from_within(run: Run, how: str) -> None:
-    """Ending a connection calls back later, once, and without an error at the end that did."""
-
+def test_connection_lost_is_called_once_and_never_synchronously(run: Run, how: str) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -115,9 +109,7 @@ def test_nothing_is_received_after_closing(run: Run) -> None:
 # --- changing the protocol ----------------------------------------------------------------
 
 
-def test_transport_tells_its_protocol(run: Run) -> None:
-    """`get_protocol` is the one from the factory, then the one that was set."""
-
+def test_get_protocol_returns_the_current_protocol(run: Run) -> None:
     async def main() -> None:
         near, far, other = Recorder(), Recorder(), Recorder()
         async with connected(near, far):
@@ -152,9 +144,7 @@ def test_protocol_can_be_changed_while_connected(
     run(main)
 
 
-def test_protocol_can_be_changed_by_what_it_receives(run: Run) -> None:
-    """Of the bytes behind an upgrade none goes to the old protocol, though they came with it."""
-
+def test_protocol_switch_during_a_read_gives_the_rest_to_the_new_protocol(run: Run) -> None:
     class Upgrading(BufferedRecorder):
         later: Recorder
 
@@ -177,9 +167,7 @@ def test_protocol_can_be_changed_by_what_it_receives(run: Run) -> None:
     run(main)
 
 
-def test_writing_flow_follows_the_protocol(run: Run) -> None:
-    """A writer that took over a paused connection is the one that is resumed."""
-
+def test_resume_writing_goes_to_the_new_protocol_after_a_switch(run: Run) -> None:
     async def main() -> None:
         near, far, later = Recorder(), Recorder(), Recorder()
         async with connected(near, far):
@@ -198,7 +186,7 @@ def test_writing_flow_follows_the_protocol(run: Run) -> None:
 
 
 def hear() -> list[Any]:
-    """Return a list that fills with what the loop's exception handler hears."""
+    """Return a list that collects the exceptions passed to the loop's handler."""
     heard: list[Any] = []
     loop = asyncio.get_running_loop()
     loop.set_exception_handler(lambda _, context: heard.append(context["exception"]))
@@ -238,9 +226,7 @@ def test_error_while_receiving_ends_the_connection(
     run(main)
 
 
-def test_empty_buffer_ends_the_connection(run: Run) -> None:
-    """A BufferedProtocol that has no room to offer is a RuntimeError."""
-
+def test_empty_receive_buffer_closes_the_connection_with_an_error(run: Run) -> None:
     async def main() -> None:
         heard = hear()
         near, far = Recorder(), BufferedRecorder(buffer_bytes=0)

@@ -50,9 +50,7 @@ async def reset_stream(end: End, peer: End) -> None:
 
 
 @pytest.mark.parametrize("how", ["close", "abort"])
-def test_leaving_something_unread_resets_the_peer(run: Run, how: str) -> None:
-    """An end that goes without having read all is a ConnectionResetError at the other."""
-
+def test_closing_with_unread_data_resets_the_peer(run: Run, how: str) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -67,9 +65,7 @@ def test_leaving_something_unread_resets_the_peer(run: Run, how: str) -> None:
     run(main)
 
 
-def test_data_before_a_reset_is_a_first_part(run: Run) -> None:
-    """A reset delivers a prefix of the stream, perhaps an empty one, and no EOF."""
-
+def test_reset_delivers_a_prefix_of_the_data_and_no_eof(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -105,9 +101,7 @@ def test_reset_makes_reads_fail(run: Run) -> None:
     run(main)
 
 
-def test_reset_ends_a_waiting_drain(run: Run) -> None:
-    """A writer that waits for room hears that there will be none."""
-
+def test_reset_fails_a_pending_drain(run: Run) -> None:
     async def main() -> None:
         async with streams() as (near, far):
             near.writer.write(BIG)
@@ -121,9 +115,7 @@ def test_reset_ends_a_waiting_drain(run: Run) -> None:
     run(main)
 
 
-def test_reset_ends_a_closing_connection(run: Run) -> None:
-    """An end that still sends its last bytes when the peer resets loses them, with the error."""
-
+def test_reset_fails_a_connection_that_is_flushing_before_close(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -172,9 +164,7 @@ def test_writer_notices_a_reset_though_it_does_not_read(run: Run) -> None:
 
 
 @pytest.mark.parametrize("how", ["close", "abort"])
-def test_writing_after_the_end_is_ignored(run: Run, how: str) -> None:
-    """A write to a closed transport is discarded without an error."""
-
+def test_write_after_close_is_ignored(run: Run, how: str) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):
@@ -190,9 +180,7 @@ def test_writing_after_the_end_is_ignored(run: Run, how: str) -> None:
     run(main)
 
 
-def test_writing_to_a_closed_peer_fails_in_the_end(run: Run) -> None:
-    """The peer has closed: writing raises nothing, but before long the connection is lost."""
-
+def test_writing_to_a_closed_peer_eventually_fails(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(keeps_open=True), Recorder()
         async with connected(near, far):
@@ -209,8 +197,8 @@ def test_writing_to_a_closed_peer_fails_in_the_end(run: Run) -> None:
     run(main)
 
 
-def test_reset_behind_eof_is_noticed_by_the_next_write(run: Run) -> None:
-    """After EOF nothing is read any more: only the second write finds that the first was in vain."""
+def test_reset_after_eof_is_noticed_by_the_next_write(run: Run) -> None:
+    """The transport stops reading at EOF, so only a write can detect the reset."""
 
     async def main() -> None:
         near, far = Recorder(keeps_open=True), Recorder()
@@ -240,9 +228,7 @@ def test_drain_on_a_lost_connection_fails(run: Run) -> None:
     run(main)
 
 
-def test_closing_in_the_middle_of_a_large_write_is_noticed(run: Run) -> None:
-    """A writer whose peer goes away half-way is told so; the peer's part was the first one."""
-
+def test_peer_closing_during_a_large_write_fails_the_writer(run: Run) -> None:
     class Leaving(Recorder):
         def data_received(self, data: bytes) -> None:
             super().data_received(data)

@@ -1,4 +1,4 @@
-"""TLS over TCP: asyncio's own, on the transports of either world."""
+"""asyncio's TLS on real and on simulated transports."""
 
 from __future__ import annotations
 
@@ -26,7 +26,6 @@ pytestmark = [pytest.mark.realtime, in_both_worlds]
 
 
 def test_tls_carries_large_writes_both_ways(run: Run, tmp_path: Path) -> None:
-    """Eight MiB each way at the same time arrive whole, and the ends know each other."""
     tls = contexts(tmp_path)
 
     async def main() -> None:
@@ -44,8 +43,7 @@ def test_tls_carries_large_writes_both_ways(run: Run, tmp_path: Path) -> None:
     run(main)
 
 
-def test_tls_close_sends_what_was_written(run: Run, tmp_path: Path) -> None:
-    """A secured connection ends like a plain one: data, end of data, lost without an error."""
+def test_tls_close_flushes_buffered_data(run: Run, tmp_path: Path) -> None:
     tls = contexts(tmp_path)
 
     async def main() -> None:
@@ -67,7 +65,6 @@ def test_tls_close_sends_what_was_written(run: Run, tmp_path: Path) -> None:
 
 
 def test_tls_writer_pauses_while_its_peer_does_not_read(run: Run, tmp_path: Path) -> None:
-    """Back-pressure passes through TLS, and so does its end."""
     tls = contexts(tmp_path)
 
     async def main() -> None:
@@ -85,8 +82,7 @@ def test_tls_writer_pauses_while_its_peer_does_not_read(run: Run, tmp_path: Path
     run(main)
 
 
-def test_plain_connection_can_become_a_secured_one(run: Run, tmp_path: Path) -> None:
-    """`start_tls` at both ends of a live connection keeps the protocols and hides the bytes."""
+def test_start_tls_upgrades_a_plaintext_connection(run: Run, tmp_path: Path) -> None:
     ours, theirs = contexts(tmp_path)
 
     async def main() -> None:

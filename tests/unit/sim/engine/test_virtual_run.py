@@ -1,4 +1,4 @@
-"""A run as a whole: what comes of it, and that nothing of it is left."""
+"""A finished run leaves no objects behind."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from minikafka.sim.engine.virtual_run import simulate
 
 
 class Client:
-    """Like many: it knows who waits for it, and complains when it is let go of unclosed."""
+    """A client in a reference cycle with its future, like many real ones."""
 
     def __init__(self) -> None:
         self.waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
@@ -25,7 +25,7 @@ class Client:
 
 @pytest.mark.parametrize("crash", [False, True])
 @pytest.mark.parametrize("fails", [False, True])
-def test_clients_are_gone_with_the_run(crash: bool, fails: bool) -> None:
+def test_clients_are_garbage_collected_when_the_run_ends(crash: bool, fails: bool) -> None:
     """Clients are freed when the run ends, so their warnings cannot disturb later code."""
     left: list[weakref.ref[Any]] = []
 

@@ -34,27 +34,23 @@ def disk() -> Disk:
     return storage
 
 
-def test_whole_log_ends_with_its_last_batch() -> None:
-    """The files follow each other."""
+def test_intact_log_ends_after_its_last_batch() -> None:
     assert sound_ends(disk()) == {"t-0": 4}
 
 
-def test_torn_batch_ends_the_log() -> None:
-    """The log counts only up to its first torn batch."""
+def test_valid_log_ends_before_a_torn_batch() -> None:
     storage = disk()
     storage.truncate(f"t-0/{0:020}.log", storage.size(f"t-0/{0:020}.log") - 1)
     assert sound_ends(storage) == {"t-0": 1}
 
 
-def test_missing_file_ends_the_log() -> None:
-    """A later file does not follow."""
+def test_valid_log_ends_before_a_missing_segment() -> None:
     storage = disk()
     storage.append(f"t-0/{5:020}.log", batch(5).view)
     assert sound_ends(storage) == {"t-0": 4}
 
 
-def test_damaged_batch_ends_the_log() -> None:
-    """Its checksum is wrong."""
+def test_valid_log_ends_before_a_batch_with_a_bad_checksum() -> None:
     storage = disk()
     data = bytearray(
         b"".join(storage.read(f"t-0/{2:020}.log", 0, storage.size(f"t-0/{2:020}.log")))

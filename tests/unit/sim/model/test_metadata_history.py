@@ -8,8 +8,7 @@ from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
 
-def test_every_record_is_seen_once_in_order_with_the_states_around_it() -> None:
-    """The history contains the same metadata that the brokers have applied."""
+def test_history_reports_each_metadata_record_once_with_images_before_and_after() -> None:
     seen: list[Recorded] = []
 
     async def scenario(s: Simulation) -> None:

@@ -1,4 +1,4 @@
-"""What a run knows of logs: chains, what is committed, and what may be lost."""
+"""The simulator's model of logs: hash chains, committed records and permitted losses."""
 
 from __future__ import annotations
 
@@ -36,21 +36,18 @@ def test_same_batches_have_the_same_hashes() -> None:
     assert one.holds(other.entries[-1])
 
 
-def test_another_history_makes_another_entry() -> None:
-    """The same batch behind another one is another entry."""
+def test_same_batch_after_a_different_prefix_has_a_different_hash() -> None:
     one, other = chain(batch(0, value=b"a"), batch(1)), chain(batch(0, value=b"b"), batch(1))
     assert not one.holds(other.entries[-1])
 
 
-def test_cut_removes_what_reaches_the_new_end() -> None:
-    """A batch that holds the offset in its middle goes as a whole."""
+def test_truncation_inside_a_batch_removes_the_whole_batch() -> None:
     log = chain(batch(0), batch(1, 3), batch(4))
     assert [entry.base_offset for entry in log.cut(2)] == [1, 4]
     assert log.end == 1
 
 
-def test_cut_takes_nothing_that_compaction_has_taken_before() -> None:
-    """A log that is cut back into a gap ends before the gap, and has lost nothing by it."""
+def test_truncation_does_not_report_batches_already_removed_by_compaction() -> None:
     log = chain(batch(0), batch(1), batch(2))
     log.thin(0, 2, [1])
     assert [entry.base_offset for entry in log.cut(0)] == [1, 2]
@@ -58,8 +55,7 @@ def test_cut_takes_nothing_that_compaction_has_taken_before() -> None:
     assert [entry.base_offset for entry in log.cut(0)] == [1]
 
 
-def test_opened_log_stands_for_what_it_held_before_the_crash() -> None:
-    """A reopened log is matched to its old history, even if compacted and since abandoned."""
+def test_reopened_compacted_log_is_matched_to_its_history_before_the_crash() -> None:
     expected = PartitionModel("t-0", internal=False, compacted_below=2)
     old, found = chain(batch(0), batch(1), batch(2)), chain()
     assert [entry.base_offset for entry in expected.followed(found, batch(1), old)] == [0, 1]
@@ -78,7 +74,6 @@ def test_log_may_start_inside_a_batch_that_compaction_has_removed(compacted_belo
 
 
 def test_entry_is_found_by_any_offset_in_it() -> None:
-    """Inside a batch is in the batch; behind the log is nowhere."""
     log = chain(batch(0), batch(1, 3))
     found = log.at(2)
     assert found is not None
@@ -86,8 +81,8 @@ def test_entry_is_found_by_any_offset_in_it() -> None:
     assert log.at(4) is None
 
 
-def test_log_that_begins_behind_an_entry_is_not_held_against_it() -> None:
-    """Retention takes away the beginning."""
+def test_entry_below_the_log_start_offset_does_not_count_as_missing() -> None:
+    """Retention may have deleted it."""
     whole = chain(batch(0), batch(1))
     rest = Chain(cast("Any", None), root=1, root_hash=whole.entries[0].prefix_hash)
     rest.append(batch(1))
@@ -95,7 +90,7 @@ def test_log_that_begins_behind_an_entry_is_not_held_against_it() -> None:
     assert rest.holds(whole.entries[1])
 
 
-def test_permitted_loss_forgets_what_was_committed_and_seen() -> None:
+def test_permitted_loss_removes_committed_and_consumed_offsets_from_the_model() -> None:
     """A permitted loss is counted, and the lost offsets may be written again."""
     expected = PartitionModel("t-0", internal=False)
     log = chain(batch(0), batch(1), batch(2))
@@ -108,8 +103,8 @@ def test_permitted_loss_forgets_what_was_committed_and_seen() -> None:
     assert expected.generation == 7
 
 
-def test_what_a_former_leader_commits_is_lost_unless_the_present_history_has_it() -> None:
-    """It has not heard of the election of last resort that ended its own."""
+def test_deposed_leaders_commits_count_as_lost_unless_the_current_log_has_them() -> None:
+    """The old leader has not yet learned of the unclean election that replaced it."""
     one, other = chain(batch(0), batch(1)), chain(batch(0), batch(1, epoch=2, value=b"w"))
     expected = PartitionModel("t-0", internal=False)
     expected.committed = list(other.entries)

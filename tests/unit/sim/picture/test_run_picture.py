@@ -35,7 +35,7 @@ def stored(at_s: float, broker: int, start: int, epoch: int, **more: Any) -> Clu
     return ClusterStep(at_s, "stored", broker, **{**fields, **more})
 
 
-def test_lost_record_comes_first() -> None:
+def test_picture_selects_the_lost_record_by_default() -> None:
     """It was acknowledged, and a follower of a new leader removed it."""
     steps = [
         stored(1.0, 1, 6, 0),
@@ -58,14 +58,12 @@ def test_lost_record_comes_first() -> None:
     assert model(run_picture(steps[:1], ""))["record"] == [0, 6]
 
 
-def test_run_without_records_has_a_page() -> None:
-    """Only faults, or nothing at all."""
+def test_picture_is_drawn_for_a_run_without_records() -> None:
     assert model(run_picture([], "Empty"))["record"] is None
     assert model(run_picture([fault_step(0.0, Heal())], ""))["steps"]
 
 
-def test_text_cannot_end_its_element() -> None:
-    """Names and errors come from users."""
+def test_picture_escapes_user_text_and_loads_no_external_resources() -> None:
     evil = "</script><script>alert(1)</script>"
     page = run_picture([fault_step(0.0, Crash(evil))], evil, text=evil)
     assert evil not in page
@@ -77,10 +75,9 @@ def test_text_cannot_end_its_element() -> None:
 
 @pytest.mark.slow
 @pytest.mark.realtime
-def test_seed_is_drawn_by_the_command_and_by_the_test(
+def test_trial_command_and_sim_test_write_a_picture_file(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Each runs it once more; a file that cannot be written is an error."""
     trial = ["trial", "--seed=1", "--seconds=1", "--profile=calm"]
     file = tmp_path / "trial.html"
     assert main([*trial, f"--picture={file}"]) == 0

@@ -40,8 +40,7 @@ async def cut_and_kill(s: sim.Simulation, draws: Random) -> None:
     await s.sleep(60)
 
 
-def test_fault_is_recorded_as_its_calls() -> None:
-    """Hosts have their names, and each call has its time."""
+def test_fault_is_recorded_as_a_list_of_timed_steps() -> None:
     first, _ = recorded(cut_and_kill)
     cut, crash, restart = first.steps
     assert first.kind == "cut_and_kill"
@@ -51,15 +50,13 @@ def test_fault_is_recorded_as_its_calls() -> None:
     assert restart.seconds == round(crash.seconds + 0.5 + 1e-6, 9)
 
 
-def test_fault_that_calls_clients_is_recorded_as_a_whole() -> None:
-    """Its function is called again, as for any fault on request."""
+def test_fault_that_uses_clients_is_recorded_as_one_function_call() -> None:
     for faults in (recorded(changed_voters), recorded(changed_voters, whole=True)):
         (step,) = faults[0].steps
         assert step.fault == KindCall(changed_voters.__module__, "changed_voters", 0)
 
 
-def test_repeated_calls_are_the_same_run() -> None:
-    """The same calls at the same times have the same effect, to the nanosecond."""
+def test_replaying_recorded_faults_takes_the_same_virtual_time() -> None:
     with recording(whole=lambda _: False) as faults:
         original = result(sim.kill, sim.slow_link, sim.disk_error, until=8)
 

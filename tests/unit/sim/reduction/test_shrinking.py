@@ -53,8 +53,7 @@ def test_failed_test_shrinks_to_the_fault_that_it_needs(tmp_path: Path) -> None:
     written_test(file)()
 
 
-def test_same_number_of_runs_gives_the_same_test() -> None:
-    """The budget ends the search, and the smallest test until then is the result."""
+def test_shrinking_with_a_run_budget_is_independent_of_the_job_count() -> None:
     scenario: Any = sim_scenarios.keeps_torn_batches
     job = scenario.simulation.job()
     failed = report(job, 73)
@@ -69,8 +68,7 @@ def test_same_number_of_runs_gives_the_same_test() -> None:
     assert one.test == other.test
 
 
-def test_failure_that_does_not_come_from_faults_is_told() -> None:
-    """A frame that does not fail is no result."""
+def test_shrinking_reports_a_failure_that_it_cannot_reproduce() -> None:
     job = Job("tests.support.trial_targets:steady", {"bad": [7]})
     with pytest.raises(NotRepeated, match="seed 7 does not fail in the same way"):
         shrink(job, report(job, 7), WrittenTest(7, {"brokers": 1}, (), {"seconds": 1}))

@@ -28,8 +28,7 @@ class Failure:
 
 
 @pytest.mark.parametrize("count", [1, 2, 3, 7, 200])
-def test_failure_keeps_exactly_its_causes(count: int) -> None:
-    """Whatever the causes are, nothing else is left."""
+def test_minimizing_keeps_exactly_the_items_that_cause_the_failure(count: int) -> None:
     draws = Random(count)
     for _ in range(20):
         causes = draws.sample(range(count), draws.randint(0, min(count, 4)))
@@ -37,23 +36,21 @@ def test_failure_keeps_exactly_its_causes(count: int) -> None:
         assert set(minimized(range(count), failure.first)) == set(causes)
 
 
-def test_last_item_is_found_at_once() -> None:
-    """Two tests find a cause at the end of the list, which is where most causes are."""
+def test_cause_at_the_end_of_the_list_is_found_in_two_runs() -> None:
+    """Most causes are at the end of the list."""
     failure = Failure(199)
     assert list(minimized(range(200), failure.first)) == [199]
     assert failure.count == 2
 
 
-def test_three_of_two_hundred_need_few_tests() -> None:
+def test_minimizing_200_items_to_three_takes_fewer_than_60_runs() -> None:
     """The number of tests grows with the logarithm of the list."""
     failure = Failure(20, 90, 150)
     minimized(range(200), failure.first)
     assert failure.count < 60
 
 
-def test_item_that_only_fails_with_another_is_kept() -> None:
-    """No single item can be left out of the result, even if the failure is not monotonic."""
-
+def test_result_is_minimal_even_if_the_failure_is_not_monotonic() -> None:
     def first(lists: Sequence[Sequence[int]]) -> int | None:
         return next((at for at, items in enumerate(lists) if sum(items) % 7 == 3), None)
 

@@ -14,7 +14,7 @@ FAULTS = (
 )
 
 
-def test_own_scenario_is_imported_and_runs_with_the_faults() -> None:
+def test_generated_test_imports_the_scenario_and_schedules_its_faults() -> None:
     """The calls are ordered by time, and the imports by name."""
     test = WrittenTest(
         5,
@@ -44,7 +44,7 @@ async def test_seed_5(s: sim.Simulation) -> None:
     )
 
 
-def test_long_reason_is_wrapped_and_cut() -> None:
+def test_long_failure_message_is_wrapped_and_truncated() -> None:
     """The docstring has at most four lines for the failure, and further paragraphs."""
     source = WrittenTest(1, {}, (), {"seconds": 3}, why="word " * 200 + "\n\nMore.").source()
     lines = source.splitlines()
@@ -55,7 +55,7 @@ def test_long_reason_is_wrapped_and_cut() -> None:
     assert lines[-1] == "    await run_clients(s, seconds=3)"
 
 
-def test_any_text_gives_valid_source() -> None:
+def test_generated_source_is_valid_for_any_failure_text() -> None:
     """A failure may quote the bytes of a record, and a config may have any character."""
     for width in range(70, 90):
         text = "x" * width + '\x00 """ \\N \udc80 \r \x1b[2J \\'

@@ -24,7 +24,7 @@ LONG = {f"some.config.of.a.broker.{number}": number for number in range(4)}
         (TransactionPlan(1, 0, 0, 2), "TransactionPlan(writers=1, own_writers=0, "),
     ],
 )
-def test_short_value_is_one_line(value: object, text: str) -> None:
+def test_short_value_is_formatted_on_one_line(value: object, text: str) -> None:
     """A dataclass has only the arguments that differ from their defaults."""
     (line,) = laid_out(value)
     assert line.startswith(text)
@@ -49,8 +49,7 @@ def test_long_call_is_wrapped_as_a_formatter_does() -> None:
     assert ast.literal_eval(parsed.value.keywords[0].value) == LONG
 
 
-def test_dataclasses_in_lists_are_to_be_imported() -> None:
-    """Each type is named once."""
+def test_dataclass_types_in_nested_lists_are_collected_for_import() -> None:
     group = GroupPlan("g0", 2, "range", by_hand=True, static=False, rebalance_ms=3_000)
     assert named_types([1, [group, group], TransactionPlan(1, 1, 0, 1)]) == [
         GroupPlan,

@@ -1,4 +1,4 @@
-"""A group coordinator and what a run knows of it, without brokers: for the rules of groups."""
+"""A group coordinator and its model without brokers, for testing the group invariants."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ class GroupCell:
         self.desk.coordinator.on_command = self.hear
 
     def stable(self, *members: str | None) -> list[JoinAnswer]:
-        """Let a group come together, and look at it."""
+        """Form a stable group, and check the invariants."""
         joined = self.desk.stable(*members)
         self.look()
         return joined

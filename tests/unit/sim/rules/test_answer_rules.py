@@ -1,4 +1,4 @@
-"""Each rule of responses, shown one that breaks it."""
+"""Violations of the invariants on responses."""
 
 from __future__ import annotations
 
@@ -25,9 +25,7 @@ async def produced(simulation: Simulation) -> int:
     return leader
 
 
-def test_sound_answers_break_nothing() -> None:
-    """A produce and two fetches."""
-
+def test_normal_produce_and_fetch_responses_violate_no_invariant() -> None:
     async def scenario(s: Simulation) -> None:
         await produced(s)
         for _ in range(2):
@@ -36,9 +34,7 @@ def test_sound_answers_break_nothing() -> None:
     assert broken(scenario) is None
 
 
-def test_acknowledged_record_that_a_member_lacks_breaks_r11() -> None:
-    """acks=all is a word about every in-sync replica."""
-
+def test_acknowledged_record_missing_on_an_isr_member_breaks_r11() -> None:
     async def scenario(s: Simulation) -> None:
         leader = await produced(s)
         follower = next(broker for broker in (1, 2, 3) if broker != leader)
@@ -53,9 +49,7 @@ def test_acknowledged_record_that_a_member_lacks_breaks_r11() -> None:
     assert broken(scenario) == "R11"
 
 
-def test_read_above_the_watermark_breaks_r16() -> None:
-    """A consumer's answer ends at the watermark of whoever sends it."""
-
+def test_consumer_read_above_the_high_watermark_breaks_r16() -> None:
     async def scenario(s: Simulation) -> None:
         leader = await produced(s)
         log = expected(s).chains[leader].log
@@ -67,8 +61,8 @@ def test_read_above_the_watermark_breaks_r16() -> None:
     assert broken(scenario) == "R16"
 
 
-def test_consumer_sent_to_a_replica_out_of_sync_breaks_r16() -> None:
-    """It might read there for ever what is behind."""
+def test_out_of_sync_preferred_read_replica_breaks_r16() -> None:
+    """The consumer could keep reading from a replica that never catches up."""
 
     async def scenario(s: Simulation) -> None:
         await produced(s)
@@ -83,9 +77,7 @@ def test_consumer_sent_to_a_replica_out_of_sync_breaks_r16() -> None:
     assert broken(scenario) == "R16"
 
 
-def test_another_record_than_was_seen_before_breaks_r19() -> None:
-    """A record that consumers have seen at an offset must never change."""
-
+def test_changed_record_at_a_consumed_offset_breaks_r19() -> None:
     async def scenario(s: Simulation) -> None:
         await produced(s)
         await s.cluster.client().fetch("t", 0, 0)

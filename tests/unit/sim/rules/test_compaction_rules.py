@@ -1,4 +1,4 @@
-"""The rule of compacted logs, shown an event that breaks it."""
+"""Violations of the invariant on compacted logs."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.unit.core.log.test_compaction import compacted_log, put
 
 
 def wrong(log: PartitionLog, now_ms: int = 0) -> list[str]:
-    """Return the names of the rules that are broken by letting go of the first segment."""
+    """Return the names of the rules that removing the first segment breaks."""
     source = log.segments[0]
     assert log.replace([source], [])
     clock = cast("Any", SimpleNamespace(wall_ms=lambda: now_ms))
@@ -27,16 +27,14 @@ def broken(event: CompactedLog) -> list[str]:
     return [name for name, rule in REGISTERED["compacted"] if rule(event) is not None]
 
 
-def test_compaction_that_takes_the_newest_record_breaks_s4() -> None:
-    """Whatever became of older ones."""
+def test_compaction_removing_the_latest_record_of_a_key_breaks_s4() -> None:
     log = compacted_log()
     put(log, ("a", "1"), ("b", "1"))
     put(log, ("a", "2"))
     assert wrong(log) == ["S4"]
 
 
-def test_compaction_that_takes_what_is_superseded_breaks_nothing() -> None:
-    """The newer record is in a later segment, and committed."""
+def test_compaction_removing_superseded_records_violates_no_invariant() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", "2"))
@@ -44,8 +42,7 @@ def test_compaction_that_takes_what_is_superseded_breaks_nothing() -> None:
     assert newest_values(log) == {b"a": (1, b"2")}
 
 
-def test_tombstone_taken_before_its_horizon_breaks_s4() -> None:
-    """One that never had a horizon, or has it still before it; later it may go."""
+def test_tombstone_removed_before_its_delete_horizon_breaks_s4() -> None:
     log = compacted_log()
     put(log, ("a", None))
     assert wrong(log) == ["S4"]
@@ -60,8 +57,8 @@ def test_tombstone_taken_before_its_horizon_breaks_s4() -> None:
         assert wrong(log, now_ms) == expected
 
 
-def test_tombstone_with_a_horizon_too_near_breaks_s4() -> None:
-    """It has delete.retention.ms, so that whoever reads the log meanwhile sees it."""
+def test_too_early_delete_horizon_breaks_s4() -> None:
+    """Consumers must have `delete.retention.ms` to see the tombstone."""
     for now_ms, expected in ((86_400_000, ["S4"]), (0, [])):
         log = compacted_log()
         put(log, ("a", None))
@@ -78,8 +75,7 @@ def test_tombstone_with_a_horizon_too_near_breaks_s4() -> None:
         assert broken(event) == expected
 
 
-def test_compaction_that_loses_what_it_has_not_read_breaks_s4() -> None:
-    """Compaction may change its own segments, but must not lose or restore other batches."""
+def test_compaction_changing_batches_outside_its_segments_breaks_s4() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", "2"))
@@ -95,8 +91,7 @@ def test_compaction_that_loses_what_it_has_not_read_breaks_s4() -> None:
     assert broken(event) == ["S4"]
 
 
-def test_tombstone_that_is_passed_over_is_missed() -> None:
-    """A tombstone is missed only by a reader that skips it without having passed it before."""
+def test_removed_tombstone_is_missed_only_by_a_reader_that_skips_its_offset() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", None))

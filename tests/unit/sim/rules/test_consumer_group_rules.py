@@ -1,4 +1,4 @@
-"""What the rules say of members of the consumer protocol, each shown what breaks it."""
+"""Violations of the invariants on groups that use the consumer protocol."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ class ConsumerCell(GroupCell):
             self.look()
 
     def change(self, member_id: str, **changes: Any) -> None:
-        """Let a member be otherwise than the log says."""
+        """Change a member without a record in the log."""
         members = self.table.consumers().members
         members[member_id] = replace(members[member_id], **changes)
 
@@ -56,7 +56,7 @@ class ConsumerCell(GroupCell):
         self.first = True
 
     def told(self, epoch: int, assigned: tuple[int, ...]) -> None:
-        """Let member `a` hear something."""
+        """Check a heartbeat response to member `a`."""
         topics = [{"topic_id": T, "partitions": assigned}]
         answer = {
             "member_id": "a",
@@ -66,8 +66,7 @@ class ConsumerCell(GroupCell):
         self.answered(ApiKey.CONSUMER_GROUP_HEARTBEAT, {}, answer)
 
 
-def test_sound_group_breaks_nothing() -> None:
-    """Members come, share, commit, fall silent, leave, and are told of it."""
+def test_normal_consumer_group_lifecycle_violates_no_invariant() -> None:
     cell = ConsumerCell()
     first, second = cell.readers
     assert first.has == {"t": (0, 1)}
@@ -89,8 +88,8 @@ def test_sound_group_breaks_nothing() -> None:
     assert cell.wrong == []
 
 
-def test_static_member_may_be_away() -> None:
-    """It keeps its place until its session is over, counted from its last heartbeat."""
+def test_static_member_that_left_temporarily_may_expire_with_its_session() -> None:
+    """The session counts from its last heartbeat."""
     cell = ConsumerCell("a")
     away = cell.table.join_new("s", instance_id="i")
     cell.look()
@@ -105,7 +104,7 @@ def test_static_member_may_be_away() -> None:
     assert cell.wrong == []
 
 
-def test_session_of_a_new_member_counts_from_when_it_was_heard() -> None:
+def test_session_of_a_new_member_starts_at_its_join_request() -> None:
     """The session starts at the member's request, not when its record is written."""
     cell = ConsumerCell("a")
     cell.table.join_new("b")
@@ -119,15 +118,14 @@ def test_session_of_a_new_member_counts_from_when_it_was_heard() -> None:
     assert cell.wrong == []
 
 
-def test_group_epoch_that_falls_breaks_g1() -> None:
-    """Within the term of one coordinator."""
+def test_decreasing_group_epoch_breaks_g1() -> None:
     cell = ConsumerCell()
     cell.table.consumers().epoch -= 1
     cell.look()
     assert cell.wrong == ["G1"]
 
 
-def test_member_epoch_that_falls_breaks_g1() -> None:
+def test_decreasing_member_epoch_breaks_g1() -> None:
     """A member epoch must not fall, or old requests could not be told from new ones."""
     cell = ConsumerCell()
     cell.change("a", epoch=1)
@@ -135,8 +133,7 @@ def test_member_epoch_that_falls_breaks_g1() -> None:
     assert cell.wrong == ["G1"]
 
 
-def test_coordinator_that_begins_with_another_group_breaks_g1() -> None:
-    """Something of the log was passed over, or taken twice."""
+def test_loaded_group_that_differs_from_the_log_breaks_g1() -> None:
     cell = ConsumerCell()
     cell.fail_over()
     cell.table.consumers().epoch += 1
@@ -144,8 +141,8 @@ def test_coordinator_that_begins_with_another_group_breaks_g1() -> None:
     assert cell.wrong == ["G1"]
 
 
-def test_commit_in_another_epoch_or_of_no_member_breaks_g3() -> None:
-    """The partition may be another's since."""
+def test_commit_with_a_wrong_epoch_or_unknown_member_breaks_g3() -> None:
+    """Another member may own the partition by now."""
     cell = ConsumerCell()
     epoch = cell.readers[0].epoch
     for member, said in (("a", epoch - 1), ("a", -1), ("stranger", epoch)):
@@ -154,8 +151,8 @@ def test_commit_in_another_epoch_or_of_no_member_breaks_g3() -> None:
     assert cell.wrong == ["G3"] * 3
 
 
-def test_commit_below_the_epoch_that_a_member_was_told_breaks_g3() -> None:
-    """Whatever the coordinator believes, unless the member has kept the partition (KIP-1251)."""
+def test_stale_epoch_commit_for_a_revoked_partition_breaks_g3() -> None:
+    """An old epoch is valid only if the member has kept the partition (KIP-1251)."""
     cell = ConsumerCell()
     epoch = cell.readers[0].epoch
     true = cell.offsets.consumers.truth["g"]
@@ -167,8 +164,7 @@ def test_commit_below_the_epoch_that_a_member_was_told_breaks_g3() -> None:
     assert cell.wrong == ["G3"]
 
 
-def test_partition_of_two_breaks_g5() -> None:
-    """One may read it, the other has not given it up."""
+def test_partition_owned_by_two_members_breaks_g5() -> None:
     cell = ConsumerCell()
     for wanted in ({"assigned": {T: (0, 2, 3)}}, {"pending_revocation": {T: (0,)}}):
         cell.change("b", **wanted)
@@ -178,8 +174,7 @@ def test_partition_of_two_breaks_g5() -> None:
     assert cell.wrong == ["G5", "G5"]
 
 
-def test_partition_that_is_taken_away_breaks_g5() -> None:
-    """Its owner has said nothing; or it has said that it has it."""
+def test_partition_removed_before_its_owner_revokes_it_breaks_g5() -> None:
     cell = ConsumerCell()
     cell.change("a", assigned={T: (0,)})
     cell.look()
@@ -192,8 +187,7 @@ def test_partition_that_is_taken_away_breaks_g5() -> None:
     assert cell.wrong == ["G5", "G5"]
 
 
-def test_member_put_out_while_it_sends_heartbeats_breaks_g6() -> None:
-    """Its session is not over."""
+def test_member_evicted_before_its_session_timeout_breaks_g6() -> None:
     cell = ConsumerCell()
     cell.table.advance(SESSION_MS - 1)
     cell.look()
@@ -202,8 +196,7 @@ def test_member_put_out_while_it_sends_heartbeats_breaks_g6() -> None:
     assert cell.wrong == ["G6"]
 
 
-def test_member_that_keeps_what_it_has_to_give_up_breaks_l7() -> None:
-    """After its rebalance timeout it is to be out."""
+def test_unrevoked_partition_after_the_rebalance_timeout_breaks_l7() -> None:
     cell = ConsumerCell()
     cell.change(
         "a",
@@ -222,8 +215,7 @@ def test_member_that_keeps_what_it_has_to_give_up_breaks_l7() -> None:
     assert cell.wrong == ["L7"]
 
 
-def test_silent_member_that_stays_breaks_l7() -> None:
-    """Its session is over for long."""
+def test_member_kept_after_its_session_timeout_breaks_l7() -> None:
     cell = ConsumerCell()
     for over_ms in (SESSION_MS + LATE_MS, 1):
         assert cell.wrong == []
@@ -232,15 +224,14 @@ def test_silent_member_that_stays_breaks_l7() -> None:
     assert cell.wrong == ["L7"]
 
 
-def test_expired_offset_of_a_topic_that_members_read_breaks_g8() -> None:
-    """They would begin anew."""
+def test_expired_offset_of_a_subscribed_topic_breaks_g8() -> None:
     cell = ConsumerCell()
     cell.look(Decision((OffsetCommitted("g", "t", 0, None),), None))
     cell.look(Decision((OffsetCommitted("g", "other", 0, None),), None))
     assert cell.wrong == ["G8"]
 
 
-def test_member_that_is_told_of_what_is_not_committed_breaks_g10() -> None:
+def test_heartbeat_response_with_an_uncommitted_assignment_breaks_g10() -> None:
     """An epoch, or partitions, that no later coordinator would know of."""
     cell = ConsumerCell()
     epoch = cell.readers[0].epoch
@@ -251,8 +242,8 @@ def test_member_that_is_told_of_what_is_not_committed_breaks_g10() -> None:
     assert cell.wrong == ["G10", "G10"]
 
 
-def test_what_may_be_lost_is_not_judged() -> None:
-    """An unclean election may have taken anything."""
+def test_heartbeat_responses_are_not_checked_after_a_permitted_loss() -> None:
+    """An unclean election may have lost any record."""
     cell = ConsumerCell()
     cell.offsets.may_have_lost = True
     cell.told(99, (0,))

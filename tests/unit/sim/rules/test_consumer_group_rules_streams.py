@@ -72,8 +72,7 @@ class StreamsCell(GroupCell):
         self.answered(ApiKey.STREAMS_GROUP_HEARTBEAT, {}, answer)
 
 
-def test_sound_streams_group_breaks_nothing() -> None:
-    """Members join, share tasks, commit, vanish, leave, and get a new coordinator."""
+def test_normal_streams_group_lifecycle_violates_no_invariant() -> None:
     cell = StreamsCell()
     first, second = cell.threads
     assert first.owned.active == tasks("0_0", "1_0")
@@ -97,8 +96,7 @@ def test_sound_streams_group_breaks_nothing() -> None:
     assert cell.wrong == []
 
 
-def test_static_thread_may_be_away() -> None:
-    """It keeps its tasks until its session ends, and its successor gets them."""
+def test_static_streams_member_passes_its_tasks_to_its_successor() -> None:
     cell = StreamsCell()
     away = cell.joined("s", instance_id="i")
     cell.threads.append(away)
@@ -113,8 +111,7 @@ def test_static_thread_may_be_away() -> None:
     assert cell.wrong == []
 
 
-def test_streams_epoch_that_falls_breaks_g1() -> None:
-    """Of the group, or of a member."""
+def test_decreasing_streams_group_or_member_epoch_breaks_g1() -> None:
     cell = StreamsCell()
     cell.streams.streams().epoch -= 1
     cell.look()
@@ -123,8 +120,7 @@ def test_streams_epoch_that_falls_breaks_g1() -> None:
     assert cell.wrong == ["G1", "G1"]
 
 
-def test_coordinator_that_begins_without_a_task_breaks_g1() -> None:
-    """The log has the task."""
+def test_loaded_group_that_lacks_a_logged_task_breaks_g1() -> None:
     cell = StreamsCell()
     cell.fail_over()
     cell.change("a", assigned=NO_TASKS)
@@ -153,8 +149,7 @@ def test_active_task_of_two_members_breaks_g5() -> None:
     assert cell.wrong == ["G5"]
 
 
-def test_task_that_is_taken_away_breaks_g5() -> None:
-    """Its owner reports that it still has the task."""
+def test_task_removed_before_its_owner_revokes_it_breaks_g5() -> None:
     cell = StreamsCell()
     first = cell.threads[0]
     first.beat(owned=TargetTasks(tasks("0_0", "1_0")))
@@ -163,8 +158,7 @@ def test_task_that_is_taken_away_breaks_g5() -> None:
     assert cell.wrong == ["G5"]
 
 
-def test_thread_removed_within_its_session_breaks_g6() -> None:
-    """It has sent heartbeats."""
+def test_streams_member_evicted_before_its_session_timeout_breaks_g6() -> None:
     cell = StreamsCell()
     cell.streams.advance(SESSION_MS - 1)
     cell.look()
@@ -181,7 +175,7 @@ def test_expired_offset_of_a_source_topic_breaks_g8() -> None:
     assert cell.wrong == ["G8"]
 
 
-def test_task_that_is_not_committed_breaks_g10() -> None:
+def test_heartbeat_response_with_uncommitted_tasks_breaks_g10() -> None:
     """A later coordinator would not have them."""
     cell = StreamsCell()
     epoch = cell.threads[0].epoch
@@ -192,8 +186,7 @@ def test_task_that_is_not_committed_breaks_g10() -> None:
     assert cell.wrong == ["G10", "G10"]
 
 
-def test_description_of_what_is_not_committed_breaks_g10() -> None:
-    """A member has an epoch that it does not have in the log."""
+def test_describing_an_uncommitted_member_epoch_breaks_g10() -> None:
     cell = StreamsCell()
     for epoch in (cell.threads[0].epoch, 99):
         assert cell.wrong == []
@@ -205,8 +198,7 @@ def test_description_of_what_is_not_committed_breaks_g10() -> None:
     assert cell.wrong == ["G10"]
 
 
-def test_thread_that_keeps_a_task_too_long_breaks_l7() -> None:
-    """After its rebalance timeout the coordinator should have removed it."""
+def test_unrevoked_task_after_the_rebalance_timeout_breaks_l7() -> None:
     cell = StreamsCell()
     cell.change(
         "a",

@@ -1,4 +1,4 @@
-"""Each rule of the controller's answers, shown one that breaks it."""
+"""Violations of the invariants on the controller's responses."""
 
 from __future__ import annotations
 
@@ -77,8 +77,7 @@ def accepted(
 BOTH = ((1, 1), (2, 2))
 
 
-def test_isr_that_was_due_breaks_nothing() -> None:
-    """From the leader, in its epochs, with live replicas in their present lives."""
+def test_valid_isr_change_violates_no_invariant() -> None:
     assert accepted(image(state(1, (1,))), BOTH) == []
     assert accepted(image(state(1, (1,))), ((1, 1), (2, -1))) == []
 
@@ -96,10 +95,9 @@ def test_isr_that_was_due_breaks_nothing() -> None:
         ({}, (), ((2, 2),)),
     ],
 )
-def test_isr_that_should_have_been_refused_breaks_c5(
+def test_accepting_an_invalid_isr_change_breaks_c5(
     more: dict[str, Any], fenced: tuple[int, ...], isr: tuple[tuple[int, int], ...]
 ) -> None:
-    """Sender, epochs, recovery, a fenced member, another life, no replica, no leader."""
     assert accepted(image(state(1, (1,)), fenced=fenced), isr, **more) == ["C5"]
 
 
@@ -113,7 +111,7 @@ def test_isr_that_should_have_been_refused_breaks_c5(
         (state(1, (1, 2)), -1, None, True),
     ],
 )
-def test_unclean_registration_that_keeps_its_place_breaks_c7(
+def test_broker_kept_in_isr_or_elr_after_unclean_registration_breaks_c7(
     partition: PartitionImage, previous: int, former: int | None, broken: bool
 ) -> None:
     """Without the epoch of the last registration the shutdown was not clean (KIP-966)."""
@@ -125,15 +123,13 @@ def test_unclean_registration_that_keeps_its_place_breaks_c7(
     assert found == (["C7"] if broken else [])
 
 
-def test_registration_that_is_not_committed_breaks_c7() -> None:
-    """It would be answered before it counts."""
+def test_acknowledging_an_uncommitted_registration_breaks_c7() -> None:
     request = {"broker_id": 2, "previous_broker_epoch": -1}
     found = wrong(ApiKey.BROKER_REGISTRATION, request, {"broker_epoch": 50})
     assert found == ["C7"]
 
 
-def test_producer_ids_given_twice_break_c10() -> None:
-    """Two producers would have one id."""
+def test_overlapping_producer_id_blocks_break_c10() -> None:
     model = ClusterModel()
 
     def given(first: int) -> list[str]:
@@ -144,8 +140,7 @@ def test_producer_ids_given_twice_break_c10() -> None:
     assert given(1999) == ["C10"]
 
 
-def test_refused_requests_are_not_judged() -> None:
-    """They changed nothing."""
+def test_controller_error_responses_are_not_checked() -> None:
     for key in (
         ApiKey.ALTER_PARTITION,
         ApiKey.BROKER_REGISTRATION,

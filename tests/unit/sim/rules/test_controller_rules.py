@@ -1,4 +1,4 @@
-"""Each rule of the controller's decisions, shown a record that breaks it."""
+"""Violations of the invariants on the controller's metadata records."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def image(
     unclean: bool = False,
     epoch: int = 0,
 ) -> MetadataImage:
-    """Return brokers 1 to 3 and one partition; 2 in sync are enough."""
+    """Return an image with brokers 1 to 3, one partition and `min.insync.replicas=2`."""
     config = BrokerConfig.parse(
         1, {"min.insync.replicas": 2, "unclean.leader.election.enable": unclean}
     )
@@ -122,8 +122,7 @@ def wrong(recorded: Recorded) -> list[str]:
         change(state(1, (1,)), 2, (2,), recovering=True, fenced=(1,), unclean=True),
     ],
 )
-def test_sound_change_breaks_nothing(recorded: Recorded) -> None:
-    """ISR changes, clean elections, from the ELR, the last known leader, and allowed ones."""
+def test_valid_partition_change_violates_no_invariant(recorded: Recorded) -> None:
     assert wrong(recorded) == []
 
 
@@ -137,7 +136,7 @@ def test_sound_change_breaks_nothing(recorded: Recorded) -> None:
         {"replicas": (1, 2)},
     ],
 )
-def test_epochs_that_do_not_step_break_c1(more: dict[str, Any]) -> None:
+def test_wrong_partition_or_leader_epoch_increments_break_c1(more: dict[str, Any]) -> None:
     """One partition epoch for each change; one leader epoch for a new leader or fewer replicas."""
     assert "C1" in wrong(change(state(1, (1, 2, 3)), 1, (1, 2), **more))
 
@@ -186,13 +185,13 @@ def test_two_brokers_that_lead_in_one_epoch_break_c4() -> None:
         change(state(NO_LEADER, (), (), (3,)), 2, (2,), recovering=True),
     ],
 )
-def test_leader_that_should_not_be_breaks_c6(recorded: Recorded) -> None:
-    """Clean leaders are complete; unclean ones are allowed, and nobody better is alive."""
+def test_electing_an_ineligible_leader_breaks_c6(recorded: Recorded) -> None:
+    """An unclean election must be enabled, and requires that no better replica is alive."""
     assert wrong(recorded) == ["C6"]
 
 
 def test_unclean_election_is_noted_with_its_reason() -> None:
-    """A loss is licensed by it, and by nothing else."""
+    """Only an unclean election permits the loss of committed records."""
     model = ClusterModel()
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)
     wrong(change(state(NO_LEADER, (), (), (3,)), 3, (3,), recovering=True, model=model))
@@ -204,8 +203,8 @@ def test_unclean_election_is_noted_with_its_reason() -> None:
     assert partition.unclean_elections == {6: "a request for an unclean election"}
 
 
-def test_election_whose_leader_is_gone_before_anybody_heard_of_it_counts() -> None:
-    """Brokers apply both records at once: what they had in mind does not show it."""
+def test_unclean_election_counts_even_if_its_leader_is_removed_immediately() -> None:
+    """Brokers apply both records at once, so their images never show the election."""
     model = ClusterModel()
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)
     elected = change(
@@ -225,8 +224,9 @@ def registered(broker_epoch: int = 50, incarnation: int = 9) -> BrokerRegistered
     return BrokerRegistered(2, broker_epoch, UUID(int=incarnation), "h", 1, None, True)
 
 
-def test_registration_of_a_fenced_broker_breaks_nothing() -> None:
-    """In a new life with a new epoch, or in the same one with the old."""
+def test_registration_of_a_fenced_broker_or_the_same_incarnation_violates_no_invariant() -> (
+    None
+):
     gone = image(state(1, (1, 3)), fenced=(2,))
     assert wrong(other(registered(), gone)) == []
     assert wrong(other(registered(2, incarnation=2), image(state(1, (1, 2))))) == []
@@ -242,7 +242,7 @@ def test_registration_of_a_fenced_broker_breaks_nothing() -> None:
         (registered(60, incarnation=2), image(state(1, (1, 3)))),
     ],
 )
-def test_second_life_beside_the_first_breaks_c7(
+def test_conflicting_broker_registration_breaks_c7(
     record: BrokerRegistered, before: MetadataImage
 ) -> None:
     """C7 rejects a registration with a live predecessor, a wrong epoch or a duplicate."""
@@ -250,8 +250,9 @@ def test_second_life_beside_the_first_breaks_c7(
 
 
 @pytest.mark.parametrize("kept", [state(1, (1, 3), (2,)), state(2, (2,))])
-def test_unclean_start_that_keeps_its_place_breaks_r18(kept: PartitionImage) -> None:
-    """In the ELR as in the ISR."""
+def test_broker_kept_in_isr_or_elr_after_an_unclean_restart_breaks_r18(
+    kept: PartitionImage,
+) -> None:
     model = ClusterModel()
     model.unclean_starts[UUID(int=9)] = True
     assert "R18" in wrong(other(registered(), image(kept, fenced=(2,)), model))
@@ -259,8 +260,8 @@ def test_unclean_start_that_keeps_its_place_breaks_r18(kept: PartitionImage) -> 
     assert "R18" not in wrong(other(registered(), image(kept, fenced=(2,)), model))
 
 
-def test_unclean_shutdown_is_forgiven_when_the_broker_joins_an_isr() -> None:
-    """It has fetched from the leader since then; who only stays in it has not."""
+def test_unclean_shutdown_mark_is_cleared_when_the_broker_rejoins_the_isr() -> None:
+    """A broker that joins has fetched from the leader; one that merely stays may not have."""
     model = ClusterModel()
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)
     partition.unclean = {1: 5, 2: 5}
@@ -279,21 +280,20 @@ def test_unclean_shutdown_is_forgiven_when_the_broker_joins_an_isr() -> None:
 def test_reassignment_that_ends_too_early_breaks_c9(
     isr: tuple[int, ...], replicas: tuple[int, ...], broken: bool
 ) -> None:
-    """Every target is in sync; a reassignment that is cancelled is none that ends."""
+    """All target replicas must be in sync, unless the reassignment is cancelled."""
     moving = state(1, (1, 2), adding=(3,), removing=(2,))
     ended = change(moving, 1, isr, replicas=replicas, leader_epoch=6)
     assert ("C9" in wrong(ended)) is broken
 
 
-def test_way_back_that_is_given_up_is_no_move_that_ends() -> None:
+def test_reverted_reassignment_is_not_checked_as_a_completed_one() -> None:
     """A reverted move keeps its adding replicas until they are removed (KIP-455)."""
     back = state(1, (1,), adding=(3,), removing=(3,))
     given_up = change(back, 1, (1,), replicas=(1, 2), leader_epoch=6)
     assert "C9" not in wrong(given_up)
 
 
-def test_topic_id_that_was_there_before_breaks_c11() -> None:
-    """A deleted topic's id is not given to another one."""
+def test_reused_topic_id_breaks_c11() -> None:
     model = ClusterModel()
     assert wrong(other(TopicCreated("t", ID), image(None), model)) == []
     assert wrong(other(TopicCreated("u", ID), image(None), model)) == ["C11"]
@@ -310,8 +310,7 @@ def test_leader_in_another_topics_directory_breaks_c11() -> None:
     assert broken == ["C11"]
 
 
-def test_change_is_known_by_name() -> None:
-    """A record of another kind changes no partition."""
+def test_partition_change_reports_its_name_and_old_and_new_state() -> None:
     recorded = change(state(1, (1, 2, 3)), 1, (1, 2))
     found = recorded.change()
     assert found is not None
@@ -320,7 +319,7 @@ def test_change_is_known_by_name() -> None:
 
 
 @pytest.mark.parametrize(("unclean", "broken"), [(True, []), (False, ["C6"])])
-def test_last_known_leader_leads_once_the_last_eligible_one_is_back_uncleanly(
+def test_last_known_leader_may_lead_after_the_last_elr_member_restarts_uncleanly(
     unclean: bool, broken: list[str]
 ) -> None:
     """KIP-966: its registration empties the ELR; a clean shutdown would have left it there."""
@@ -333,8 +332,7 @@ def test_last_known_leader_leads_once_the_last_eligible_one_is_back_uncleanly(
     assert wrong(replace(recorded, settled=settled)) == broken
 
 
-def test_only_a_start_after_an_unclean_end_is_an_unclean_one() -> None:
-    """The first start of all, and one after a clean shutdown, are not."""
+def test_start_counts_as_unclean_only_after_an_unclean_shutdown() -> None:
     model = ClusterModel()
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)
     partition.chains[1] = Chain(cast("Any", None), 7)

@@ -1,4 +1,4 @@
-"""What must come to be after the faults: shown clusters in which it has not."""
+"""Violations of the invariants on a cluster's recovery after the faults stop."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ CONFIG = {"broker.session.timeout.ms": 2_000, "broker.heartbeat.interval.ms": 50
 
 
 def found(scenario: Callable[[Simulation], Coroutine[Any, Any, Any]]) -> Any:
-    """Run a scenario on a cluster that is whole, and return what it returns."""
+    """Run a scenario on a healthy cluster, and return its result."""
 
     async def whole(s: Simulation) -> Any:
         await s.cluster.client().produce("t", 0, [b"x"])
@@ -63,18 +63,14 @@ def change(s: Simulation, **fields: Any) -> None:
     s.invariants.model.image = replace(image, topics={"t": changed})
 
 
-def test_whole_cluster_lacks_nothing() -> None:
-    """All up, all in sync, all equal."""
-
+def test_healthy_cluster_meets_all_convergence_conditions() -> None:
     async def scenario(s: Simulation) -> Any:
         return unmet(s), wrong_replicas(s)
 
     assert found(scenario) == (None, None)
 
 
-def test_broker_that_is_down_where_the_core_must_do_without_it_breaks_l2() -> None:
-    """L2 is about those that are well; of them the rest is asked, too."""
-
+def test_crashed_broker_that_is_expected_to_be_up_breaks_l2() -> None:
     async def scenario(s: Simulation) -> Any:
         s.broker(2).crash("kill")
         at_once = name(unmet(s, [1, 3]))
@@ -86,9 +82,7 @@ def test_broker_that_is_down_where_the_core_must_do_without_it_breaks_l2() -> No
     assert found(scenario) == ("L2", "L4", None)
 
 
-def test_broker_whose_former_life_is_registered_breaks_l2() -> None:
-    """Nobody has noticed yet that it ended; until it is registered anew it is not back."""
-
+def test_restarted_broker_that_has_not_registered_again_breaks_l2() -> None:
     async def scenario(s: Simulation) -> Any:
         s.broker(2).crash("kill")
         s.broker(2).restart()
@@ -102,7 +96,7 @@ def test_broker_whose_former_life_is_registered_breaks_l2() -> None:
 
 
 def test_new_controller_breaks_l1_for_a_while() -> None:
-    """L1: it has to stay."""
+    """L1 requires a stable controller."""
 
     async def scenario(s: Simulation) -> Any:
         s.invariants.model.controller_since_ms = int(s.now * 1000)
@@ -123,23 +117,18 @@ def _changed(**fields: Any) -> str | None:
 
 
 def test_partition_without_a_leader_breaks_l3() -> None:
-    """Somebody who is well might lead it."""
     assert _changed(leader=-1) == "L3"
 
 
 def test_replica_that_is_not_in_sync_breaks_l4() -> None:
-    """All that are well come back."""
     assert _changed(isr=(1, 2)) == "L4"
 
 
-def test_move_that_does_not_end_breaks_l8() -> None:
-    """All its targets are well."""
+def test_unfinished_reassignment_breaks_l8() -> None:
     assert _changed(adding=(3,)) == "L8"
 
 
-def test_partition_that_nobody_well_may_lead_is_excused() -> None:
-    """Its last in-sync replica is away: without it there is no leader."""
-
+def test_partition_may_be_leaderless_while_its_last_isr_member_is_down() -> None:
     async def scenario(s: Simulation) -> Any:
         change(s, leader=-1, isr=(2,))
         s.broker(2).crash("kill")
@@ -150,9 +139,7 @@ def test_partition_that_nobody_well_may_lead_is_excused() -> None:
     assert found(scenario) is None
 
 
-def test_replicas_that_differ_break_r21() -> None:
-    """In bytes, or in what they know of epochs."""
-
+def test_replicas_with_different_bytes_or_epoch_caches_break_r21() -> None:
     async def scenario(s: Simulation) -> Any:
         log = hosted(s, 2).log
         batches = log.segments[0].batches
@@ -205,7 +192,7 @@ def test_compacted_replicas_may_differ_only_after_a_permitted_loss() -> None:
     assert found(scenario) == ("R21", None)
 
 
-def test_replicas_that_know_other_producers_break_r21() -> None:
+def test_replicas_with_different_producer_state_break_r21() -> None:
     """A replica with other producer state would, as leader, take a retry for a new batch."""
 
     async def scenario(s: Simulation) -> Any:
@@ -220,8 +207,6 @@ def test_replicas_that_know_other_producers_break_r21() -> None:
 
 
 def test_committed_record_on_no_disk_breaks_r20() -> None:
-    """Somebody has it, or its loss was allowed."""
-
     async def scenario(s: Simulation) -> Any:
         expected = s.invariants.model.partition(hosted(s, 1).log)
         expected.committed.append(Entry(1, 2, 0, 4711))
@@ -232,9 +217,7 @@ def test_committed_record_on_no_disk_breaks_r20() -> None:
     assert found(scenario) == "R20"
 
 
-def test_busy_idle_cluster_breaks_l9() -> None:
-    """An idle cluster that takes many steps is caught in a busy loop."""
-
+def test_busy_loop_in_an_idle_cluster_breaks_l9() -> None:
     async def scenario(s: Simulation) -> Any:
         before = s.loop.steps
         await s.sleep(2)
@@ -245,7 +228,7 @@ def test_busy_idle_cluster_breaks_l9() -> None:
     assert busy is not None
 
 
-def test_damage_that_a_start_does_not_read_is_found_and_repaired() -> None:
+def test_corruption_missed_at_startup_is_repaired_in_the_background() -> None:
     """Brokers with little memory verify their files after the start, and keep running."""
 
     async def scenario(s: Simulation) -> None:

@@ -1,4 +1,4 @@
-"""Each rule of who answers what to readers, shown an answer that breaks it."""
+"""Violations of the invariants on Fetch and ListOffsets responses."""
 
 from __future__ import annotations
 
@@ -27,9 +27,7 @@ def before_answers(simulation: Simulation, change: Callable[[Answer], None]) -> 
     simulation.invariants.hooks["answered"].insert(0, ("none", change))  # type: ignore[arg-type]
 
 
-def test_sound_answers_break_nothing() -> None:
-    """The latest offset, twice, and a fetch."""
-
+def test_normal_list_offsets_and_fetch_responses_violate_no_invariant() -> None:
     async def scenario(s: Simulation) -> None:
         await produced(s)
         for _ in range(2):
@@ -39,9 +37,7 @@ def test_sound_answers_break_nothing() -> None:
     assert broken(scenario) is None
 
 
-def test_latest_offset_below_an_earlier_answer_breaks_r8() -> None:
-    """The latest offset must not fall below an offset that was already returned."""
-
+def test_decreasing_latest_offset_breaks_r8() -> None:
     async def scenario(s: Simulation) -> None:
         partition = await produced(s)
         s.invariants.model.partition(partition.log).latest[0] = 9
@@ -50,7 +46,7 @@ def test_latest_offset_below_an_earlier_answer_breaks_r8() -> None:
     assert broken(scenario) == "R8"
 
 
-def test_latest_offset_before_the_watermark_has_reached_the_epoch_breaks_r8() -> None:
+def test_latest_offset_before_the_high_watermark_reaches_the_epoch_start_breaks_r8() -> None:
     """A new leader does not know yet what was committed before it (KIP-207)."""
 
     async def scenario(s: Simulation) -> None:
@@ -69,9 +65,7 @@ def test_latest_offset_before_the_watermark_has_reached_the_epoch_breaks_r8() ->
 
 
 @pytest.mark.parametrize("field", ["current_leader_epoch", "last_fetched_epoch"])
-def test_records_for_a_follower_of_another_history_break_r16(field: str) -> None:
-    """It is sent records only in its own epoch, behind a log like the leader's."""
-
+def test_records_sent_to_a_follower_with_a_wrong_epoch_break_r16(field: str) -> None:
     async def scenario(s: Simulation) -> None:
         await produced(s)
 
@@ -88,7 +82,7 @@ def test_records_for_a_follower_of_another_history_break_r16(field: str) -> None
     assert broken(scenario) == "R16"
 
 
-def test_epoch_before_a_log_without_records_breaks_nothing() -> None:
+def test_unknown_last_fetched_epoch_at_the_log_start_violates_no_invariant() -> None:
     """A follower may have led in an epoch in which nobody wrote, which its leader has forgotten."""
 
     async def scenario(s: Simulation) -> None:
@@ -112,9 +106,7 @@ def test_epoch_before_a_log_without_records_breaks_nothing() -> None:
     assert broken(scenario) is None
 
 
-def test_answer_of_a_leader_that_its_metadata_has_deposed_breaks_w3() -> None:
-    """A leader must respond in the epoch of the metadata that it has applied."""
-
+def test_response_in_a_leader_epoch_that_differs_from_the_metadata_breaks_w3() -> None:
     async def scenario(s: Simulation) -> None:
         partition = await produced(s)
         assert partition.leader is not None

@@ -1,4 +1,4 @@
-"""Each rule of what a group coordinator does with its members, shown what breaks it."""
+"""Violations of the invariants on the members of classic groups."""
 
 from __future__ import annotations
 
@@ -21,8 +21,7 @@ from tests.unit.core.groups.desk import REBALANCE_MS, SESSION_MS
 from tests.unit.sim.rules.group_cell import GroupCell
 
 
-def test_sound_group_breaks_nothing() -> None:
-    """Members join, sync, commit, fall silent and leave."""
+def test_normal_classic_group_lifecycle_violates_no_invariant() -> None:
     cell = GroupCell()
     first, second, _ = cell.stable(None, None, "i")
     assert cell.desk.commit(5, first) is ErrorCode.NONE
@@ -42,8 +41,7 @@ def test_sound_group_breaks_nothing() -> None:
     assert cell.wrong == []
 
 
-def test_generation_that_falls_breaks_g1() -> None:
-    """Within the term of one coordinator."""
+def test_decreasing_generation_breaks_g1() -> None:
     cell = GroupCell()
     cell.stable(None)
     cell.desk.group().generation_id = 0
@@ -60,7 +58,7 @@ def test_rebalance_that_ends_in_the_same_generation_breaks_g1() -> None:
     assert cell.wrong == ["G1"]
 
 
-def test_coordinator_that_begins_below_what_members_lived_in_breaks_g1() -> None:
+def test_loaded_generation_older_than_the_last_synced_one_breaks_g1() -> None:
     """The generation is in the log before anybody has its assignment."""
     cell = GroupCell()
     cell.offsets.history("g").synced = 2
@@ -68,8 +66,7 @@ def test_coordinator_that_begins_below_what_members_lived_in_breaks_g1() -> None
     assert cell.wrong == ["G1"]
 
 
-def test_commit_of_another_generation_breaks_g3() -> None:
-    """It may be of somebody whose partitions others have."""
+def test_commit_with_a_wrong_generation_breaks_g3() -> None:
     cell = GroupCell()
     [joined] = cell.stable(None)
     command = CommitOffsets("g", 7, joined.member_id, None, (OffsetToCommit("t", 0, 1),))
@@ -77,8 +74,7 @@ def test_commit_of_another_generation_breaks_g3() -> None:
     assert cell.wrong == ["G3"]
 
 
-def test_commit_of_a_former_generation_that_a_coordinator_believes_in_breaks_g3() -> None:
-    """Members have lived in a later one."""
+def test_commit_accepted_from_a_superseded_generation_breaks_g3() -> None:
     cell = GroupCell()
     [joined] = cell.stable(None)
     cell.offsets.history("g").synced = 2
@@ -86,8 +82,7 @@ def test_commit_of_a_former_generation_that_a_coordinator_believes_in_breaks_g3(
     assert cell.wrong == ["G3"]
 
 
-def test_commit_of_no_member_breaks_g3() -> None:
-    """While there are members nobody else commits."""
+def test_commit_from_a_non_member_breaks_g3() -> None:
     cell = GroupCell()
     cell.stable(None)
     for member, generation in (("stranger", 1), ("", -1)):
@@ -105,8 +100,8 @@ def test_member_in_a_generation_that_it_has_not_joined_breaks_g5() -> None:
     assert cell.wrong == ["G5"]
 
 
-def test_static_member_is_taken_along() -> None:
-    """KIP-345: it stays without having joined."""
+def test_static_member_may_enter_a_generation_without_rejoining() -> None:
+    """See KIP-345."""
     cell = GroupCell()
     cell.stable("i")
     cell.desk.group().generation_id += 1
@@ -114,8 +109,7 @@ def test_static_member_is_taken_along() -> None:
     assert cell.wrong == []
 
 
-def test_member_put_out_while_it_sends_heartbeats_breaks_g6() -> None:
-    """Its session is not over."""
+def test_member_evicted_before_its_session_timeout_breaks_g6() -> None:
     cell = GroupCell()
     _, second = cell.stable(None, None)
     cell.desk.advance(SESSION_MS - 1)
@@ -168,8 +162,7 @@ def test_two_holders_of_an_instance_id_break_g7() -> None:
     assert cell.wrong == ["G7"]
 
 
-def test_replaced_member_that_goes_on_breaks_g7() -> None:
-    """Its next life has its place."""
+def test_accepted_heartbeat_of_a_replaced_static_member_breaks_g7() -> None:
     cell = GroupCell()
     [joined] = cell.stable("i")
     cell.desk.join(instance_id="i")
@@ -179,15 +172,14 @@ def test_replaced_member_that_goes_on_breaks_g7() -> None:
     assert cell.wrong == ["G7"]
 
 
-def test_deleted_offset_of_a_topic_that_members_read_breaks_g8() -> None:
-    """However long ago it was committed."""
+def test_deleted_offset_of_a_subscribed_topic_breaks_g8() -> None:
     cell = GroupCell()
     cell.stable(None)
     cell.look(Decision((OffsetCommitted("g", "t", 0, None),), None))
     assert cell.wrong == ["G8"]
 
 
-def test_deleted_offset_of_a_topic_that_nobody_reads_breaks_nothing() -> None:
+def test_deleted_offset_of_an_unsubscribed_topic_violates_no_invariant() -> None:
     """KIP-211: it may expire though the group has members."""
     cell = GroupCell()
     cell.stable(None)
@@ -211,8 +203,8 @@ def test_offset_that_expires_too_early_breaks_g8() -> None:
         assert cell.wrong == expected
 
 
-def test_generation_that_waits_for_ever_for_its_assignment_breaks_l7() -> None:
-    """KAFKA-12890: who does not send it has to go."""
+def test_waiting_for_sync_group_beyond_the_rebalance_timeout_breaks_l7() -> None:
+    """A member that sends no SyncGroup must be removed (KAFKA-12890)."""
     cell = GroupCell()
     cell.desk.join_all(None)
     cell.look()
@@ -221,7 +213,7 @@ def test_generation_that_waits_for_ever_for_its_assignment_breaks_l7() -> None:
     assert cell.wrong == ["L7"]
 
 
-def test_only_the_latest_coordinator_is_looked_at() -> None:
+def test_only_the_latest_coordinator_is_checked() -> None:
     """A deposed coordinator is ignored, because it cannot commit anything."""
     offsets = GroupCell().offsets
     assert offsets.enter("new", 5)

@@ -1,4 +1,4 @@
-"""What a run notes of its brokers, where that takes more than one of them."""
+"""How the invariant observer tracks logs across brokers."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from tests.support.rule_runs import broken, led
 
 
 @pytest.mark.slow
-def test_copy_of_a_compacted_log_is_known_by_its_leaders() -> None:
+def test_follower_copy_of_a_compacted_log_is_checked_against_the_leaders_log() -> None:
     """A copy of a compacted log is valid even if the committed records were since abandoned."""
 
     async def scenario(s: Simulation) -> None:

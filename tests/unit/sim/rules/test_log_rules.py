@@ -1,4 +1,4 @@
-"""Each rule of logs, shown an event that breaks it."""
+"""Violations of the invariants on logs."""
 
 from __future__ import annotations
 
@@ -91,8 +91,7 @@ def test_same_offset_and_epoch_with_another_batch_breaks_r1() -> None:
     assert wrong("appended", world.event(2, new=1)) == ["R1"]
 
 
-def test_gap_and_falling_epoch_break_r14() -> None:
-    """Offsets are dense, epochs do not fall."""
+def test_offset_gap_and_decreasing_epoch_break_r14() -> None:
     world = World()
     world.log(1, batch(0), batch(2))
     assert wrong("appended", world.event(1, new=1, before=1, log_end_offset=3)) == ["R14"]
@@ -100,8 +99,7 @@ def test_gap_and_falling_epoch_break_r14() -> None:
     assert wrong("appended", world.event(2, new=1, before=1)) == ["R14"]
 
 
-def test_watermark_over_something_else_than_was_committed_breaks_r2() -> None:
-    """A leader may not hold another record to be committed."""
+def test_leader_high_watermark_over_a_diverged_record_breaks_r2() -> None:
     world = World()
     right = world.log(1, batch(0, value=b"committed"))
     world.expected.committed = list(right.entries)
@@ -121,8 +119,7 @@ def test_leader_without_a_committed_record_breaks_r3() -> None:
     assert wrong("led", world.event(2, leads=True)) == ["R3"]
 
 
-def test_leader_that_hears_late_of_its_election_lacks_what_came_after_it() -> None:
-    """The next leader has begun, and what it has committed since is none of the first one's."""
+def test_stale_leader_may_lack_records_committed_by_its_successor() -> None:
     world = World()
     full = world.log(1, batch(0), batch(1, epoch=2))
     world.expected.committed = list(full.entries)
@@ -180,7 +177,7 @@ def test_loss_is_permitted_by_an_unclean_election_after_enough_failures(
 
 
 @pytest.mark.parametrize(("reason", "permitted"), [(None, False), ("its topic", True)])
-def test_unclean_election_permits_the_loss_of_a_first_file(
+def test_unclean_election_permits_the_loss_of_the_first_segment(
     reason: str | None, permitted: bool
 ) -> None:
     """The leader has the last committed record, but its log starts after the first one."""
@@ -193,7 +190,7 @@ def test_unclean_election_permits_the_loss_of_a_first_file(
     assert [world.expected.may_have_lost_at(offset) for offset in (0, 1)] == [permitted, False]
 
 
-def test_no_more_replicas_have_to_fail_than_there_are_left() -> None:
+def test_failures_needed_to_permit_a_loss_are_capped_by_the_replica_count() -> None:
     """A partition that was moved to fewer brokers outlives fewer failures from then on."""
     world, event = lost(LAST_KNOWN_LEADER, 3, 1, 2)
     assert wrong("led", event) == ["R3"]
@@ -201,14 +198,14 @@ def test_no_more_replicas_have_to_fail_than_there_are_left() -> None:
     assert wrong("led", event) == []
 
 
-def test_leader_that_is_not_alone_may_lose_nothing() -> None:
-    """After an unclean election nobody else is in sync."""
+def test_loss_is_not_permitted_if_the_new_leader_has_other_isr_members() -> None:
+    """After an unclean election, the leader is the only member of the ISR."""
     _, event = lost("its topic")
     assert wrong("led", event._replace(isr=(2, 3))) == ["R3"]
 
 
-def test_nothing_of_the_metadata_log_may_be_lost() -> None:
-    """It is flushed before it counts: there is no licence."""
+def test_metadata_log_loss_is_never_permitted() -> None:
+    """Its records are flushed before they are committed."""
     world = World()
     world.expected.internal = True
     full = world.log(1, batch(0), batch(1))
@@ -219,24 +216,21 @@ def test_nothing_of_the_metadata_log_may_be_lost() -> None:
     assert wrong("led", world.event(2, leads=True)._replace(isr=(2,))) == ["R3"]
 
 
-def test_offsets_out_of_order_break_r7() -> None:
-    """Start, watermark and end stand in this order."""
+def test_log_start_high_watermark_and_log_end_out_of_order_break_r7() -> None:
     world = World()
     world.log(1, batch(0))
     assert broken("R7", "truncated", world.event(1, high_watermark=2))
     assert broken("R7", "truncated", world.event(1, high_watermark=0, log_start_offset=1))
 
 
-def test_falling_watermark_of_a_leader_breaks_r7() -> None:
-    """In one epoch it only grows."""
+def test_decreasing_high_watermark_within_a_leader_epoch_breaks_r7() -> None:
     world = World()
     world.log(1, batch(0), batch(1))
     assert wrong("watermark", world.event(1, leads=True, high_watermark=2)) == []
     assert wrong("watermark", world.event(1, leads=True, high_watermark=1)) == ["R7"]
 
 
-def test_truncating_what_is_committed_breaks_r13() -> None:
-    """A follower cuts back only what nobody was promised."""
+def test_truncating_committed_records_breaks_r13() -> None:
     world = World()
     chain = world.log(1, batch(0), batch(1))
     world.expected.committed = list(chain.entries)
@@ -246,8 +240,8 @@ def test_truncating_what_is_committed_breaks_r13() -> None:
     assert not broken("R13", "truncated", event)
 
 
-def test_node_that_missed_a_later_leader_may_cut_what_that_has_committed() -> None:
-    """It did not count; what was committed before that leader began it must keep."""
+def test_quorum_node_in_an_old_epoch_may_truncate_records_committed_later() -> None:
+    """It was not part of their majority. It must keep the records committed before."""
     world = World()
     world.expected.internal = True
     chain = world.log(4, batch(0), batch(1), batch(2))
@@ -261,8 +255,7 @@ def test_node_that_missed_a_later_leader_may_cut_what_that_has_committed() -> No
         assert broken("R13", "truncated", event) is expected
 
 
-def test_leader_elected_from_outside_the_isr_takes_its_log_for_the_truth() -> None:
-    """An unclean election licenses the loss of what the chosen one lacks, and no more."""
+def test_unclean_leaders_log_becomes_the_committed_log() -> None:
     world = World()
     full = world.log(1, batch(0), batch(1))
     world.expected.committed = list(full.entries)
@@ -275,8 +268,8 @@ def test_leader_elected_from_outside_the_isr_takes_its_log_for_the_truth() -> No
     assert wrong("led", world.event(1)._replace(epoch=5)) == []
 
 
-def test_follower_that_holds_something_else_to_be_committed_breaks_r2() -> None:
-    """A watermark taken over before the log was cut is one of another history (KAFKA-14704)."""
+def test_follower_high_watermark_over_a_diverged_record_breaks_r2() -> None:
+    """A follower must truncate before it adopts the high watermark (KAFKA-14704)."""
     world = World()
     right = world.log(1, batch(0, value=b"committed"))
     world.expected.committed = list(right.entries)
@@ -287,8 +280,7 @@ def test_follower_that_holds_something_else_to_be_committed_breaks_r2() -> None:
     assert not broken("R2", "watermark", moved._replace(partition=None))
 
 
-def test_epochs_that_the_batches_do_not_have_break_r15() -> None:
-    """The cache is what the log says; a follower has none that is still to be written."""
+def test_epoch_cache_entries_that_differ_from_the_batches_break_r15() -> None:
     world = World()
     log: Any = world.log(1, batch(0), batch(1, epoch=2)).log
     assert broken("R15", "truncated", world.event(1))
@@ -315,8 +307,7 @@ def test_checkpoint_of_an_earlier_process_may_cover_only_committed_records() -> 
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_watermark_that_nobody_had_told_breaks_r7() -> None:
-    """A start makes nothing committed."""
+def test_high_watermark_raised_by_a_restart_breaks_r7() -> None:
     world = World()
     old = world.log(1, batch(0), batch(1))
     new: Any = world.log(1, batch(0), batch(1)).log
@@ -326,15 +317,13 @@ def test_watermark_that_nobody_had_told_breaks_r7() -> None:
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_files_of_another_topic_break_c11() -> None:
-    """A log under an id that this broker never wrote to is an older topic's of the same name."""
+def test_log_files_of_a_deleted_topic_with_the_same_name_break_c11() -> None:
     world = World()
     world.log(1, batch(0))
     assert wrong("opened", opened(world, 1)) == ["C11"]
 
 
-def test_rotten_batch_taken_over_breaks_s2() -> None:
-    """Recovery looks at the checksums."""
+def test_corrupt_batch_kept_by_log_recovery_breaks_s2() -> None:
     world = World()
     sound, rotten = batch(0), batch(1)
     old = world.log(1, sound, rotten)
@@ -342,8 +331,7 @@ def test_rotten_batch_taken_over_breaks_s2() -> None:
     assert wrong("opened", opened(world, 1, old)) == ["S2"]
 
 
-def test_written_and_gone_without_a_fault_of_the_disk_breaks_s3() -> None:
-    """The end of a process loses nothing; of the power, it may."""
+def test_records_lost_on_restart_without_a_disk_fault_breaks_s3() -> None:
     world = World()
     old = world.log(1, batch(0), batch(1))
     new = world.log(1, batch(0))
@@ -352,7 +340,7 @@ def test_written_and_gone_without_a_fault_of_the_disk_breaks_s3() -> None:
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_more_lost_than_the_disk_has_lost_breaks_s3() -> None:
+def test_recovery_dropping_intact_batches_breaks_s3() -> None:
     """A torn last batch is no reason to drop the batches before it."""
     world = World()
     old = world.log(1, batch(0), batch(1), batch(2))
@@ -364,8 +352,7 @@ def test_more_lost_than_the_disk_has_lost_breaks_s3() -> None:
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_truncating_what_the_disk_has_kept_breaks_r13() -> None:
-    """A loss excuses what was lost, and nothing before it."""
+def test_truncating_committed_records_that_survived_a_disk_loss_breaks_r13() -> None:
     world = World()
     chain = world.log(1, batch(0), batch(1), batch(2))
     world.expected.committed = list(chain.entries)

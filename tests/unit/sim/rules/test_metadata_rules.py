@@ -1,4 +1,4 @@
-"""Each rule of metadata, shown an image that breaks it."""
+"""Violations of the invariants on metadata images."""
 
 from __future__ import annotations
 
@@ -66,10 +66,9 @@ def wrong(
         (-1, (), ()),
     ],
 )
-def test_sound_partition_breaks_nothing(
+def test_consistent_leader_isr_and_elr_violate_no_invariant(
     leader: int, isr: tuple[int, ...], elr: tuple[int, ...]
 ) -> None:
-    """A leader of the ISR, or none; who is eligible only below min.insync.replicas."""
     assert wrong(leader, isr, elr) == []
 
 
@@ -84,10 +83,9 @@ def test_sound_partition_breaks_nothing(
         (1, (1, 2), (3,)),  # enough are in sync
     ],
 )
-def test_unsound_partition_breaks_c2(
+def test_inconsistent_leader_isr_or_elr_breaks_c2(
     leader: int, isr: tuple[int, ...], elr: tuple[int, ...]
 ) -> None:
-    """A leader outside the ISR, a member that is no replica, one in both, an ELR too much."""
     assert wrong(leader, isr, elr) == ["C2"]
 
 
@@ -98,7 +96,6 @@ def test_fenced_or_leaving_member_of_an_isr_breaks_c3() -> None:
     assert wrong(1, (1,), (2,), fenced=2) == []
 
 
-def test_broker_that_is_fenced_is_looked_for_in_every_isr() -> None:
-    """C3 is broken by the fence as by the ISR."""
+def test_fencing_a_broker_checks_every_isr_for_it() -> None:
     fence = MetadataDelta(brokers_changed=(2,))
     assert wrong(1, (1, 2), fenced=2, delta=fence) == ["C3"]

@@ -1,4 +1,4 @@
-"""Each rule of what members are told and of committed offsets, shown what breaks it."""
+"""Violations of the invariants on group responses and committed offsets."""
 
 from __future__ import annotations
 
@@ -33,13 +33,13 @@ def assignment(*partitions: int) -> bytes:
 
 
 def synced(cell: GroupCell, member: str, told: bytes, generation: int = 1) -> None:
-    """Tell a member its assignment."""
+    """Check a SyncGroup response with this assignment."""
     request = {"member_id": member, "generation_id": generation}
     cell.answered(ApiKey.SYNC_GROUP, request, {"assignment": told})
 
 
 def joined(cell: GroupCell, member: str, leader: str, *members: str) -> None:
-    """Tell a member of its generation; the leader of all members."""
+    """Check a JoinGroup response; the leader's response lists the members."""
     listed = [{"member_id": each, "metadata": b""} for each in members]
     told = {"generation_id": 1, "member_id": member, "leader": leader, "members": listed}
     request = {"member_id": member, "protocols": [SimpleNamespace(name="range", metadata=b"")]}
@@ -47,7 +47,7 @@ def joined(cell: GroupCell, member: str, leader: str, *members: str) -> None:
 
 
 def fetched(cell: GroupCell, offset: int, metadata: str = "") -> None:
-    """Tell somebody what is committed for t-0."""
+    """Check an OffsetFetch response for t-0."""
     shown = {
         "partition_index": 0,
         "committed_offset": offset,
@@ -58,7 +58,7 @@ def fetched(cell: GroupCell, offset: int, metadata: str = "") -> None:
 
 
 def acknowledged(cell: GroupCell, offset: int) -> None:
-    """Tell somebody that its commit for t-0 is committed."""
+    """Check a successful OffsetCommit response for t-0."""
     asked = SimpleNamespace(partition_index=0, committed_offset=offset, committed_metadata=None)
     topic = SimpleNamespace(name="t", partitions=[asked])
     told = {"topics": [{"name": "t", "partitions": [{"partition_index": 0, "error_code": 0}]}]}
@@ -71,8 +71,7 @@ def committed(cell: GroupCell, *offsets: int) -> None:
     found += [CommittedOffset(offset, -1, "", 0) for offset in offsets]
 
 
-def test_sound_answers_break_nothing() -> None:
-    """Two members share two partitions, commit and read."""
+def test_normal_group_and_offset_responses_violate_no_invariant() -> None:
     cell = GroupCell()
     joined(cell, "a", "a", "a", "b")
     joined(cell, "b", "a")
@@ -114,8 +113,7 @@ def test_assignment_that_the_leader_has_not_sent_breaks_g2() -> None:
     assert cell.wrong == ["G2"]
 
 
-def test_coordinator_that_has_read_other_offsets_breaks_g4() -> None:
-    """It begins with the fold of what is committed."""
+def test_loading_offsets_that_differ_from_the_log_breaks_g4() -> None:
     cell = GroupCell()
     committed(cell, 5)
     cell.look()
@@ -123,7 +121,7 @@ def test_coordinator_that_has_read_other_offsets_breaks_g4() -> None:
 
 
 @pytest.mark.parametrize("broken", [True, False])
-def test_answer_before_the_log_is_committed_breaks_g4(broken: bool) -> None:
+def test_successful_response_before_the_record_is_committed_breaks_g4(broken: bool) -> None:
     """A success must wait for the commit; an error promises nothing, so it need not wait."""
     cell = GroupCell()
     answer: Deferred[None] = Deferred()
@@ -143,7 +141,7 @@ def test_acknowledged_offset_that_is_not_committed_breaks_g4() -> None:
     assert cell.wrong == ["G4"]
 
 
-def test_offset_that_is_shown_before_it_is_in_the_log_breaks_g4() -> None:
+def test_offset_visible_before_it_is_in_the_log_breaks_g4() -> None:
     """The log may refuse it."""
     cell = GroupCell()
     [member] = cell.stable(None)
@@ -152,8 +150,7 @@ def test_offset_that_is_shown_before_it_is_in_the_log_breaks_g4() -> None:
     assert cell.wrong == ["G4"]
 
 
-def test_offset_that_nobody_has_committed_breaks_g4() -> None:
-    """Neither now nor ever."""
+def test_fetched_offset_that_was_never_committed_breaks_g4() -> None:
     cell = GroupCell()
     committed(cell, 5)
     fetched(cell, 6)
@@ -161,8 +158,7 @@ def test_offset_that_nobody_has_committed_breaks_g4() -> None:
 
 
 @pytest.mark.parametrize("know", [acknowledged, fetched])
-def test_offset_older_than_one_that_somebody_knows_of_breaks_g4(know: Any) -> None:
-    """Read before, or acknowledged."""
+def test_fetched_offset_older_than_an_acknowledged_or_fetched_one_breaks_g4(know: Any) -> None:
     cell = GroupCell()
     committed(cell, 5, 7)
     know(cell, 7)
@@ -170,8 +166,7 @@ def test_offset_older_than_one_that_somebody_knows_of_breaks_g4(know: Any) -> No
     assert cell.wrong == ["G4"]
 
 
-def test_lost_offset_breaks_g4() -> None:
-    """None is as old as can be."""
+def test_lost_committed_offset_breaks_g4() -> None:
     cell = GroupCell()
     committed(cell, 5)
     acknowledged(cell, 5)
@@ -179,7 +174,7 @@ def test_lost_offset_breaks_g4() -> None:
     assert cell.wrong == ["G4"]
 
 
-def test_member_that_its_leader_is_not_told_of_breaks_g9() -> None:
+def test_member_missing_from_the_leaders_join_response_breaks_g9() -> None:
     """Nothing would be assigned to it."""
     cell = GroupCell()
     joined(cell, "a", "a", "a")
@@ -188,7 +183,6 @@ def test_member_that_its_leader_is_not_told_of_breaks_g9() -> None:
 
 
 def test_two_leaders_of_a_generation_break_g9() -> None:
-    """Each would assign."""
     cell = GroupCell()
     cell.stable(None)
     joined(cell, "a", "a", "a", "b")
@@ -199,6 +193,6 @@ def test_two_leaders_of_a_generation_break_g9() -> None:
 @pytest.mark.parametrize(
     "data", [b"", b"\0\0\0\0\0\1\0\5t", b"\0\0\0\0\0\1\0\1t\0\0\0\2\0\0\0\1"]
 )
-def test_assignment_that_cannot_be_read_has_what_can_be(data: bytes) -> None:
+def test_truncated_assignment_is_parsed_as_far_as_possible(data: bytes) -> None:
     """A malformed assignment is tolerated, because its format is up to the members."""
     assert list(assigned_partitions(data)) in ([], [("t", 1)])

@@ -1,4 +1,4 @@
-"""Each rule of idempotent producers, shown a cluster that breaks it."""
+"""Violations of the invariants on idempotent producers."""
 
 from __future__ import annotations
 
@@ -28,9 +28,7 @@ async def send(s: Simulation, sequence: int, epoch: int = 1) -> int:
     return result.base_offset
 
 
-def test_a_sound_producer_breaks_nothing() -> None:
-    """Batches in order, one of them twice, a new epoch, another leader, a restart."""
-
+def test_idempotent_producer_with_retries_and_failover_violates_no_invariant() -> None:
     async def scenario(s: Simulation) -> None:
         for sequence in (0, 1, 1, 2):
             await send(s, sequence)
@@ -49,8 +47,6 @@ def test_a_sound_producer_breaks_nothing() -> None:
 
 @pytest.mark.parametrize("sequence", [0, 2])
 def test_a_batch_out_of_sequence_breaks_p1(sequence: int) -> None:
-    """Whether it leaves a gap or is there already."""
-
     async def scenario(s: Simulation) -> None:
         await send(s, 0)
         forced(s, sequence)
@@ -58,9 +54,7 @@ def test_a_batch_out_of_sequence_breaks_p1(sequence: int) -> None:
     assert broken(scenario) == "P1"
 
 
-def test_a_new_epoch_that_does_not_begin_with_0_breaks_p1() -> None:
-    """The sequences of the old one count no more."""
-
+def test_new_producer_epoch_with_a_nonzero_sequence_breaks_p1() -> None:
     async def scenario(s: Simulation) -> None:
         await send(s, 0)
         forced(s, 1, epoch=2)
@@ -68,9 +62,7 @@ def test_a_new_epoch_that_does_not_begin_with_0_breaks_p1() -> None:
     assert broken(scenario) == "P1"
 
 
-def test_an_older_epoch_behind_a_newer_one_breaks_p3() -> None:
-    """A producer must not write with an epoch that a newer one has fenced."""
-
+def test_older_producer_epoch_after_a_newer_one_breaks_p3() -> None:
     async def scenario(s: Simulation) -> None:
         await send(s, 0, epoch=2)
         forced(s, 1, epoch=1)
@@ -78,9 +70,7 @@ def test_an_older_epoch_behind_a_newer_one_breaks_p3() -> None:
     assert broken(scenario) == "P3"
 
 
-def test_a_leader_that_forgets_a_producer_breaks_p4() -> None:
-    """Its log says otherwise, when it begins to lead."""
-
+def test_new_leader_with_missing_producer_state_breaks_p4() -> None:
     async def scenario(s: Simulation) -> None:
         await send(s, 0)
         for broker in s.invariants.model.brokers.values():
@@ -94,7 +84,7 @@ def test_a_leader_that_forgets_a_producer_breaks_p4() -> None:
 
 
 @pytest.mark.parametrize("what", ["invented", "ahead", "short"])
-def test_a_truncated_log_that_knows_something_else_breaks_p4(what: str) -> None:
+def test_wrong_producer_state_after_truncation_breaks_p4(what: str) -> None:
     """A producer that never wrote, a batch that was never written, or too few batches."""
 
     async def scenario(s: Simulation) -> None:
@@ -117,7 +107,7 @@ def test_a_truncated_log_that_knows_something_else_breaks_p4(what: str) -> None:
         ProducerStates.truncate = real  # type: ignore[method-assign]
 
 
-def test_a_batch_acknowledged_where_another_one_lies_breaks_p5() -> None:
+def test_batch_acknowledged_with_a_wrong_offset_breaks_p5() -> None:
     """A batch must be acknowledged with the offset at which it was first written."""
 
     async def scenario(s: Simulation) -> None:
@@ -134,7 +124,7 @@ def test_a_batch_acknowledged_where_another_one_lies_breaks_p5() -> None:
     assert broken(scenario) == "P5"
 
 
-def test_an_identity_given_twice_breaks_p7() -> None:
+def test_producer_id_allocated_twice_breaks_p7() -> None:
     """Two producers with one id would take each other's batches for their own."""
 
     async def scenario(s: Simulation) -> None:

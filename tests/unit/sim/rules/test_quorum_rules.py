@@ -1,4 +1,4 @@
-"""Each rule of the quorum, shown an event that breaks it."""
+"""Violations of the invariants on the KRaft quorum."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def machine(storage: MemoryStorage | None = None, node: int = 1) -> QuorumMachin
 
 
 def leading() -> QuorumMachine:
-    """Return one that has been elected."""
+    """Return a node that has been elected leader."""
     leader = machine()
     leader.start(0)
     for _ in range(2):
@@ -76,14 +76,12 @@ def voted(epoch: int = 3) -> QuorumMachine:
     return node
 
 
-def test_durable_vote_for_a_complete_log_breaks_nothing() -> None:
-    """As it should be."""
+def test_durable_vote_for_an_up_to_date_candidate_violates_no_invariant() -> None:
     event = answered(voted(), ClusterModel(), replica_epoch=3, replica_id=2, last_offset=0)
     assert wrong("answered", event) == []
 
 
 def test_second_vote_in_an_epoch_breaks_k7() -> None:
-    """For another candidate."""
     model = ClusterModel()
     model.votes[1, 3] = 3
     event = answered(voted(), model, replica_epoch=3, replica_id=2, last_offset=0)
@@ -106,8 +104,7 @@ def test_vote_for_a_log_that_is_behind_breaks_k8() -> None:
     assert wrong("answered", event) == ["K8"]
 
 
-def test_pre_vote_of_a_leader_breaks_k12() -> None:
-    """It hears itself."""
+def test_pre_vote_granted_by_a_leader_breaks_k12() -> None:
     node = leading()
     event = answered(
         node, ClusterModel(), replica_epoch=1, replica_id=2, last_offset=9, pre_vote=True
@@ -116,15 +113,14 @@ def test_pre_vote_of_a_leader_breaks_k12() -> None:
     assert wrong("answered", event) == ["K12"]
 
 
-def test_deaf_leader_breaks_k15_once_its_timer_has_gone_off() -> None:
+def test_leader_that_stays_after_its_check_quorum_timeout_breaks_k15() -> None:
     """One and a half fetch timeouts after the last fetch of a majority it resigns."""
     node = leading()
     assert wrong("answered", answered(node, ClusterModel(), ticked_ms=3_000)) == []
     assert wrong("answered", answered(node, ClusterModel(), ticked_ms=3_001)) == ["K15"]
 
 
-def test_forgotten_epoch_breaks_k9() -> None:
-    """The node has told of a later one before."""
+def test_quorum_epoch_forgotten_on_restart_breaks_k9() -> None:
     model = ClusterModel()
     model.quorum_epochs[1] = 4
     event = SimpleNamespace(broker=living(voted(3)), model=model)
@@ -156,7 +152,7 @@ def led(node: QuorumMachine, model: ClusterModel, broker: int = 1, epoch: int = 
 
 
 def test_second_leader_of_an_epoch_breaks_k1_and_a_second_process_k10() -> None:
-    """An epoch has one leader, in one life of its process."""
+    """Only one incarnation of one node may lead in an epoch."""
     model, node = ClusterModel(), leading()
     assert wrong("led", led(node, model)) == []
     assert wrong("led", led(node, model, broker=2)) == ["K1"]
@@ -165,7 +161,6 @@ def test_second_leader_of_an_epoch_breaks_k1_and_a_second_process_k10() -> None:
 
 @pytest.mark.parametrize(("durable", "broken"), [(1, []), (0, ["K6"])])
 def test_commit_without_a_durable_majority_breaks_k6(durable: int, broken: list[str]) -> None:
-    """The leader's own disk, and one more of three."""
     node, model = leading(), ClusterModel()
     node.log.advance_high_watermark(1)
     event = led(node, model)
@@ -175,7 +170,7 @@ def test_commit_without_a_durable_majority_breaks_k6(durable: int, broken: list[
     assert wrong("watermark", event) == broken
 
 
-def test_commit_before_a_record_of_the_own_epoch_breaks_k6() -> None:
+def test_commit_without_a_record_of_the_current_epoch_breaks_k6() -> None:
     """A majority holds the older one, and it may yet be overwritten (Raft, 5.4.2)."""
     node, model = leading(), ClusterModel()
     node.log.advance_high_watermark(1)
@@ -184,8 +179,7 @@ def test_commit_before_a_record_of_the_own_epoch_breaks_k6() -> None:
     assert wrong("watermark", event) == ["K6"]
 
 
-def test_log_that_begins_where_no_snapshot_ends_breaks_k14() -> None:
-    """Nobody could tell what the records before it came to."""
+def test_log_start_offset_not_covered_by_a_snapshot_breaks_k14() -> None:
     node, model = leading(), ClusterModel()
     node.log.advance_high_watermark(1)
     event = led(node, model)
@@ -194,8 +188,7 @@ def test_log_that_begins_where_no_snapshot_ends_breaks_k14() -> None:
     assert "K14" in wrong("watermark", event)
 
 
-def test_leader_without_a_vote_breaks_k16_once_that_is_committed() -> None:
-    """It has taken its own vote, and leads until all of the new voters' majority knows."""
+def test_leading_after_removal_from_the_voters_is_committed_breaks_k16() -> None:
     node = leading()
     node.history.add(node.log.log_end_offset, static_voters((2, 3)))
     append(node.log, epoch=1)
@@ -208,10 +201,9 @@ def test_leader_without_a_vote_breaks_k16_once_that_is_committed() -> None:
     ("epoch", "voters", "broken"),
     [(1, VOTERS, []), (1, (2, 3), ["K17"]), (2, (2, 3), [])],
 )
-def test_voters_of_another_record_than_the_last_in_the_log_break_k17(
+def test_voters_that_differ_from_the_last_voters_record_break_k17(
     epoch: int, voters: tuple[int, ...], broken: list[str]
 ) -> None:
-    """A record of another epoch at that offset never came here."""
     node, model = leading(), ClusterModel()
     event = led(node, model)
     model.voter_records[0, epoch] = static_voters(voters)
@@ -220,7 +212,7 @@ def test_voters_of_another_record_than_the_last_in_the_log_break_k17(
 
 @pytest.mark.parametrize("kept", [0, 80])
 def test_snapshot_that_a_crash_has_torn_breaks_k14(kept: int) -> None:
-    """It had its name before all of it was durable."""
+    """A snapshot must be durable before it gets its final name."""
     storage, snapshot = MemoryStorage(), SnapshotId(1, 1)
     log = open_log(storage)
     expected = PartitionModel("__cluster_metadata-0", internal=True)
@@ -240,8 +232,7 @@ def test_log_that_begins_with_a_snapshot_that_is_gone_breaks_k14() -> None:
     assert wrong("opened", OpenEvent(1, log, expected, Chain(log), None)) == ["K14"]
 
 
-def test_epoch_that_falls_breaks_k9() -> None:
-    """The node has answered in a later one."""
+def test_decreasing_quorum_epoch_breaks_k9() -> None:
     model = ClusterModel()
     model.quorum_epochs[1] = 4
     event = answered(
@@ -251,8 +242,7 @@ def test_epoch_that_falls_breaks_k9() -> None:
 
 
 @pytest.mark.parametrize(("given", "broken"), [(2, []), (None, ["K12"])])
-def test_pre_vote_that_is_stored_breaks_k12(given: int | None, broken: list[str]) -> None:
-    """The disk says that the node has voted for who never asked for its vote."""
+def test_pre_vote_persisted_as_a_vote_breaks_k12(given: int | None, broken: list[str]) -> None:
     model = ClusterModel()
     if given is not None:
         model.votes[1, 3] = given

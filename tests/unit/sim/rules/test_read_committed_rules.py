@@ -1,4 +1,4 @@
-"""Each rule of readers of committed records, shown a log that breaks it."""
+"""Violations of the invariants on `read_committed` fetches."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ PLACE = TopicPartition("t", 0)
 
 
 async def begun(s: Simulation) -> PartitionLog:
-    """Return the leader's log, which holds one batch of an open transaction, and one of nobody."""
+    """Return the leader's log with an open transaction and a non-transactional batch."""
     transactions = s.invariants.model.transactions
     state = TransactionState.ONGOING
     transactions.known["shop"] = TransactionMetadata(
@@ -43,7 +43,7 @@ async def begun(s: Simulation) -> PartitionLog:
 
 
 async def aborted(s: Simulation) -> PartitionLog:
-    """Return it with the marker of an abort."""
+    """Return the leader's log after the transaction is aborted."""
     log = await begun(s)
     end(s)
     await s.cluster.client().produce("t", 0, [b"y"])
@@ -67,9 +67,7 @@ async def read(s: Simulation) -> None:
 
 
 @pytest.mark.slow
-def test_sound_reads_break_nothing() -> None:
-    """While a transaction is open, and when it was aborted."""
-
+def test_reads_around_open_and_aborted_transactions_violate_no_invariant() -> None:
     async def scenario(s: Simulation) -> None:
         log = await begun(s)
         await read(s)
@@ -81,9 +79,7 @@ def test_sound_reads_break_nothing() -> None:
     assert broken(scenario) is None
 
 
-def test_reading_on_into_an_open_transaction_breaks_t6() -> None:
-    """It may still be aborted."""
-
+def test_read_committed_fetch_past_the_last_stable_offset_breaks_t6() -> None:
     async def scenario(s: Simulation) -> None:
         log = await begun(s)
         log.producers.transactions.first_unstable = NEVER
@@ -92,7 +88,7 @@ def test_reading_on_into_an_open_transaction_breaks_t6() -> None:
     assert broken(scenario) == "T6"
 
 
-def test_an_aborted_transaction_that_is_not_told_breaks_t7() -> None:
+def test_aborted_transaction_missing_from_the_fetch_response_breaks_t7() -> None:
     """A consumer would treat the records of an unlisted aborted transaction as committed."""
 
     async def scenario(s: Simulation) -> None:
@@ -104,7 +100,7 @@ def test_an_aborted_transaction_that_is_not_told_breaks_t7() -> None:
     assert broken(scenario) == "T7"
 
 
-def test_a_transaction_that_was_not_aborted_and_is_told_so_breaks_t7() -> None:
+def test_transaction_wrongly_listed_as_aborted_breaks_t7() -> None:
     """A consumer would skip the records of a transaction that is wrongly listed as aborted."""
 
     async def scenario(s: Simulation) -> None:

@@ -1,4 +1,4 @@
-"""Each rule of replicas that join and go, shown a step that breaks it."""
+"""Violations of the invariants on reassignments and ISR expansion."""
 
 from __future__ import annotations
 
@@ -80,30 +80,30 @@ MOVING = state((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
         state((1, 2, 4, 3), (1, 2), 1, (4,), (3,)),  # nobody goes
     ],
 )
-def test_sound_steps_break_nothing(new: PartitionImage) -> None:
-    """A move that ends with all targets in sync, or is given up, or goes on."""
+def test_completed_cancelled_and_ongoing_reassignments_violate_no_invariant(
+    new: PartitionImage,
+) -> None:
     assert wrong(MOVING, new, model(1, 2, 3, 4)) == []
 
 
-def test_end_without_a_target_in_sync_breaks_c9() -> None:
-    """The old replicas go, and one of the new ones has nothing."""
+def test_reassignment_completed_with_a_target_out_of_sync_breaks_c9() -> None:
     assert wrong(MOVING, state((1, 2, 4), (1, 2), 1), model(1, 2, 3)) == ["C9"]
 
 
-def test_end_that_leaves_no_complete_replica_breaks_c9() -> None:
+def test_reassignment_that_leaves_no_complete_replica_breaks_c9() -> None:
     """All targets are in the ISR, and none of them holds what is committed."""
     old = state((4, 3), (4, 3), adding=(4,), removing=(3,))
     assert wrong(old, state((4,), (4,), 1), model(3)) == ["C9"]
 
 
-def test_member_that_lacks_something_committed_breaks_r9() -> None:
+def test_new_isr_member_without_all_committed_records_breaks_r9() -> None:
     """A new ISR member must have all committed records, unless its disk has lost them."""
     old, new = state((1, 2, 3), (1, 2)), state((1, 2, 3), (1, 2, 3), 1)
     assert wrong(old, new, model(1, 2)) == ["R9"]
     assert wrong(old, new, model(1, 2, lost=(3,))) == []
 
 
-def test_several_steps_at_once_are_passed_over() -> None:
-    """A change that spans several steps is not judged, because the steps are unknown."""
+def test_change_that_spans_several_partition_epochs_is_not_checked() -> None:
+    """The intermediate states are unknown."""
     new = state((1, 2, 4), (1, 2), 2)
     assert wrong(MOVING, new, model(1, 2, 3)) == []

@@ -1,4 +1,4 @@
-"""Each rule of replication, shown an event that breaks it."""
+"""Violations of the invariants on replication."""
 
 from __future__ import annotations
 
@@ -138,16 +138,14 @@ class World:
         return wrong("isr", event)
 
 
-def test_sound_replicas_break_nothing() -> None:
-    """Three equal logs, all in sync."""
+def test_identical_in_sync_replicas_violate_no_invariant() -> None:
     world = World()
     assert world.moved() == []
     assert world.applied() == []
     assert world.considered() == []
 
 
-def test_member_without_what_becomes_committed_breaks_r4_and_r6() -> None:
-    """Electable replicas and the leader's ISR must have all committed records."""
+def test_committing_records_that_an_isr_member_lacks_breaks_r4_and_r6() -> None:
     world = World()
     world.log(3, batch(0), batch(1))
     assert world.moved() == ["R4", "R6"]
@@ -155,15 +153,14 @@ def test_member_without_what_becomes_committed_breaks_r4_and_r6() -> None:
     assert world.moved() == []
 
 
-def test_member_with_another_record_breaks_r4_and_r6() -> None:
+def test_isr_member_with_a_diverged_record_breaks_r4_and_r6() -> None:
     """A log of the right length is not enough."""
     world = World()
     world.log(3, batch(0), batch(1), batch(2, b"another"))
     assert world.moved() == ["R4", "R6"]
 
 
-def test_candidate_without_what_is_committed_breaks_r4() -> None:
-    """Nobody becomes electable who lacks something, unless his election is still to be judged."""
+def test_electable_replica_without_all_committed_records_breaks_r4() -> None:
     world = World()
     world.expected.committed = list(world.expected.chains[1].entries)
     world.log(3, batch(0))
@@ -172,7 +169,7 @@ def test_candidate_without_what_is_committed_breaks_r4() -> None:
     assert world.applied() == []
 
 
-def test_electable_broker_that_its_leader_does_not_count_breaks_r5() -> None:
+def test_electable_replica_missing_from_the_maximal_isr_breaks_r5() -> None:
     """While a change is in flight the larger ISR counts (KIP-497)."""
     world = World()
     world.leader.isr = world.leader.maximal_isr = (1, 2)
@@ -190,15 +187,14 @@ def test_watermark_that_moves_under_min_isr_breaks_r6() -> None:
     assert world.moved() == ["R6"]
 
 
-def test_position_of_a_process_that_is_gone_breaks_r6() -> None:
-    """The leader must not count the position of a follower's earlier registration."""
+def test_counting_a_fetch_offset_from_an_old_broker_epoch_breaks_r6() -> None:
     world = World()
     world.expected.losses[3] = Loss(3, 2)
     world.leader.progress[3].broker_epoch = 5
     assert world.moved() == ["R6"]
 
 
-def test_counting_what_a_disk_has_lost_before_the_last_fetch_breaks_r6_and_r9() -> None:
+def test_counting_records_that_a_restarted_follower_has_lost_breaks_r6_and_r9() -> None:
     """The running process has fetched, so its leader could know what it lacks."""
     world = World()
     world.log(3, batch(0), batch(1))
@@ -212,7 +208,7 @@ def test_counting_what_a_disk_has_lost_before_the_last_fetch_breaks_r6_and_r9() 
     assert (world.moved(), world.considered(1, 2, 3)) == (["R6"], ["R9"])
 
 
-def test_joining_the_isr_without_all_of_the_leaders_past_breaks_r9() -> None:
+def test_joining_the_isr_below_the_epoch_start_offset_breaks_r9() -> None:
     """The start of the epoch counts where the watermark still lags behind it (KAFKA-7128)."""
     world = World()
     world.record(PartitionImage(1, 0, 0, (1, 2, 3), (1, 2)))
@@ -230,21 +226,20 @@ def test_joining_the_isr_without_all_of_the_leaders_past_breaks_r9() -> None:
     assert world.considered(1, 2, 3) == ["R9"]
 
 
-def test_idle_member_put_out_of_the_isr_breaks_r10() -> None:
+def test_removing_an_idle_caught_up_follower_from_the_isr_breaks_r10() -> None:
     """A follower at the log end is in sync, however long the log is idle (KAFKA-7152)."""
     world = World()
     assert world.considered(1, 2, now_ms=60_000) == ["R10"]
 
 
-def test_member_that_is_behind_since_a_moment_put_out_breaks_r10() -> None:
-    """Only replica.lag.time.max.ms makes it one that is not in sync."""
+def test_isr_shrink_before_the_max_lag_time_breaks_r10() -> None:
     world = World()
     world.leader.progress[3].log_end_offset = 2
     assert world.considered(1, 2, now_ms=LAG_MAX_MS) == ["R10"]
     assert world.considered(1, 2, now_ms=LAG_MAX_MS + 1) == []
 
 
-def test_member_that_is_behind_for_ever_and_kept_breaks_r10() -> None:
+def test_follower_kept_in_the_isr_beyond_the_max_lag_time_breaks_r10() -> None:
     """A follower that fetches but does not catch up in time must leave the ISR (KIP-16)."""
     world = World()
     world.expected.chains[3].cut(2)
@@ -256,7 +251,7 @@ def test_member_that_is_behind_for_ever_and_kept_breaks_r10() -> None:
     assert world.considered(now_ms=LAG_MAX_MS + 1) == []
 
 
-def test_isr_that_nobody_has_recorded_breaks_r10() -> None:
+def test_isr_change_without_the_controller_breaks_r10() -> None:
     """A leader that cannot reach the controller keeps its ISR."""
     world = World()
     world.leader.isr = (1, 2)
@@ -271,8 +266,8 @@ def test_acks_all_written_under_min_isr_breaks_r12() -> None:
     assert wrong("produced", ProduceEvent(1, world.leader, 1)) == []
 
 
-def test_records_that_the_leader_does_not_have_break_r17() -> None:
-    """An answer to an earlier question, of another epoch or position, is not taken over."""
+def test_replicated_records_that_the_leader_lacks_break_r17() -> None:
+    """A follower must discard a fetch response for an earlier epoch or offset."""
     world = World()
     chain = world.log(2, batch(0), batch(1), batch(2, b"late"))
     follower = SimpleNamespace(leader=None, follower=world.follower)

@@ -1,4 +1,4 @@
-"""What members of share groups are given and told, and what breaks the rules of it."""
+"""Violations of the invariants on share groups."""
 
 from __future__ import annotations
 
@@ -60,14 +60,14 @@ class ShareCell:
         self.lead()
 
     def lead(self, *batches: StateBatch) -> None:
-        """Let a leader begin with what is written down."""
+        """Start a new leader from these persisted state batches."""
         self.share = SharePartition(0, batches, ShareLimits(LIMIT, LOCK_MS, 2_000))
         self.live = SimpleNamespace(share=self.share, leader_epoch=self.leader_epoch)
 
     # --- what happens ----------------------------------------------------------------------
 
     def give(self, member_id: str, first: int, last: int) -> None:
-        """Let a member have records."""
+        """Let a member acquire records."""
         self.sessions.setdefault(member_id, SimpleNamespace(epoch=2))
         acquired = self.share.acquire(
             member_id,
@@ -107,7 +107,7 @@ class ShareCell:
         self.model.shares._fold(record)
 
     def written(self) -> None:
-        """Let the rules look at an answer to who has written."""
+        """Check a WriteShareGroupState response."""
         self.answer(ApiKey.WRITE_SHARE_GROUP_STATE, "", 0, (), 0)
 
     def answer(
@@ -166,8 +166,7 @@ class ShareCell:
         )
 
 
-def test_sound_share_group_breaks_nothing() -> None:
-    """Records are given, accepted, released, rejected, forgotten, and given again."""
+def test_normal_share_group_lifecycle_violates_no_invariant() -> None:
     cell = ShareCell()
     cell.give("a", 0, 3)
     cell.say("a", 0, ACCEPT)
@@ -187,8 +186,7 @@ def test_sound_share_group_breaks_nothing() -> None:
 
 
 @pytest.mark.parametrize("kind", [ACCEPT, REJECT])
-def test_record_that_is_given_after_it_was_done_breaks_g11(kind: int) -> None:
-    """The next leader has not heard of it."""
+def test_redelivery_of_an_accepted_or_rejected_record_breaks_g11(kind: int) -> None:
     cell = ShareCell()
     cell.give("a", 0, 1)
     cell.say("a", 0, kind)
@@ -197,8 +195,7 @@ def test_record_that_is_given_after_it_was_done_breaks_g11(kind: int) -> None:
     assert cell.wrong == ["G11"]
 
 
-def test_record_that_is_given_after_it_was_written_down_as_done_breaks_g11() -> None:
-    """Its member may have gone without an answer; the next leader was to read it."""
+def test_redelivery_of_a_record_persisted_as_acknowledged_breaks_g11() -> None:
     cell = ShareCell()
     cell.give("a", 0, 0)
     cell.fold(ShareUpdate(KEY, cell.change(StateBatch(0, 0, 2, 1))))
@@ -208,10 +205,9 @@ def test_record_that_is_given_after_it_was_written_down_as_done_breaks_g11() -> 
 
 
 @pytest.mark.parametrize("why", ["lost", "deposed", "taken over", "state lost"])
-def test_who_is_not_the_latest_leader_or_may_have_lost_something_is_not_judged(
+def test_redelivery_is_not_checked_for_a_deposed_leader_or_after_a_permitted_loss(
     why: str,
 ) -> None:
-    """A deposed leader is fenced and a permitted loss is excused, so neither is judged."""
     cell = ShareCell()
     cell.give("a", 0, 0)
     cell.say("a", 0, ACCEPT)
@@ -233,8 +229,7 @@ def test_who_is_not_the_latest_leader_or_may_have_lost_something_is_not_judged(
     assert cell.wrong == []
 
 
-def test_record_of_two_members_breaks_g12() -> None:
-    """The lock of the first lasts."""
+def test_record_acquired_by_two_members_breaks_g12() -> None:
     cell = ShareCell()
     cell.give("a", 0, 0)
     cell.now_ms += LOCK_MS - 1
@@ -244,8 +239,9 @@ def test_record_of_two_members_breaks_g12() -> None:
 
 
 @pytest.mark.parametrize("way", ["spoke", "session", "leader"])
-def test_record_may_be_given_once_its_holder_is_rid_of_it(way: str) -> None:
-    """It has said something, its session is another, or there is another leader."""
+def test_record_may_be_redelivered_after_acknowledgement_new_session_or_new_leader(
+    way: str,
+) -> None:
     cell = ShareCell()
     cell.give("a", 0, 0)
     cell.share.expire(LOCK_MS)
@@ -261,8 +257,9 @@ def test_record_may_be_given_once_its_holder_is_rid_of_it(way: str) -> None:
 
 
 @pytest.mark.parametrize("epoch", [1, 2, 3, None])
-def test_answer_that_is_not_of_the_latest_request_is_not_judged(epoch: int | None) -> None:
-    """It waited for what its request acknowledges, and its member has begun a session anew."""
+def test_response_to_an_outdated_share_session_request_is_not_checked(
+    epoch: int | None,
+) -> None:
     cell = ShareCell()
     cell.give("a", 0, 0)
     if epoch is None:
@@ -273,8 +270,8 @@ def test_answer_that_is_not_of_the_latest_request_is_not_judged(epoch: int | Non
     assert cell.wrong == (["G12", "G15"] if epoch == 2 else [])
 
 
-def test_group_whose_members_do_not_tell_is_not_judged() -> None:
-    """Nobody knows what they are about to say, and so what they hold."""
+def test_locks_are_not_checked_for_groups_without_instrumented_members() -> None:
+    """The model cannot know which acknowledgements are in flight."""
     cell = ShareCell()
     cell.model.shares.outspoken.clear()
     cell.give("a", 0, 0)
@@ -283,7 +280,7 @@ def test_group_whose_members_do_not_tell_is_not_judged() -> None:
     assert cell.wrong == []
 
 
-def test_member_that_has_gone_and_holds_something_breaks_g12() -> None:
+def test_record_still_acquired_after_its_session_closes_breaks_g12() -> None:
     """Others would have to wait for its lock."""
     cell = ShareCell()
     cell.give("a", 0, 0)
@@ -291,8 +288,7 @@ def test_member_that_has_gone_and_holds_something_breaks_g12() -> None:
     assert cell.wrong == ["G12"]
 
 
-def test_delivery_that_is_not_counted_breaks_g13() -> None:
-    """As often as is written down, or more often than is allowed."""
+def test_delivery_count_not_incremented_or_over_the_limit_breaks_g13() -> None:
     cell = ShareCell()
     cell.fold(ShareUpdate(KEY, cell.change(StateBatch(0, 0, 0, 1))))
     cell.give("a", 0, 0)
@@ -315,7 +311,7 @@ def test_group_may_have_a_higher_delivery_limit(count: int, wrong: list[str]) ->
 
 
 @pytest.mark.parametrize("kind", [ACCEPT, REJECT])
-def test_acknowledgement_that_is_not_written_down_breaks_g14(kind: int) -> None:
+def test_unpersisted_acknowledgement_breaks_g14(kind: int) -> None:
     """The next leader would not know of it."""
     cell = ShareCell()
     cell.give("a", 0, 1)
@@ -335,8 +331,7 @@ def test_acknowledgement_that_is_not_written_down_breaks_g14(kind: int) -> None:
     ],
     ids=["leader epoch", "start offset", "state epoch", "what was done"],
 )
-def test_state_that_goes_back_breaks_g14(record: ShareRecord) -> None:
-    """An epoch, a start offset, or what a member was told to be done."""
+def test_regressing_share_partition_state_breaks_g14(record: ShareRecord) -> None:
     cell = ShareCell()
     done = StateBatch(6, 6, 2, 1)
     cell.fold(ShareSnapshot(KEY, StoredShare(0, 1, 3, 5, 0, 0, (done,))))
@@ -348,8 +343,7 @@ def test_state_that_goes_back_breaks_g14(record: ShareRecord) -> None:
     assert cell.wrong == ["G14"]
 
 
-def test_group_that_is_deleted_or_begins_anew_may_go_back() -> None:
-    """Nobody has been told anything of the new one."""
+def test_share_state_may_regress_after_deletion_or_a_new_state_epoch() -> None:
     cell = ShareCell()
     cell.fold(ShareSnapshot(KEY, StoredShare(0, 1, 3, 5, 0, 0)))
     cell.fold(ShareSnapshot(KEY, StoredShare(1, 2, 3, 0, 0, 0)))

@@ -1,4 +1,4 @@
-"""Each rule of transactions, shown a cluster that breaks it."""
+"""Violations of the invariants on transactions."""
 
 from __future__ import annotations
 
@@ -56,14 +56,14 @@ def marker(*, committed: bool = True, coordinator_epoch: int = 0, epoch: int = 3
 
 
 def known(s: Simulation, state: TransactionMetadata) -> None:
-    """Let it be what is committed of producer 1."""
+    """Set the committed transaction state of producer 1."""
     transactions = s.invariants.model.transactions
     transactions.known["shop"] = state
     transactions.of_producer[1] = "shop"
 
 
 def decided(s: Simulation, place: TopicPartition = PLACE) -> DecidedTxn:
-    """Let it be committed that producer 1 commits."""
+    """Record the coordinator's decision to commit the transaction of producer 1."""
     made = DecidedTxn("shop", committed=True, partitions=(place,))
     s.invariants.model.transactions.decided[1, 3] = made
     return made
@@ -74,8 +74,7 @@ def batch(sequence: int = 0, epoch: int = 3) -> Batch:
     return producer_batch(sequence, epoch=epoch, transactional=True)
 
 
-def test_sound_steps_break_nothing() -> None:
-    """From the first producer to the next one, and until it is forgotten."""
+def test_valid_transaction_state_transitions_violate_no_invariant() -> None:
     states: list[TransactionMetadata | None] = [
         None,
         at(S.EMPTY),
@@ -108,37 +107,33 @@ def test_sound_steps_break_nothing() -> None:
     ],
     ids=str,
 )
-def test_a_state_that_does_not_follow_breaks_t1(
+def test_invalid_transaction_state_transition_breaks_t1(
     before: TransactionMetadata | None, after: TransactionMetadata | None
 ) -> None:
-    """Nothing is decided twice, or forgotten while it goes on."""
     assert wrong(before, after) == ["T1"]
 
 
-def test_a_commit_that_nobody_asked_for_breaks_t2() -> None:
-    """A coordinator aborts by itself, and commits when it is told to."""
+def test_commit_without_an_end_txn_request_breaks_t2() -> None:
     assert wrong(at(S.ONGOING), at(S.PREPARE_COMMIT), asked=False) == ["T2"]
 
 
-def test_an_epoch_that_falls_breaks_t9() -> None:
+def test_decreasing_producer_epoch_breaks_t9() -> None:
     """A producer epoch must not fall, or a fenced producer would own the id again."""
     assert wrong(at(S.COMPLETE_ABORT, 4), at(S.EMPTY, 3)) == ["T9"]
 
 
-def test_an_epoch_that_was_never_written_breaks_t9() -> None:
-    """One for each producer: else they come to their end (KAFKA-9666)."""
+def test_skipped_producer_epoch_breaks_t9() -> None:
+    """Skipping epochs can exhaust them (KAFKA-9666)."""
     assert wrong(at(S.COMPLETE_ABORT, 4), at(S.EMPTY, 6)) == ["T9"]
 
 
-def test_an_abort_that_fences_nobody_breaks_t11() -> None:
-    """Its producer does not know, and writes on."""
+def test_coordinator_abort_without_an_epoch_bump_breaks_t11() -> None:
+    """The producer would not be fenced, and would keep writing."""
     assert wrong(at(S.ONGOING), at(S.PREPARE_ABORT), asked=False) == ["T11"]
     assert wrong(at(S.ONGOING), at(S.PREPARE_ABORT, 4), asked=False) == []
 
 
-def test_a_transaction_in_its_place_breaks_nothing() -> None:
-    """A batch, the marker, and that it is complete."""
-
+def test_normally_committed_transaction_violates_no_invariant() -> None:
     async def scenario(s: Simulation) -> None:
         known(s, at(S.ONGOING, 3, PLACE))
         written(s, batch())
@@ -155,9 +150,7 @@ def test_a_transaction_in_its_place_breaks_nothing() -> None:
 
 
 @pytest.mark.parametrize("what", ["nothing", "the opposite"])
-def test_a_marker_of_what_is_not_decided_breaks_t2(what: str) -> None:
-    """It comes before the decision is committed, or says something else."""
-
+def test_marker_without_a_matching_coordinator_decision_breaks_t2(what: str) -> None:
     async def scenario(s: Simulation) -> None:
         known(s, at(S.ONGOING, 3, PLACE))
         written(s, batch())
@@ -168,9 +161,7 @@ def test_a_marker_of_what_is_not_decided_breaks_t2(what: str) -> None:
     assert broken(scenario) == "T2"
 
 
-def test_a_marker_in_another_partition_breaks_t4() -> None:
-    """Nothing of the transaction is there."""
-
+def test_marker_in_a_partition_outside_the_transaction_breaks_t4() -> None:
     async def scenario(s: Simulation) -> None:
         decided(s, TopicPartition("t", 7))
         written(s, marker())
@@ -179,9 +170,7 @@ def test_a_marker_in_another_partition_breaks_t4() -> None:
 
 
 @pytest.mark.parametrize("last", ["data", "the opposite", "nothing"])
-def test_a_partition_without_its_marker_breaks_t3(last: str) -> None:
-    """It is complete, and not everywhere."""
-
+def test_completed_transaction_with_a_missing_marker_breaks_t3(last: str) -> None:
     async def scenario(s: Simulation) -> None:
         known(s, at(S.ONGOING, 3, PLACE))
         made = decided(s)
@@ -200,7 +189,7 @@ def test_a_partition_without_its_marker_breaks_t3(last: str) -> None:
 
 @pytest.mark.parametrize("case", ["elsewhere", "fenced", "complete", "marked"])
 def test_a_batch_outside_its_transaction_breaks_t5(case: str) -> None:
-    """Nobody will ever end what it begins."""
+    """It would start a hanging transaction."""
 
     async def scenario(s: Simulation) -> None:
         if case == "elsewhere":
@@ -218,8 +207,8 @@ def test_a_batch_outside_its_transaction_breaks_t5(case: str) -> None:
     assert broken(scenario) == "T5"
 
 
-def test_a_batch_where_the_marker_was_lost_breaks_nothing() -> None:
-    """A leader before had written it, alone; it comes again behind the batch."""
+def test_batch_after_a_lost_unreplicated_marker_violates_no_invariant() -> None:
+    """The coordinator writes the marker again, after the batch."""
 
     async def scenario(s: Simulation) -> None:
         known(s, at(S.PREPARE_COMMIT, 3, PLACE))
@@ -240,9 +229,7 @@ def test_a_marker_of_a_former_coordinator_breaks_t8() -> None:
     assert broken(scenario) == "T8"
 
 
-def test_an_identity_that_is_not_committed_breaks_t10() -> None:
-    """Its producer would write beside whoever has the transactional id."""
-
+def test_returning_an_uncommitted_producer_id_and_epoch_breaks_t10() -> None:
     async def scenario(s: Simulation) -> None:
         request = SimpleNamespace(transactional_id="shop")
         response = {"error_code": 0, "producer_id": 1, "producer_epoch": 3}

@@ -1,4 +1,4 @@
-"""W1 from the bytes of a connection, however they are cut."""
+"""Invariant W1: responses come in request order, however the bytes are split."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ def described(correlation_id: int) -> bytes:
 
 
 def violations(requests: bytes, answers: bytes, cuts: tuple[int, ...] = ()) -> list[str]:
-    """Return what is said of bytes that are written in pieces of these sizes, over and over."""
+    """Return the violations found when the bytes are written in chunks of these sizes."""
     found: list[str] = []
     order = WireOrder(lambda name, text: found.append(f"{name} {text}"), ports=(PORT,))
     order.connected(3, PORT)
@@ -102,10 +102,9 @@ CUTS = st.lists(st.integers(1, 400), min_size=1, max_size=8).map(tuple)
     data=st.data(),
 )
 @pytest.mark.slow
-def test_answers_in_order_are_fine_however_the_bytes_are_cut(
+def test_ordered_responses_pass_however_the_bytes_are_split(
     version: int, cuts: tuple[int, ...], kinds: list[int | None], data: st.DataObject
 ) -> None:
-    """Frames over several writes, several in one, and no answer where acks are 0."""
     requests = answers = b""
     for number, acks in enumerate(kinds):
         if acks is None:
@@ -127,8 +126,7 @@ def test_answers_in_order_are_fine_however_the_bytes_are_cut(
 
 @settings(phases=(Phase.generate,))  # it runs once to fail, and needs no smallest example
 @given(cuts=CUTS, order=st.permutations(range(5)))
-def test_any_other_order_breaks_w1(cuts: tuple[int, ...], order: list[int]) -> None:
-    """An answer that is not the next request's is told of, however it is cut."""
+def test_response_out_of_order_breaks_w1(cuts: tuple[int, ...], order: list[int]) -> None:
     requests = b"".join(produce(number, -1) for number in range(5))
     answers = b"".join(produced(number) for number in order)
     wrong = [
@@ -139,21 +137,18 @@ def test_any_other_order_breaks_w1(cuts: tuple[int, ...], order: list[int]) -> N
     assert violations(requests, answers, cuts) == wrong
 
 
-def test_answer_to_nothing_breaks_w1() -> None:
-    """One answer per request, and no more."""
+def test_response_without_a_request_breaks_w1() -> None:
     found = violations(metadata(1), described(1) + described(1))
     assert found == ["W1 connection 3: a response with correlation id 1, but nothing is next"]
 
 
-def test_answer_that_is_left_out_breaks_w1() -> None:
-    """The next one shows it."""
+def test_skipped_response_breaks_w1() -> None:
     found = violations(metadata(1) + metadata(2), described(2))
     assert found == ["W1 connection 3: a response with correlation id 2, but 1 is next"]
 
 
 @pytest.mark.parametrize("version", PRODUCE_VERSIONS)
-def test_answer_to_a_produce_with_acks_0_breaks_w1(version: int) -> None:
-    """At every version the acks are found; acks=1 and -1 are answered."""
+def test_response_to_a_produce_with_acks_0_breaks_w1(version: int) -> None:
     requests = (
         produce(1, 0, version)
         + produce(2, 1, version)
@@ -167,7 +162,7 @@ def test_answer_to_a_produce_with_acks_0_breaks_w1(version: int) -> None:
 
 
 @given(CUTS)
-def test_acks_are_found_behind_header_fields_that_nobody_knows(cuts: tuple[int, ...]) -> None:
+def test_acks_are_parsed_after_unknown_tagged_header_fields(cuts: tuple[int, ...]) -> None:
     """A client of the future may tag its headers (KIP-482)."""
     plain = produce(1, 0)
     end = 4 + 2 + 2 + 4 + 2 + len("client")
@@ -176,8 +171,7 @@ def test_acks_are_found_behind_header_fields_that_nobody_knows(cuts: tuple[int, 
     assert violations(requests, produced(2), cuts) == []
 
 
-def test_acks_are_unknown_until_their_bytes_have_come() -> None:
-    """Of no prefix of a request anything false is said."""
+def test_partial_produce_request_never_yields_wrong_acks() -> None:
     for version in PRODUCE_VERSIONS:
         frame = produce(1, 0, version, transactional_id="t" * 200)
         said = [produce_acks(frame[:end], 12, version) for end in range(len(frame))]
@@ -186,24 +180,21 @@ def test_acks_are_unknown_until_their_bytes_have_come() -> None:
 
 
 @pytest.mark.parametrize("length", [-(2**31), -4, -1, 0, 3, 7])
-def test_client_without_frames_is_left_alone(length: int) -> None:
-    """A broker cuts such a client off; what it writes is no violation, and ends the looking."""
+def test_connection_with_an_invalid_request_frame_is_not_checked(length: int) -> None:
     junk = length.to_bytes(4, signed=True) + bytes(40)
     assert violations(junk, described(1)) == []
     assert violations(junk, described(1), (1,)) == []
 
 
 @pytest.mark.parametrize("length", [-4, 0, 3])
-def test_answer_that_is_no_frame_breaks_w1(length: int) -> None:
-    """There is no room in it for a correlation id."""
+def test_response_frame_too_short_for_a_correlation_id_breaks_w1(length: int) -> None:
     junk = length.to_bytes(4, signed=True) + bytes(40)
     wanted = f"W1 connection 3: a response is not a valid frame: a frame of {length} bytes"
     assert violations(metadata(1), junk) == [wanted]
     assert violations(metadata(1), junk, (3,)) == [wanted]
 
 
-def test_connections_do_not_mix() -> None:
-    """Each has its own order."""
+def test_response_order_is_tracked_per_connection() -> None:
     found: list[str] = []
     order = WireOrder(lambda name, text: found.append(text), ports=(80, PORT))
     for connection in (1, 2):
@@ -215,8 +206,7 @@ def test_connections_do_not_mix() -> None:
     assert found == []
 
 
-def test_other_ports_are_not_looked_at() -> None:
-    """A connection of another protocol may say what it wants."""
+def test_connections_to_non_kafka_ports_are_not_checked() -> None:
     found: list[str] = []
     order = WireOrder(lambda name, text: found.append(name), ports=(PORT,))
     order.connected(4, 80)
@@ -225,7 +215,7 @@ def test_other_ports_are_not_looked_at() -> None:
     assert found == []
 
 
-def test_body_of_a_big_frame_costs_nothing() -> None:
+def test_large_frame_body_is_skipped_quickly() -> None:
     """Bytes behind the head are counted: neither joined nor copied at each write."""
     order = WireOrder(lambda name, text: None, ports=(PORT,))
     order.connected(1, PORT)

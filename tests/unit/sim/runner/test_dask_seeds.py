@@ -38,9 +38,7 @@ def scheduler(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         yield address
 
 
-def test_seeds_have_the_same_reports(scheduler: str) -> None:
-    """Reports come in any order, and each is that of a run here, failures included."""
-
+def test_dask_reports_equal_local_reports(scheduler: str) -> None:
     def reports(found):
         return sorted((report.seed, report.hash, report.verdict) for report in found)
 
@@ -50,8 +48,9 @@ def test_seeds_have_the_same_reports(scheduler: str) -> None:
     assert [seed for seed, _, verdict in here if verdict != "ok"] == [3, 5]
 
 
-def test_command_runs_there(scheduler: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """`trials` ends with the same summary."""
+def test_trials_command_runs_on_dask(
+    scheduler: str, capsys: pytest.CaptureFixture[str]
+) -> None:
     arguments = ["trials", "--seeds", "0:2", "--seconds", "1", "--profile", "calm"]
     assert main([*arguments, "--engine", "dask", "--scheduler", scheduler]) == 0
     assert capsys.readouterr().out.startswith("trials seeds=2 ok=2 violations=0")
@@ -59,7 +58,7 @@ def test_command_runs_there(scheduler: str, capsys: pytest.CaptureFixture[str]) 
 
 @pytest.mark.parametrize("application", ["shop:main", "shop:reader", "shop:clean"])
 @pytest.mark.long
-def test_check_has_the_same_report(
+def test_check_report_is_the_same_on_dask_and_locally(
     application: str,
     scheduler: str,
     capsys: pytest.CaptureFixture[str],
@@ -76,8 +75,7 @@ def test_check_has_the_same_report(
     assert capsys.readouterr().out == here
 
 
-def test_wrong_job_is_refused_as_here(scheduler: str) -> None:
-    """Options are checked by the worker; a missing module is named."""
+def test_invalid_job_is_rejected_on_dask(scheduler: str) -> None:
     wrong = Job(QUICK.target, {**QUICK.options, "profile": "none"}, check=QUICK.check)
     with pytest.raises(JobRefused):
         list(run_seeds_on_dask(wrong, range(2), scheduler))
@@ -94,16 +92,14 @@ def test_wrong_job_is_refused_as_here(scheduler: str) -> None:
         (["--scheduler", "nowhere"], "--scheduler must look like HOST:PORT, not 'nowhere'"),
     ],
 )
-def test_wrong_options_are_named(
+def test_invalid_engine_options_get_specific_errors(
     options: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Each error says what to type."""
     assert main(["trials", "--seeds", "0:1", *options]) != 0
     assert message in capsys.readouterr().err
 
 
-def test_scheduler_that_does_not_answer_is_named(capsys: pytest.CaptureFixture[str]) -> None:
-    """Nobody listens on a port that is only bound."""
+def test_error_names_an_unreachable_dask_scheduler(capsys: pytest.CaptureFixture[str]) -> None:
     with socket.socket() as bound:
         bound.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{bound.getsockname()[1]}"
@@ -112,7 +108,9 @@ def test_scheduler_that_does_not_answer_is_named(capsys: pytest.CaptureFixture[s
 
 
 @pytest.mark.long
-def test_program_runs_there(scheduler: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_check_of_an_external_program_runs_on_dask(
+    scheduler: str, capsys: pytest.CaptureFixture[str]
+) -> None:
     """A worker starts the cluster and the processes of each run."""
     program = [
         sys.executable,
@@ -142,7 +140,7 @@ def test_each_checkout_runs_its_own_code(
         assert (report.text, sys.path) == (name, before)
 
 
-def test_job_ends_with_the_last_worker(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_job_fails_after_losing_its_last_dask_worker(monkeypatch: pytest.MonkeyPatch) -> None:
     """The job waits `RETURN_S` for another worker. Dask itself would wait forever."""
     now_s = 0.0
     monkeypatch.setattr(dask_seeds, "time", SimpleNamespace(monotonic=lambda: now_s))

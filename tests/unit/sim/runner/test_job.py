@@ -1,4 +1,4 @@
-"""A job and its reports travel between processes as JSON, and say what they are."""
+"""Jobs and reports, and their serialization between processes."""
 
 from __future__ import annotations
 
@@ -16,14 +16,12 @@ from minikafka.sim.runner.job import Job, JobRefused, Report, read_trace, write_
 TARGETS = "tests.support.trial_targets"
 
 
-def test_report_survives_json() -> None:
-    """A report is unchanged after it is converted to JSON and back."""
+def test_report_round_trips_through_json() -> None:
     report = Report(7, "ab", ["R1", "error:OSError"], 1.5, 0.5, 3, 4, "text", {"python": "3"})
     assert Report.from_dict(json.loads(json.dumps(report.as_dict()))) == report
 
 
-def test_job_survives_json() -> None:
-    """A worker makes the same job of what it is sent."""
+def test_job_round_trips_through_json() -> None:
     job = Job(f"{TARGETS}:steady", {"bad": [1]}, imports=["json"])
     assert Job(**json.loads(json.dumps(asdict(job)))) == job
 
@@ -37,8 +35,7 @@ def test_verdict_names_what_was_violated() -> None:
     assert not broken.ok
 
 
-def test_line_is_the_last_one_of_the_command() -> None:
-    """Names, order and digits are those that the interface promises."""
+def test_report_summary_line_has_the_documented_format() -> None:
     report = Report(7, "0123456789abcdef", virtual_s=60.04, wall_s=0.712, ops=2113, faults=34)
     assert report.line() == (
         "trial seed=7 verdict=ok hash=0123456789abcdef virtual_s=60.0 wall_s=0.71 ops=2113 "
@@ -46,21 +43,19 @@ def test_line_is_the_last_one_of_the_command() -> None:
     )
 
 
-def test_versions_are_one_line() -> None:
+def test_report_lists_versions_on_one_line() -> None:
     """A replay needs them besides the seed."""
     report = Report(1, versions={"python": "3.11.7", "aiokafka": "0.14.0"})
     assert report.versions_line() == "python 3.11.7, aiokafka 0.14.0"
 
 
-def test_trace_survives_a_file(tmp_path: Path) -> None:
-    """Times past 32 bits, bytes on the wire and events without any come back as they were."""
+def test_trace_round_trips_through_a_file(tmp_path: Path) -> None:
     events = [TraceEvent(1 << 40, "tx", "17 b1 c0", b"\x00\xff"), TraceEvent(0, "fault", "é")]
     write_trace(str(tmp_path / "trace"), events)
     assert read_trace(str(tmp_path / "trace")) == events
 
 
-def test_target_is_a_function_or_has_run_seed() -> None:
-    """Both are called with the seed and the options."""
+def test_job_target_can_be_a_function_or_an_object_with_run_seed() -> None:
     assert Job(f"{TARGETS}:steady", {"bad": [3]}).run(3).violations == ["R1"]
     assert Job(f"{TARGETS}:Shop.Till", {"taste": "sweet"}).run(3) == Report(3, "sweet")
 
@@ -80,14 +75,12 @@ def test_target_in_a_file_is_imported_under_its_name(
 
 
 @pytest.mark.parametrize("target", ["no_such_module:f", f"{TARGETS}:gone", f"{TARGETS}:Shop.x"])
-def test_target_that_is_not_there_is_an_import_error(target: str) -> None:
-    """A missing name is told like a missing module, with what was looked for."""
+def test_missing_job_target_raises_import_error(target: str) -> None:
     with pytest.raises(ImportError, match=r"no_such_module|no gone in|no Shop\.x in"):
         Job(target).prepare()
 
 
-def test_options_are_checked_by_those_who_know_them() -> None:
-    """The check gets the options that it asks for, and its refusal is the job's."""
+def test_job_options_are_validated_by_its_check_function() -> None:
     options = {"taste": "sour", "price": 3}
     job = Job(f"{TARGETS}:steady", options, check=f"{TARGETS}:check_taste")
     with pytest.raises(JobRefused, match="no taste 'sour'"):
@@ -95,7 +88,6 @@ def test_options_are_checked_by_those_who_know_them() -> None:
     Job(f"{TARGETS}:steady", {"taste": "sweet"}, check=f"{TARGETS}:check_taste").prepare()
 
 
-def test_late_imports_come_before_the_run() -> None:
-    """A missing module fails once, before the run, instead of failing every seed."""
+def test_missing_job_import_fails_before_any_seed_runs() -> None:
     with pytest.raises(ModuleNotFoundError, match="no_such_client"):
         Job(f"{TARGETS}:steady", imports=["no_such_client"]).prepare()

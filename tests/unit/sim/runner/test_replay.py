@@ -1,4 +1,4 @@
-"""A seed that failed is run again before anyone is told, and a leak is shown where it begins."""
+"""A failed seed is replayed before it is reported, to detect nondeterminism."""
 
 from __future__ import annotations
 
@@ -26,16 +26,14 @@ def replayed(target: str, **options: object) -> Replay:
     return replay(job, failed)
 
 
-def test_run_of_its_seed_alone_is_identical() -> None:
-    """The second run does the same, and brings the timeline that the first did not keep."""
+def test_deterministic_failure_replays_identically() -> None:
     again = replayed("steady", bad=[2])
     assert again.identical
     assert again.line() == "replayed: identical"
     assert again.report.text == "timeline of 3 events"
 
 
-def test_leak_is_shown_by_its_first_event() -> None:
-    """Where something besides the seed decides, the first event that differs is printed."""
+def test_nondeterministic_replay_shows_the_first_differing_event() -> None:
     again = replayed("leaking")
     assert not again.identical
     lines = again.line().splitlines()
@@ -47,36 +45,32 @@ def test_leak_is_shown_by_its_first_event() -> None:
     assert first != second
 
 
-def test_leak_without_a_trace_is_still_a_leak() -> None:
-    """Different hashes are told even where no event can be shown."""
+def test_differing_hashes_are_reported_even_without_a_trace() -> None:
     again = replayed("leaking_hash")
     assert not again.identical
     assert "left no trace" in again.line()
 
 
-def test_run_that_a_trace_changes_is_not_identical() -> None:
-    """Two equal replays do not make up for a first run that was another."""
+def test_replay_is_not_identical_if_tracing_changes_the_run() -> None:
     again = replayed("shy_of_traces")
     assert not again.identical
     assert "the first run was not" in again.line()
 
 
-def test_other_verdict_is_not_identical() -> None:
-    """The same events judged differently are no replay; both verdicts are shown."""
+def test_replay_with_a_different_verdict_is_not_identical() -> None:
     again = replayed("unsure")
     assert not again.identical
     assert "first: violation:R1" in again.line()
     assert "second: violation:R2" in again.line()
 
 
-def test_crash_is_replayed_like_anything_else() -> None:
-    """A process that dies twice on one seed has done the same twice."""
+def test_process_crash_replays_identically() -> None:
     again = replayed("crashing")
     assert again.identical
     assert "killed by SIGKILL" in again.report.text
 
 
-def test_run_that_took_too_long_is_not_tried_again() -> None:
+def test_timed_out_run_is_not_replayed() -> None:
     """It would take as long again."""
     job = Job(f"{TARGETS}:no_such_target")  # would fail
     again = replay(job, Report(2, violations=["wall-clock"], text="it was here"))
@@ -86,8 +80,9 @@ def test_run_that_took_too_long_is_not_tried_again() -> None:
 
 
 @pytest.mark.parametrize("hash_seed", ["0", "5", "random"])
-def test_run_here_is_a_workers_where_hashes_are_not_salted(hash_seed: str) -> None:
-    """The note about an in-process run mentions PYTHONHASHSEED only if hashes are salted."""
+def test_in_process_note_mentions_pythonhashseed_only_if_hashes_are_salted(
+    hash_seed: str,
+) -> None:
     code = "from minikafka.sim.runner.replay import not_replayed; print(not_replayed())"
     environment = {**os.environ, "PYTHONHASHSEED": hash_seed, "PYTHONPATH": str(ROOT)}
     done = subprocess.run(

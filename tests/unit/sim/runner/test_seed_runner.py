@@ -44,7 +44,7 @@ def test_reports_come_for_every_seed() -> None:
     assert [report.seed for report in found if not report.ok] == [3]
 
 
-def test_seed_has_one_hash_in_every_process(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_seed_has_the_same_hash_in_every_process(monkeypatch: pytest.MonkeyPatch) -> None:
     """Sets of strings have one order in all workers, whatever the hash seed here."""
     job = Job(f"{TARGETS}:counting")
     hashes = set()
@@ -67,11 +67,8 @@ def may_fix_addresses() -> bool:
 
 
 @pytest.mark.skipif(not may_fix_addresses(), reason="addresses cannot be fixed here")
-def test_objects_have_one_order_in_every_process() -> None:
-    """Addresses are the same in all workers, and with them the order of a set of objects.
-
-    Where Python need not compile first what it imports: that leaves other addresses free.
-    """
+def test_object_sets_iterate_in_the_same_order_in_every_worker() -> None:
+    """The first run compiles the imports, which changes addresses, so it is not compared."""
     job = Job(f"{TARGETS}:by_address")
     list(run_seeds(job, [0]))
     hashes = [report.hash for _ in range(3) for report in run_seeds(job, range(3))]
@@ -79,13 +76,11 @@ def test_objects_have_one_order_in_every_process() -> None:
     assert len(set(hashes)) == 1
 
 
-def test_no_seeds_are_no_reports() -> None:
-    """There may be nothing to do."""
+def test_empty_seed_list_gives_no_reports() -> None:
     assert list(run_seeds(Job(f"{TARGETS}:steady"), [])) == []
 
 
-def test_seeds_are_any_whole_numbers() -> None:
-    """A seed is not bound to what fits into a machine word."""
+def test_negative_and_very_large_seeds_are_accepted() -> None:
     seeds = [-1, 0, 1 << 80]
     found = run_seeds(Job(f"{TARGETS}:steady"), seeds)
     assert sorted(report.seed for report in found) == seeds
@@ -118,7 +113,6 @@ def test_stopping_early_leaves_no_process(fifo: str) -> None:
 
 @pytest.mark.parametrize("signal_", [signal.SIGINT, signal.SIGKILL])
 def test_death_of_the_caller_ends_every_run(fifo: str, signal_: signal.Signals) -> None:
-    """Ctrl-C ends the runs, and so does what leaves the caller no time to say so."""
     with (
         subprocess.Popen(
             [sys.executable, "-c", SCRIPT, fifo], stderr=subprocess.DEVNULL
@@ -130,8 +124,7 @@ def test_death_of_the_caller_ends_every_run(fifo: str, signal_: signal.Signals) 
         pipe.read()  # to its end: no run lives
 
 
-def test_options_that_make_no_sense_are_refused() -> None:
-    """The message of the check comes through, and no seed is run."""
+def test_invalid_job_options_are_rejected() -> None:
     job = Job(f"{TARGETS}:steady", {"taste": "sour"}, check=f"{TARGETS}:check_taste")
     with pytest.raises(JobRefused, match=r"^no taste 'sour'$"):
         next(run_seeds(job, [1]))
@@ -146,8 +139,7 @@ def test_target_that_cannot_be_imported_is_a_failure_with_its_traceback(tmp_path
     assert "the culprit" in caught.value.__notes__[0]
 
 
-def test_worker_that_dies_is_a_failure(tmp_path: Path) -> None:
-    """The caller gets `WorkerFailed` with the worker's exit code."""
+def test_dead_worker_raises_worker_failed_with_its_exit_code(tmp_path: Path) -> None:
     file = tmp_path / "deadly.py"
     file.write_text("import os\nos._exit(3)\n")
     with pytest.raises(WorkerFailed, match="exit code 3"):

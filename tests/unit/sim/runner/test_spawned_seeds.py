@@ -60,7 +60,7 @@ def test_exit_and_exception_are_reported() -> None:
     assert found[5].ok
 
 
-def test_run_past_its_time_names_its_line() -> None:
+def test_timed_out_run_reports_its_stack() -> None:
     """The process gets the time to report its stack before it is killed."""
     (found,) = reports("busy", 0, wall_limit_s=0.2).values()
     assert found.violations == ["wall-clock"]
@@ -68,7 +68,7 @@ def test_run_past_its_time_names_its_line() -> None:
 
 
 @pytest.mark.long
-def test_run_that_cannot_report_is_killed(tmp_path: Path) -> None:
+def test_unresponsive_run_is_killed(tmp_path: Path) -> None:
     """A regular expression or a sum in C holds the interpreter."""
     file = tmp_path / "deaf.py"
     file.write_text("def run(seed, trace_file): sum(range(1 << 60))\n")
@@ -76,8 +76,7 @@ def test_run_that_cannot_report_is_killed(tmp_path: Path) -> None:
     assert (found.violations, found.text[-6:]) == (["wall-clock"], "killed")
 
 
-def test_output_of_the_target_is_no_report(capfd: pytest.CaptureFixture[str]) -> None:
-    """It appears on standard error, and the target's input is empty."""
+def test_target_stdout_is_redirected_to_stderr(capfd: pytest.CaptureFixture[str]) -> None:
     assert reports("prints", 0)[0].hash == "''"
     printed = capfd.readouterr()
     assert (printed.out, "seed 0 says hello" in printed.err) == ("", True)
@@ -93,7 +92,7 @@ def test_job_that_cannot_run_is_refused(tmp_path: Path) -> None:
         next(run_seeds(Job("deadly:f", file=str(tmp_path / "deadly.py")), [1]))
 
 
-def test_seed_ends_with_the_runner(tmp_path: Path) -> None:
+def test_seed_process_exits_with_the_runner(tmp_path: Path) -> None:
     """The pipe of both processes ends only if the seed's process has ended, too."""
     (tmp_path / "hangs.py").write_text(HANGS)
     family, pipes = system.ProcessFamily(), dict.fromkeys(("stdin", "stderr"), subprocess.PIPE)

@@ -30,7 +30,7 @@ assert current_template() is not ours
 """
 
 
-def test_forked_process_uses_the_template_until_it_has_ended() -> None:
+def test_template_process_is_shared_after_fork_and_replaced_if_it_dies() -> None:
     """A session that forks its tests imports the simulator once; a dead template is replaced."""
     subprocess.run([sys.executable, "-c", FORKS], check=True)
 

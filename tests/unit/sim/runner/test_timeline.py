@@ -1,4 +1,4 @@
-"""Traces as people read them."""
+"""The timeline, which shows a trace in readable form."""
 
 from __future__ import annotations
 
@@ -103,8 +103,7 @@ def texts(events: Sequence[TraceEvent], last: int = 80) -> list[str]:
     return [line[14:] for line in timeline(events, last=last).splitlines()]
 
 
-def test_requests_and_answers_are_lines_with_their_times() -> None:
-    """Each line shows the sender, the receiver, the API, the correlation id and the content."""
+def test_timeline_shows_each_request_and_response_with_its_time() -> None:
     events = written((0, produce(17)), (1, produced(17)), (0, fetch(18, (5, 6))))
     events += [TraceEvent(4_000_000_001, "tx", "7.1", fetched(18, batch(41), 5))]
     assert timeline(events).splitlines() == [
@@ -115,8 +114,7 @@ def test_requests_and_answers_are_lines_with_their_times() -> None:
     ]
 
 
-def test_error_of_an_answer_is_named() -> None:
-    """Names are read, numbers looked up."""
+def test_timeline_shows_error_codes_by_name() -> None:
     code = ErrorCode.NOT_LEADER_OR_FOLLOWER
     lines = texts(written((0, produce(1)), (1, produced(1, code))))
     assert lines[-1] == "b2 -> c0  Produce #1  orders-0 NOT_LEADER_OR_FOLLOWER"
@@ -135,7 +133,7 @@ def test_alter_partition_shows_the_isr() -> None:
     assert line == "c0 -> b2  AlterPartition v3 #1  partition 0 epoch 4 isr [1, 3]"
 
 
-def test_version_without_words_is_shown_by_its_size() -> None:
+def test_api_version_without_a_formatter_is_shown_by_its_size() -> None:
     """AlterPartition 2 has its ISR elsewhere than 3, and no broker of ours sends it."""
     part = {"partition_index": 0, "leader_epoch": 4, "new_isr": (1, 3)}
     part |= {"leader_recovery_state": 0, "partition_epoch": 2}
@@ -148,8 +146,7 @@ def test_version_without_words_is_shown_by_its_size() -> None:
 
 
 @given(st.lists(st.integers(1, 200), min_size=1, max_size=6))
-def test_lines_do_not_depend_on_how_the_bytes_were_cut(cuts: list[int]) -> None:
-    """A frame may take several writes, and a write hold several frames."""
+def test_timeline_does_not_depend_on_how_frames_are_split(cuts: list[int]) -> None:
     asked = produce(1) + fetch(2) + produce(3)
     told = produced(1) + fetched(2, batch(41)) + produced(3)
     pieces: list[tuple[int, bytes]] = []
@@ -162,26 +159,23 @@ def test_lines_do_not_depend_on_how_the_bytes_were_cut(cuts: list[int]) -> None:
     assert texts(written(*pieces)) == texts(written((0, asked), (1, told)))
 
 
-def test_answers_find_their_requests_by_correlation_id() -> None:
+def test_responses_are_matched_to_requests_by_correlation_id() -> None:
     """Produce with acks 0 has none, and an answer out of order is still understood."""
     asked = produce(1, acks=0) + produce(2) + fetch(3)
     lines = texts(written((0, asked), (1, fetched(3, batch(41)) + produced(2))))
     assert [line.split("  ")[1] for line in lines[3:]] == ["Fetch #3", "Produce #2"]
 
 
-def test_answer_to_nothing_is_shown_by_its_size() -> None:
-    """Nobody can say what it holds."""
+def test_response_without_a_request_is_shown_by_its_size() -> None:
     assert texts(written((1, produced(9)))) == [f"b2 -> c0  {len(produced(9)) - 4} bytes"]
 
 
-def test_answer_to_a_produce_with_acks_0_is_one_to_nothing() -> None:
-    """Nobody waits for it, and that it is there is a bug to be seen."""
+def test_response_to_an_acks_0_produce_is_shown_as_unmatched() -> None:
     lines = texts(written((0, produce(1, acks=0)), (1, produced(1))))
     assert lines[1] == f"b2 -> c0  {len(produced(1)) - 4} bytes"
 
 
-def test_idle_chatter_is_folded_into_a_count() -> None:
-    """Heartbeats, and fetches that brought nothing with what asked for them."""
+def test_empty_fetches_and_heartbeats_are_folded_into_a_count() -> None:
     idle: list[tuple[int, bytes]] = []
     for number in (2, 4):
         idle += [(0, fetch(number)), (1, fetched(number, None))]
@@ -191,13 +185,11 @@ def test_idle_chatter_is_folded_into_a_count() -> None:
     assert lines[1] == "... 8 idle fetches and heartbeats"
 
 
-def test_fetch_that_was_never_answered_is_no_idle_chatter() -> None:
-    """Silence is news."""
+def test_unanswered_fetch_is_not_folded_as_idle() -> None:
     assert texts(written((0, fetch(1)))) == ["c0 -> b2  Fetch v12 #1  orders-0@41"]
 
 
-def test_faults_and_what_becomes_of_connections_stand_on_lines_of_their_own() -> None:
-    """They name the hosts; what the simulator notes beside that is left out."""
+def test_faults_and_connection_events_get_their_own_lines() -> None:
     events = [
         SYN,
         TraceEvent(1, "accept", "7"),
@@ -225,14 +217,12 @@ def test_faults_and_what_becomes_of_connections_stand_on_lines_of_their_own() ->
     ]
 
 
-def test_what_is_not_kafka_is_shown_by_its_size() -> None:
-    """From the first length that can be none, a connection speaks something else."""
+def test_non_kafka_traffic_is_shown_by_its_size() -> None:
     events = written((0, b"GET / HTTP/1.1\r\n\r\n"), (1, b"HTTP/1.1 204\r\n\r\n"), (0, b"x"))
     assert texts(events) == ["c0 -> b2  18 bytes", "b2 -> c0  16 bytes", "c0 -> b2  1 bytes"]
 
 
-def test_frame_that_was_cut_off_is_shown_where_it_ended() -> None:
-    """A request half written when its host died is what one looks for."""
+def test_incomplete_frame_is_shown_at_its_last_write() -> None:
     events = written((0, produce(1)[:30]))
     events += [TraceEvent(2 * 10**9, "fault", "crash c0 power")]
     assert texts(events) == [
@@ -241,8 +231,7 @@ def test_frame_that_was_cut_off_is_shown_where_it_ended() -> None:
     ]
 
 
-def test_no_more_than_the_last_lines_are_shown() -> None:
-    """The end of a run tells why it ended."""
+def test_timeline_is_limited_to_the_last_lines() -> None:
     events = written(*((0, produce(number)) for number in range(50)))
     lines = texts(events, last=3)
     assert [line.split("  ")[1] for line in lines] == [
@@ -251,8 +240,7 @@ def test_no_more_than_the_last_lines_are_shown() -> None:
 
 
 @given(st.lists(st.tuples(st.integers(0, 1), st.binary(max_size=60)), max_size=8))
-def test_odd_bytes_never_raise(writes: list[tuple[int, bytes]]) -> None:
-    """Whatever is written, there is a timeline of it."""
+def test_timeline_never_raises_on_random_bytes(writes: list[tuple[int, bytes]]) -> None:
     timeline(written(*writes))
     timeline(written(*writes)[1:])
 
@@ -264,8 +252,7 @@ def _damaged() -> Iterable[tuple[bytes, bytes]]:
 
 
 @pytest.mark.parametrize("pair", list(_damaged()), ids=("produce", "fetch", "heartbeat"))
-def test_damaged_frames_never_raise(pair: tuple[bytes, bytes]) -> None:
-    """Any byte behind the length may be another, in any API and version."""
+def test_timeline_never_raises_on_corrupt_frames(pair: tuple[bytes, bytes]) -> None:
     for chance in examples("damaged", pair, share=1):
         damaged = []
         for whole in pair:
@@ -277,8 +264,7 @@ def test_damaged_frames_never_raise(pair: tuple[bytes, bytes]) -> None:
 
 
 @EVERY_API
-def test_random_bodies_of_any_api_never_raise(api_key: int) -> None:
-    """Every API has a name, and need not have words."""
+def test_timeline_never_raises_on_random_bodies_of_any_api(api_key: int) -> None:
     row = SERVED[api_key]
     for chance in examples("bodies", api_key, share=3):
         version = chance.randint(row.min - 1, row.max + 1)
@@ -292,8 +278,7 @@ def test_random_bodies_of_any_api_never_raise(api_key: int) -> None:
         assert len(lines) in (1, 2)
 
 
-def test_big_frame_in_many_pieces_is_joined_once() -> None:
-    """A batch of megabytes that comes by the kilobyte costs what it is, not its square."""
+def test_large_fragmented_frame_is_reassembled_in_linear_time() -> None:
     frame = (20_000_004 - 4).to_bytes(4) + produce(1)[4:] + bytes(20_000_004 - len(produce(1)))
     pieces = [(0, frame[at : at + 1_000]) for at in range(0, len(frame), 1_000)]
     events = written(*pieces)
@@ -303,7 +288,7 @@ def test_big_frame_in_many_pieces_is_joined_once() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("idle", [False, True])
-def test_thirty_thousand_events_take_no_second(idle: bool) -> None:
+def test_timeline_of_30000_events_takes_under_a_second(idle: bool) -> None:
     """Only the last lines are decoded, also where nothing happens at the end."""
     events = [SYN]
     request, response = (fetch(0), fetched(0, None)) if idle else (produce(0), produced(0))

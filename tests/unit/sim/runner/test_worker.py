@@ -30,26 +30,24 @@ def reports(
     return {report.seed: report for report in found}
 
 
-def test_no_seed_sees_what_another_did() -> None:
-    """A counter of the module stands at one in every run."""
+def test_seeds_do_not_share_module_state() -> None:
     hashes = {report.hash for report in reports("counting", range(6)).values()}
     assert len(hashes) == 1
     assert hashes.pop().startswith("1 ")
 
 
-def test_seed_among_others_has_the_history_of_a_seed_alone() -> None:
-    """Every child has the same history, down to the order of a set of objects by address."""
+def test_object_addresses_do_not_depend_on_earlier_seeds() -> None:
     among = reports("by_address", range(30), jobs=3)
     assert len({report.hash for report in among.values()}) == 1
 
 
-def test_worker_searches_for_generators_so_that_no_run_does() -> None:
+def test_worker_finds_random_generators_before_the_runs_start() -> None:
     """A search looks through all objects, which takes longer than many a run."""
     import_module("minikafka.sim.scenario")  # so that the template has searched, too
     assert reports("finds_generators", range(1))[0].hash == "True"
 
 
-def test_runs_have_the_present_environment(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_runs_see_current_environment_variables(monkeypatch: pytest.MonkeyPatch) -> None:
     """A variable that a test sets reaches the run. It does not cost another import."""
     template = current_template()
     for value in ("hello", "héllo"):
@@ -75,7 +73,9 @@ def test_runner_with_thousands_of_open_files_runs_seeds() -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
 
 
-def test_descriptor_stays_open_until_it_has_arrived(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sent_file_descriptor_stays_open_until_it_is_received(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """macOS can lose a descriptor that its sender closes earlier. Here each one arrives late."""
     send, timers, closed = system.send_descriptors, [], []
 
@@ -98,8 +98,7 @@ def test_descriptor_stays_open_until_it_has_arrived(monkeypatch: pytest.MonkeyPa
     assert (len(timers), closed) == (3, [])
 
 
-def test_crash_is_reported_and_the_others_go_on() -> None:
-    """A signal, an early exit and an exception are told apart; nobody else is the worse for it."""
+def test_crashed_seed_is_reported_and_other_seeds_continue() -> None:
     found = reports("crashing", range(6), jobs=2)
     assert sorted(found) == [0, 1, 2, 3, 4, 5]
     assert [found[seed].verdict for seed in (0, 1, 5)] == ["ok"] * 3
@@ -114,31 +113,27 @@ def test_crash_is_reported_and_the_others_go_on() -> None:
 @pytest.mark.parametrize(
     ("target", "line"), [("stuck", "signal.pause()"), ("busy", "sum(range(1_000))")]
 )
-def test_run_past_its_time_says_where_it_was(target: str, line: str) -> None:
-    """The report of a run that does not end has the line at which it stood."""
+def test_timed_out_run_reports_its_current_line(target: str, line: str) -> None:
     found = reports(target, range(1), wall_limit_s=0.2)[0]
     assert found.violations == ["wall-clock"]
     assert "not done within 0.2 s of processor time" in found.text
     assert line in found.text
 
 
-def test_time_in_which_the_machine_does_something_else_is_not_counted() -> None:
-    """A run that waits for a processor longer than its limit is a sound one."""
+def test_time_limit_counts_processor_time_and_not_waiting() -> None:
     found = reports("slow", range(1), wall_limit_s=2)[0]
     assert found.verdict == "ok"
 
 
-def test_run_that_does_not_hear_is_killed() -> None:
-    """A run that hangs where no signal is handled ends all the same."""
+def test_run_that_ignores_signals_is_killed() -> None:
     found = reports("deaf", range(1), wall_limit_s=0.2)[0]
     assert found.violations == ["wall-clock"]
     assert "killed" in found.text
 
 
-def test_prints_of_the_target_are_no_reports(
+def test_target_stdout_is_redirected_to_stderr(
     capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The target's standard output goes to standard error, and its input is empty."""
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
     found = reports("prints", range(2), jobs=1)
     assert {seed: report.hash for seed, report in found.items()} == {0: "''", 1: "''"}

@@ -42,8 +42,7 @@ def broker_steps(recorder, broker):
     ]
 
 
-def test_steps_of_a_record_are_its_life() -> None:
-    """The leader stores it, the followers copy it, it is committed, then acknowledged."""
+def test_recorder_tracks_a_record_from_append_to_acknowledgement() -> None:
     recorder = recorded(_produced)
     steps = [step for step in record_steps(recorder, 2) if step.start >= 0]
     assert [step.kind for step in steps] == [
@@ -55,17 +54,14 @@ def test_steps_of_a_record_are_its_life() -> None:
     assert steps[-1].text == "all"
 
 
-def test_run_is_the_same_with_and_without_it() -> None:
-    """A recorder observes, so the hash of the seed stays."""
+def test_recorder_does_not_change_the_trace_hash() -> None:
     with_it = run(_produced, seed=3, topics={"t": 1})
     without = run(_produced, seed=3, topics={"t": 1}, keep_trace=False)
     assert without.recorder is None
     assert with_it.hash == without.hash
 
 
-def test_records_lost_with_the_power_are_named() -> None:
-    """The only replica has not flushed: after its restart the record is missing."""
-
+def test_records_lost_in_a_power_failure_are_recorded_as_missing() -> None:
     async def scenario(s: Simulation) -> None:
         await _produced(s)
         s.broker(1).crash("power")
@@ -101,7 +97,7 @@ def test_new_leader_and_truncation_are_recorded() -> None:
     assert not elected.unclean
 
 
-def test_broker_that_halts_has_a_reason() -> None:
+def test_broker_halt_is_recorded_with_its_reason() -> None:
     """A failed write ends the process; that is one step, not a halt and a crash."""
 
     async def scenario(s: Simulation) -> None:
@@ -116,9 +112,7 @@ def test_broker_that_halts_has_a_reason() -> None:
     assert "No space left" in str(halted.fault)
 
 
-def test_broker_that_cannot_start_has_a_reason() -> None:
-    """An exception during the start is recorded with its message."""
-
+def test_failed_broker_start_is_recorded_with_its_reason() -> None:
     async def scenario(s: Simulation) -> None:
         s.broker(2).crash()
         real = s.cluster._brokers.start_node

@@ -15,7 +15,7 @@ def reasons(scenario: object, **options: object) -> list[str]:
     return found
 
 
-def test_healthy_cluster_has_none() -> None:
+def test_healthy_cluster_is_reported_as_running_and_in_sync() -> None:
     """One line says so, because a wait can fail for another reason."""
 
     async def scenario(s: Simulation) -> list[str]:
@@ -25,9 +25,7 @@ def test_healthy_cluster_has_none() -> None:
     assert reasons(scenario) == ["all brokers are running, and all replicas are in sync"]
 
 
-def test_missing_votes_are_named() -> None:
-    """One of three voters elects no controller."""
-
+def test_lost_quorum_report_names_the_missing_voters() -> None:
     async def scenario(s: Simulation) -> list[str]:
         await s.converged()
         s.broker(1).crash("power")
@@ -66,9 +64,7 @@ def test_partition_without_a_leader_names_the_complete_replica() -> None:
     assert partition == f"t-0: no leader, because only broker {complete} has all records"
 
 
-def test_cut_links_are_told_by_host() -> None:
-    """One isolated host is one line, whichever direction is cut."""
-
+def test_network_partition_is_reported_as_one_line_per_isolated_host() -> None:
     async def scenario(s: Simulation) -> list[str]:
         await s.converged()
         s.network.partition("b2", ["b1", "b3", "shop"])
@@ -79,9 +75,7 @@ def test_cut_links_are_told_by_host() -> None:
     assert reasons(scenario) == ["broker 2 is cut off from brokers 1 and 3 and shop"]
 
 
-def test_broker_that_cannot_start_has_its_reason() -> None:
-    """A damaged file of the metadata log is named."""
-
+def test_failed_start_report_names_the_damaged_file() -> None:
     async def scenario(s: Simulation) -> list[str]:
         await s.converged()
         broker = s.broker(3)

@@ -1,4 +1,4 @@
-"""Stories: which steps are told, and how many."""
+"""Stories: the steps that a failure report selects from a run."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ LIFE = [
 ]
 
 
-def test_record_has_its_life_and_what_decided_it() -> None:
+def test_story_of_a_record_shows_only_the_steps_that_affected_it() -> None:
     """Other records, repeated deliveries and what came later are left out."""
     lines = story(LIFE, Subject(PLACE, 7), ["it is gone"], names={(PLACE, 7): "order-7"})
     assert lines == [
@@ -77,7 +77,7 @@ def test_first_lost_record_is_found() -> None:
     assert lost_record([each._replace(text="") for each in LIFE]) is None
 
 
-def test_broker_that_never_works_again_has_its_last_end() -> None:
+def test_story_of_a_down_broker_starts_at_its_final_outage() -> None:
     """Restarts that worked come before the outage; further failures add nothing."""
     steps = [
         fault_step(1.0, Crash(1)),
@@ -99,8 +99,7 @@ def test_broker_that_never_works_again_has_its_last_end() -> None:
     ]
 
 
-def test_transaction_begins_after_the_previous_one() -> None:
-    """Only the last transaction of the id is told; more partitions in it are no news."""
+def test_story_of_a_transaction_starts_at_the_end_of_the_previous_one() -> None:
     states = ["Empty", "Ongoing", "PrepareCommit", "CompleteCommit", "Ongoing", "Ongoing"]
     steps = [
         step(float(number), "transaction", name="app", text=f"{state}, epoch 0")
@@ -112,8 +111,7 @@ def test_transaction_begins_after_the_previous_one() -> None:
     ]
 
 
-def test_group_has_its_generations_and_its_commits_of_the_partition() -> None:
-    """Other groups and other partitions are left out."""
+def test_story_of_a_group_shows_its_generations_and_commits_for_the_partition() -> None:
     place = TopicPartition("__consumer_offsets", 0)
     steps = [
         step(1.0, "group", 1, partition=place, name="g", text="generation 1 with no members"),

@@ -10,7 +10,7 @@ from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.verdict_sentences import ANOMALIES, SENTENCES, verdict_sentence
 
 
-def test_every_rule_has_a_sentence() -> None:
+def test_every_invariant_has_a_user_facing_message() -> None:
     """Rules without one would be shown with the text for maintainers."""
     assert {"R1", "R11", "W4"} < set(ALL_RULES)
     assert [rule for rule in ALL_RULES if rule not in SENTENCES] == []
@@ -18,22 +18,19 @@ def test_every_rule_has_a_sentence() -> None:
 
 
 @pytest.mark.parametrize("name", list(SENTENCES))
-def test_sentence_needs_no_subject(name: str) -> None:
-    """A rule may not know its record, broker or group."""
+def test_violation_message_is_complete_without_a_record_broker_or_group(name: str) -> None:
     sentence = verdict_sentence(name, "text", Subject())
     assert sentence[0].isupper()
     assert sentence.endswith(f"({name})")
     assert "{" not in sentence
 
 
-def test_subject_is_named() -> None:
-    """The record, the broker and the anomaly are in the sentence."""
+def test_violation_message_names_the_record_and_the_broker() -> None:
     subject = Subject(TopicPartition("orders", 1), 7, 3)
     assert verdict_sentence("R13", "text", subject) == (
         "Lost write: broker 3 truncated orders-1@7, which was committed (R13)"
     )
 
 
-def test_unknown_name_keeps_its_text() -> None:
-    """A check of the user's own has a text, which may have several lines."""
+def test_custom_violation_message_uses_the_first_line_of_its_text() -> None:
     assert verdict_sentence("mine", "no invoice\nfor 7", Subject()) == "No invoice (mine)"

@@ -29,7 +29,7 @@ async def chat(request: web.Request) -> web.WebSocketResponse:
 
 
 async def serve() -> None:
-    """Serve on port 8080 for ever."""
+    """Serve on port 8080 until cancelled."""
     app = web.Application()
     app.router.add_post("/hello/{name}", hello)
     app.router.add_get("/chat", chat)
@@ -52,7 +52,7 @@ async def talk() -> list[Any]:
 
 
 def run(seed: int) -> Outcome:
-    """Run both on hosts of their own."""
+    """Run the server and the client on separate hosts."""
 
     async def main() -> Any:
         network = cast("SimLoop", asyncio.get_running_loop()).network
@@ -62,15 +62,14 @@ def run(seed: int) -> Outcome:
     return simulate(main, seed=seed)
 
 
-def test_server_and_client_talk() -> None:
-    """A post of 300 kB and a WebSocket, at a virtual date."""
+def test_aiohttp_post_and_websocket_work_in_virtual_time() -> None:
     outcome = run(1)
     assert outcome.error is None, outcome.error
     assert outcome.value[:2] == [{"length": 300_000, "name": "kafka"}, "QUIET"]
     assert outcome.value[2].startswith("Wed, 01 Jan 2025")
 
 
-def test_same_seed_is_the_same_conversation() -> None:
+def test_same_seed_gives_the_same_aiohttp_traffic() -> None:
     """Masks of the WebSocket and the date in headers come from the seed, too."""
     assert run(3).hash == run(3).hash
     assert run(3).hash != run(4).hash

@@ -59,8 +59,7 @@ def test_idempotent_producer_and_assigned_consumer_run() -> None:
     assert all(0 <= timestamp - epoch_ms < 60_000 for _, timestamp in result.value)
 
 
-def test_same_seed_is_the_same_run() -> None:
-    """Twice in one process, with several partitions in sets."""
+def test_same_seed_gives_the_same_trace_hash_with_aiokafka() -> None:
     hashes = [run(round_trip, seed=5, topics={"t": 3}).hash for _ in range(2)]
     assert hashes[0] == hashes[1]
 
@@ -74,7 +73,7 @@ def test_same_seed_is_the_same_run() -> None:
         (aiokafka.AIOKafkaProducer, "_PRODUCER_CLIENT_ID_SEQUENCE"),
     ],
 )
-def test_names_that_are_replaced_are_there_and_put_back(owner: Any, name: str) -> None:
+def test_patched_aiokafka_attributes_exist_and_are_restored(owner: Any, name: str) -> None:
     """A release of aiokafka that moves one of them must not go unnoticed."""
     before = getattr(owner, name)
     during: list[Any] = []
@@ -90,7 +89,7 @@ def test_names_that_are_replaced_are_there_and_put_back(owner: Any, name: str) -
 
 @pytest.mark.parametrize("fails", [True, False])
 @pytest.mark.slow
-def test_clients_of_a_run_do_not_warn_later(fails: bool) -> None:
+def test_unclosed_clients_do_not_warn_after_the_run(fails: bool) -> None:
     """The result keeps them until another test runs, in which pytest would show the warnings."""
 
     async def scenario(simulation: Simulation) -> object:
