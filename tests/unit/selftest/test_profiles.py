@@ -1,4 +1,4 @@
-"""What trials are drawn from."""
+"""The profiles from which random trials are generated."""
 
 from __future__ import annotations
 
@@ -10,8 +10,7 @@ from minikafka.selftest.profiles import PROFILES, drawn_groups, drawn_kinds, dra
 from minikafka.sim import chaos
 
 
-def test_swarm_draws_clusters_that_can_be() -> None:
-    """Replicas on brokers of their own, no more in sync than there are, and configs of Kafka's."""
+def test_swarm_profile_generates_valid_clusters() -> None:
     sizes = set()
     for seed in range(200):
         shape = drawn_shape(PROFILES["swarm"], Random(seed), None)
@@ -23,8 +22,7 @@ def test_swarm_draws_clusters_that_can_be() -> None:
     assert len(sizes) == 12
 
 
-def test_planted_bug_has_the_cluster_and_the_faults_it_needs() -> None:
-    """Its configs win over what is drawn."""
+def test_planted_bug_overrides_the_random_config_and_faults() -> None:
     mutation = Mutation(
         "", (), list, kinds=("kill",), config={"min.insync.replicas": 3}, acks=1
     )
@@ -35,8 +33,7 @@ def test_planted_bug_has_the_cluster_and_the_faults_it_needs() -> None:
     assert drawn_kinds(PROFILES["default"], draws, mutation) == (chaos.kill,)
 
 
-def test_groups_are_drawn_apart_from_all_else() -> None:
-    """A trial with groups has the cluster and the faults that it had without them."""
+def test_adding_random_groups_does_not_change_the_cluster_shape() -> None:
     found = []
     for seed in range(100):
         shape = drawn_shape(PROFILES["swarm"], Random(seed), None)
@@ -52,24 +49,22 @@ def test_groups_are_drawn_apart_from_all_else() -> None:
     assert 30 < sum(found) < 70
 
 
-def test_profile_of_groups_always_has_some_and_others_have_none() -> None:
-    """Seeds of the default profile are what they were before there were groups."""
+def test_groups_profile_always_has_groups_and_default_profile_has_none() -> None:
     for seed in range(30):
         shape = drawn_shape(PROFILES["default"], Random(seed), None)
         assert drawn_groups(PROFILES["default"], seed, None, shape) is shape
         assert drawn_groups(PROFILES["groups"], seed, None, shape).groups
 
 
-def test_planted_bug_has_groups_only_where_it_is_one_of_groups() -> None:
-    """Recorded seeds of the others stay good."""
+def test_planted_bug_gets_groups_only_if_it_asks_for_them() -> None:
+    """This keeps the recorded seeds of other bugs valid."""
     shape = drawn_shape(PROFILES["groups"], Random(1), None)
     other, meant = Mutation("", (), list), Mutation("", (), list, groups=True)
     assert drawn_groups(PROFILES["groups"], 1, other, shape).groups == ()
     assert drawn_groups(PROFILES["groups"], 1, meant, shape).groups
 
 
-def test_protocol_of_a_group_is_drawn_apart_from_all_else() -> None:
-    """Trials with classic groups alone are what they were before there were others."""
+def test_only_the_last_group_gets_a_random_protocol() -> None:
     protocols: dict[str, int] = {}
     for seed in range(100):
         shape = drawn_shape(PROFILES["groups"], Random(seed), None)
@@ -85,8 +80,7 @@ def test_protocol_of_a_group_is_drawn_apart_from_all_else() -> None:
     assert min(protocols.values()) > 10
 
 
-def test_planted_bug_says_of_which_protocol_its_groups_are() -> None:
-    """Classic, unless it is one of another."""
+def test_planted_bug_selects_the_group_protocol() -> None:
     shape = drawn_shape(PROFILES["groups"], Random(1), None)
     for seed in range(20):
         classic = Mutation("", (), list, groups=True)

@@ -10,7 +10,7 @@ from minikafka.sim.reduction.recorded_faults import RecordedKind, TimedFault
 
 
 @pytest.mark.parametrize("profile", ["default", "swarm", "groups", "transactions"])
-def test_every_edit_makes_a_test_that_compiles(profile: str) -> None:
+def test_every_shrinking_edit_produces_a_test_that_compiles(profile: str) -> None:
     """All edits together leave a cluster with one partition and no clients."""
     for seed in range(5):
         test = trial_test(seed, seconds=30, profile=profile)
@@ -21,7 +21,7 @@ def test_every_edit_makes_a_test_that_compiles(profile: str) -> None:
         assert not {"acks", "consumers", "groups", "transactions"} & set(test.clients)
 
 
-def test_broker_leaves_with_its_faults() -> None:
+def test_removing_a_broker_also_removes_its_faults() -> None:
     """A test with three brokers cannot kill the fourth."""
     test = next(
         found

@@ -1,4 +1,4 @@
-"""When a quorum stands still for good."""
+"""Detecting a quorum that can never elect a leader."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ OLD, NEW = (2, 3), (2,)
 
 
 class Node:
-    """What is asked of a machine."""
+    """A stand-in for `QuorumMachine`."""
 
     def __init__(
         self, node_id: int, voters: tuple[int, ...], end: int, *, leads: bool = False
@@ -38,9 +38,9 @@ class Node:
         (Node(3, (2, 3, 1), 45), False),
     ],
 )
-def test_quorum_stands_still_where_who_has_a_vote_lacks_the_record_of_who_has_none(
+def test_quorum_is_stuck_if_the_last_voter_lacks_the_record_that_removed_the_other(
     third: Node, stands_still: bool
 ) -> None:
-    """Of brokers 1 to 3, 2 and 3 had a vote."""
+    """Brokers 2 and 3 were the voters before the change."""
     nodes = [Node(1, third.voter_set.ids, 43), Node(2, OLD, 43), third]
     assert no_node_can_lead(cast("Any", nodes)) is stands_still

@@ -126,7 +126,7 @@ def _acked(history: History, acks: int = -1) -> Send:
 
 
 def _drop(history: History, value: bytes) -> None:
-    """Take a value away from the final content, and from everybody's eyes."""
+    """Remove a value from the final log, and forget all polls."""
     history.final["t", 0] = [(at, found) for at, found in _final(history) if found != value]
     history.polls.clear()
 
@@ -263,10 +263,9 @@ def test_planted_anomaly_is_found_under_its_name(
         (_replace, Rules(loss_allowed=True)),
     ],
 )
-def test_rules_allow_what_the_settings_do(
+def test_anomaly_allowed_by_the_rules_is_not_reported(
     plant: Callable[[History], None], rules: Rules
 ) -> None:
-    """Retries without idempotence repeat and reorder; a licensed loss is none."""
     history = clean()
     plant(history)
     assert _names(history) != set()
@@ -276,7 +275,7 @@ def test_rules_allow_what_the_settings_do(
 @pytest.mark.parametrize(
     ("name", "plant"), [("duplicate", _repeat), ("nonmonotonic-send", _swap)]
 )
-def test_idempotent_producers_may_not_repeat_where_others_may(
+def test_idempotent_producers_may_not_duplicate_or_reorder_records(
     name: str, plant: Callable[[History], None]
 ) -> None:
     """An idempotent producer may repeat a record only if the first copy may be lost."""
@@ -290,8 +289,9 @@ def test_idempotent_producers_may_not_repeat_where_others_may(
 
 
 @pytest.mark.parametrize(("name", "plant"), PLANTS, ids=lambda it: getattr(it, "__name__", it))
-def test_rules_allow_no_more_than_they_say(name: str, plant: Callable[[History], None]) -> None:
-    """A rule that allows one kind of anomaly leaves the other checks on."""
+def test_allowing_one_anomaly_leaves_the_other_checks_on(
+    name: str, plant: Callable[[History], None]
+) -> None:
     history = clean()
     plant(history)
     of_loss = {"lost-write", "poll-skip", "inconsistent-offsets"}
@@ -310,8 +310,7 @@ def test_loss_with_acks_1_is_an_anomaly_only_where_it_is_not_allowed() -> None:
     assert _names(history, Rules(acks1_loss_allowed=False)) == {"lost-write"}
 
 
-def test_partition_that_was_not_read_in_the_end_has_lost_nothing() -> None:
-    """Absence of a reader is no absence of records; an empty partition is."""
+def test_partition_without_a_final_read_reports_no_lost_writes() -> None:
     history = clean()
     del history.final["t", 1]
     assert _names(history) == set()
@@ -320,8 +319,7 @@ def test_partition_that_was_not_read_in_the_end_has_lost_nothing() -> None:
 
 
 @pytest.mark.parametrize("offset", [0, 1, None])
-def test_position_where_no_record_lies_skips_nothing(offset: int | None) -> None:
-    """A log may begin above 0, have gaps, and a consumer not know where it is put."""
+def test_seek_to_an_offset_without_a_record_is_not_a_poll_skip(offset: int | None) -> None:
     history = History()
     for at in (2, 3):
         history.ok(history.invoke_send("p", "t", 0, b"%d" % at, -1, at), at, at)
@@ -331,8 +329,7 @@ def test_position_where_no_record_lies_skips_nothing(offset: int | None) -> None
     assert find_anomalies(history, STRICT) == []
 
 
-def test_witness_shows_what_lies_around() -> None:
-    """Three offsets at each side tell what happened there."""
+def test_lost_write_report_shows_the_neighboring_offsets() -> None:
     history = History()
     for at in range(20):
         history.ok(history.invoke_send("p", "t", 0, b"v%d" % at, -1, at), at, at)
@@ -345,7 +342,7 @@ def test_witness_shows_what_lies_around() -> None:
 
 
 def test_value_sent_twice_is_refused() -> None:
-    """With values that are not unique nothing could be told."""
+    """The analysis needs unique values."""
     history = History()
     for _ in range(2):
         history.invoke_send("p", "t", 0, b"same", -1, 1)
@@ -354,7 +351,7 @@ def test_value_sent_twice_is_refused() -> None:
 
 
 @pytest.mark.slow
-def test_fifty_thousand_operations_are_judged_in_a_second() -> None:
+def test_50000_operations_are_checked_in_under_a_second() -> None:
     """Every pass is linear, also where everything is wrong."""
     history = clean(steps=50_000)
     seconds, found = worked(lambda: find_anomalies(history, STRICT))

@@ -5,8 +5,7 @@ from __future__ import annotations
 from minikafka.selftest.histories.history import NO_PARTITION, History
 
 
-def test_send_is_open_until_it_is_known_how_it_ended() -> None:
-    """Outcome, offset and time are filled in later, where it was invoked."""
+def test_send_stays_open_until_its_outcome_is_recorded() -> None:
     history = History()
     first = history.invoke_send("p", "t", 0, b"a", -1, 5)
     second = history.invoke_send("p", "t", 1, b"b", 1, 6)
@@ -22,8 +21,7 @@ def test_send_is_open_until_it_is_known_how_it_ended() -> None:
     ]
 
 
-def test_partition_left_to_the_client_is_known_from_the_acknowledgement() -> None:
-    """A send without a partition gets it when it is told."""
+def test_send_without_a_partition_gets_it_from_the_acknowledgement() -> None:
     history = History()
     send = history.invoke_send("p", "t", None, b"a", -1, 5)
     assert send.place == ("t", NO_PARTITION)

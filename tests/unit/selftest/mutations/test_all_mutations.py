@@ -16,15 +16,14 @@ from minikafka.selftest.faults.all_kinds import KINDS
 from minikafka.selftest.mutations.all_mutations import MUTATIONS, mutated
 
 
-def test_mutation_ends_with_its_block() -> None:
-    """Broker code is as before afterwards."""
+def test_mutation_is_undone_when_its_context_exits() -> None:
     before = PartitionFollower.on_records
     with mutated("follower-skips-batch"):
         assert PartitionFollower.on_records is not before
     assert PartitionFollower.on_records is before
 
 
-def test_mutation_of_what_is_inherited_leaves_nothing_behind() -> None:
+def test_mutation_of_an_inherited_method_leaves_no_override() -> None:
     """An undone patch leaves no override that would hide a later patch of the base class."""
     with mutated("leader-unflushed"):
         assert "_commit" in vars(QuorumMachine)
@@ -40,8 +39,7 @@ def test_unknown_planted_bug_is_refused() -> None:
 
 
 @pytest.mark.parametrize("mutation", MUTATIONS)
-def test_planted_bug_replaces_something_that_is_there(mutation: str) -> None:
-    """Each patch has its place, its kinds of faults exist, and its configs are Kafka's."""
+def test_planted_bug_has_valid_patch_targets_faults_and_configs(mutation: str) -> None:
     planted = MUTATIONS[mutation]
     BrokerConfig.parse(1, dict(planted.config))
     assert all(kind in KINDS for kind in planted.kinds)
@@ -65,7 +63,7 @@ def _arguments(function: Callable[..., Any]) -> tuple[list[object], dict[str, ob
 
 
 @pytest.mark.parametrize("mutation", MUTATIONS)
-def test_planted_bug_takes_what_it_replaces_takes(mutation: str) -> None:
+def test_planted_bug_accepts_the_arguments_of_the_function_it_replaces(mutation: str) -> None:
     """A bug that is called wrongly is another bug: the brokers then do not work at all."""
     for owner, name, replacement in MUTATIONS[mutation].patches():
         original = getattr(owner, name)

@@ -1,4 +1,4 @@
-"""What is made of the search for planted bugs."""
+"""Scoring the search for planted bugs."""
 
 from __future__ import annotations
 
@@ -32,21 +32,20 @@ def report(seed: int, *violations: str, virtual_s: float = 9.0) -> Report:
         ("", ""),
     ],
 )
-def test_rules_are_told_by_their_names(rule: str, oracle: str) -> None:
-    """A letter and a number is a rule of brokers, L is a bound of time, words are a history's."""
+def test_violation_is_classified_as_rule_liveness_or_history_by_name(
+    rule: str, oracle: str
+) -> None:
     assert oracle_of(rule) == oracle
 
 
-def test_search_ends_with_the_first_rule_that_is_meant() -> None:
-    """Others are told, and do not count."""
+def test_search_stops_at_the_first_expected_violation() -> None:
     seeds = iter([report(0), report(1, "R1"), report(2, "R13"), report(3, "R13")])
     found = SearchResult(3, "R13", "rule", ("R1",), RecordedSeed(2, "R13", 9.0))
     assert score_reports(seeds, ("R4", "R13")) == found
     assert next(seeds).seed == 3
 
 
-def test_replay_is_the_seed_that_finds_it_soonest() -> None:
-    """How many seeds it took is one thing, which of them to have again another."""
+def test_seed_with_the_earliest_violation_is_chosen_for_replay() -> None:
     reports = [
         report(0, "R1", virtual_s=0.5),
         report(3, "R4", virtual_s=2.5),
@@ -60,20 +59,17 @@ def test_replay_is_the_seed_that_finds_it_soonest() -> None:
     )
 
 
-def test_search_without_success_tells_how_far_it_went() -> None:
-    """A search that catches nothing reports the number of seeds that it tried."""
+def test_unsuccessful_search_reports_the_number_of_seeds_tried() -> None:
     found = score_reports([report(0), report(1)], ("R13",))
     assert (found.seeds, found.caught) == (2, False)
 
 
-def test_results_survive_their_file() -> None:
-    """A result is unchanged after it is converted to a dictionary and back."""
+def test_search_result_round_trips_through_a_dict() -> None:
     found = SearchResult(3, "R13", "rule", ("R1",), RecordedSeed(4, "R4", 1.5))
     assert SearchResult.from_dict(found.as_dict()) == found
 
 
-def test_document_names_survivors_with_their_reason() -> None:
-    """The score, a row for each, and why some are not found."""
+def test_score_document_lists_undetected_bugs_with_reasons() -> None:
     mutations = {
         "a": Mutation("one", ("R1",), list, kinds=("kill",), tier=1),
         "b": Mutation("other", ("R2",), list, survives="nobody asks"),

@@ -1,4 +1,4 @@
-"""A trial's clients go on whatever theirs, aiokafka's, fail with."""
+"""A trial's clients recover from failures inside aiokafka."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from minikafka.sim.simulation import Simulation
 
 
 class DeadConsumer:
-    """Its fetcher has ended, which only `stop` tells; in place of aiokafka's."""
+    """A stand-in for an aiokafka consumer whose fetcher dies; only `stop` raises the error."""
 
     def __init__(self, closed: list[str]) -> None:
         self._fetcher = SimpleNamespace(error_future=asyncio.get_running_loop().create_future())
@@ -26,19 +26,19 @@ class DeadConsumer:
         """Connect."""
 
     def assign(self, partitions: list[Any]) -> None:
-        """Take them."""
+        """Ignore the assignment."""
 
     def seek(self, partition: Any, offset: int) -> None:
-        """Go there."""
+        """Ignore the seek."""
 
     async def getmany(self, **_: object) -> dict[Any, Any]:
-        """Find nothing, and the fetcher dead."""
+        """Return no records, and mark the fetcher as dead."""
         await asyncio.sleep(1.0)
         self._fetcher.error_future.set_result(None)
         return {}
 
     async def stop(self) -> None:
-        """Tell what the fetcher ended with."""
+        """Raise the fetcher's error."""
         raise KeyError("connection")
 
     async def close(self) -> None:
@@ -46,8 +46,9 @@ class DeadConsumer:
         self._closed.append("client")
 
 
-def test_consumer_whose_fetcher_has_ended_begins_anew(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A consumer whose fetcher has stopped is closed and replaced by a new one."""
+def test_consumer_with_a_dead_fetcher_is_closed_and_replaced(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     made: list[DeadConsumer] = []
     closed: list[str] = []
 

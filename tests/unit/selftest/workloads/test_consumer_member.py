@@ -77,7 +77,7 @@ def test_group_need_not_settle_if_its_assignment_is_a_year_ahead(ahead_s, state)
 
 
 def _heartbeats(act: Callable[[Simulation, GroupWorkload], Any]) -> list[tuple[int, Any, Any]]:
-    """Return epoch, owned and told of each answered heartbeat of two members."""
+    """Return the epoch, owned partitions and error code of each heartbeat of two members."""
     seen: list[tuple[int, Any, Any]] = []
 
     async def scenario(simulation: Simulation) -> None:
@@ -102,9 +102,7 @@ def _heartbeats(act: Callable[[Simulation, GroupWorkload], Any]) -> list[tuple[i
     return seen
 
 
-def test_member_says_what_has_changed_and_no_more() -> None:
-    """A group at rest sends empty heartbeats."""
-
+def test_stable_member_omits_unchanged_partitions_from_heartbeats() -> None:
     async def act(simulation: Simulation, groups: GroupWorkload) -> None:
         await simulation.sleep(5)
 
@@ -113,9 +111,7 @@ def test_member_says_what_has_changed_and_no_more() -> None:
     assert [(owned, code) for _, owned, code in seen] == [(None, 0)] * len(seen)
 
 
-def test_member_that_is_put_out_joins_anew_with_nothing() -> None:
-    """With epoch 0, as the coordinator does not know it any more."""
-
+def test_evicted_member_rejoins_with_epoch_0_and_no_partitions() -> None:
     async def act(simulation: Simulation, groups: GroupWorkload) -> None:
         simulation.host("member-g0-0").pause(8)
         await simulation.sleep(9)
@@ -127,9 +123,7 @@ def test_member_that_is_put_out_joins_anew_with_nothing() -> None:
 
 
 @pytest.mark.slow
-def test_member_tells_a_new_coordinator_all() -> None:
-    """It does not know what the former one has heard."""
-
+def test_member_sends_a_full_heartbeat_to_a_new_coordinator() -> None:
     async def act(simulation: Simulation, groups: GroupWorkload) -> None:
         leader = simulation.cluster.leader("__consumer_offsets", 0)
         assert leader is not None

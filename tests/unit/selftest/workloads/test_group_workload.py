@@ -1,4 +1,4 @@
-"""A member of a trial's group begins anew after whatever its client fails with."""
+"""A trial's group member restarts after its client fails."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Client:
         """Join."""
 
     async def getmany(self, **_: object) -> dict[Any, Any]:
-        """Find nothing, if not an error."""
+        """Call `work`, and return no records."""
         await asyncio.sleep(1.0)
         self._work()
         return {}
@@ -42,7 +42,7 @@ class Client:
 
 
 def nothing() -> None:
-    """All is well."""
+    """Do nothing."""
 
 
 def failing(error: Exception) -> Callable[[], None]:
@@ -76,10 +76,9 @@ def lives(
     return run(scenario, seed=1, brokers=1, topics={"t": 1}, keep_trace=False), made
 
 
-def test_member_whose_client_does_not_close_begins_anew_in_another_process(
+def test_member_restarts_its_process_if_its_client_fails_to_close(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """If `stop` raises the fetcher's error, the member restarts in a new process."""
     from aiokafka.errors import KafkaError
 
     error = KafkaError("Unexpected error during data retrieval")
@@ -89,17 +88,17 @@ def test_member_whose_client_does_not_close_begins_anew_in_another_process(
 
 
 @pytest.mark.parametrize("stop", [nothing, failing(KeyError("connection"))])
-def test_member_whose_request_has_lost_its_connection_begins_anew(
+def test_member_recreates_its_client_after_a_lost_connection(
     stop: Callable[[], None], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """That is a KeyError of aiokafka's, in whatever it was doing."""
+    """aiokafka raises a KeyError in this case."""
     result, made = lives(monkeypatch, work=failing(KeyError("connection")), stop=stop)
     assert result.error is None, result.text()
     assert len(made) > 2
 
 
-def test_error_that_nobody_has_foreseen_ends_the_run(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A group that is short of a member would be no news of why."""
+def test_unexpected_member_error_fails_the_run(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Otherwise the group would lack a member, with no sign of the cause."""
     result, made = lives(monkeypatch, work=failing(ValueError("bug")), stop=nothing)
     assert isinstance(result.error, SimError)
     assert "member-g0-0 has ended: ValueError('bug')" in result.text()

@@ -1,4 +1,4 @@
-"""What members of the consumer protocol hold themselves to own, and have committed."""
+"""Partition ownership and committed offsets as the members of a consumer group see them."""
 
 from __future__ import annotations
 
@@ -39,8 +39,7 @@ class World:
         self.views = MemberViews(cast("Any", simulation), "g")
 
 
-def test_partition_that_two_members_read_is_a_case_of_g5() -> None:
-    """Whatever the coordinator says of it."""
+def test_partition_read_by_two_members_is_reported_as_a_violation() -> None:
     world = World()
     world.views.take("a", "a", [PLACE])
     world.views.take("b", "b", [PLACE])
@@ -48,7 +47,7 @@ def test_partition_that_two_members_read_is_a_case_of_g5() -> None:
 
 
 @pytest.mark.parametrize("way", ["gave it up", "gave up all", "down", "put out", "not sure"])
-def test_partition_is_free_without_its_owner(way: str) -> None:
+def test_partition_may_be_taken_once_its_owner_revokes_it_or_is_gone(way: str) -> None:
     """An evicted member may keep reading until its next heartbeat fails (KIP-848)."""
     world = World()
     world.views.take("a", "a", [PLACE])
@@ -67,7 +66,7 @@ def test_partition_is_free_without_its_owner(way: str) -> None:
     assert (world.wrong, world.views.moves) == ([], 2)
 
 
-def test_taking_of_who_was_put_out_is_not_judged() -> None:
+def test_evicted_member_is_exempt_from_the_ownership_check() -> None:
     """It was paused, and takes what it was granted before; its commits are fenced."""
     world = World()
     world.views.take("a", "a", [PLACE])
@@ -76,8 +75,7 @@ def test_taking_of_who_was_put_out_is_not_judged() -> None:
     assert world.wrong == []
 
 
-def test_owner_that_is_told_of_less_than_was_committed_is_a_case_of_g4() -> None:
-    """It would read again what the group is behind."""
+def test_fetched_offset_below_an_acknowledged_commit_is_reported_as_a_violation() -> None:
     world = World()
     world.views.acknowledged(PLACE, 5)
     world.views.fetched(PLACE, 5)
@@ -86,7 +84,7 @@ def test_owner_that_is_told_of_less_than_was_committed_is_a_case_of_g4() -> None
     assert world.wrong == ["G4"]
 
 
-def test_commit_without_an_answer_may_come_late() -> None:
+def test_unanswered_commit_may_take_effect_after_later_commits() -> None:
     """An unanswered commit may apply after later ones, and a reset may restart the group."""
     world = World()
     world.views.unanswered(PLACE, 3)

@@ -24,8 +24,7 @@ async def produce(simulation: Simulation, count: int) -> None:
 
 
 @pytest.mark.slow
-def test_members_are_given_everything_and_say_what_becomes_of_it() -> None:
-    """Members get every record, including older ones, despite a member and a leader crash."""
+def test_share_members_receive_and_acknowledge_all_records_despite_crashes() -> None:
     kinds: dict[int, None] = {}
 
     def hear(answer: Answer) -> None:
@@ -59,9 +58,7 @@ def test_members_are_given_everything_and_say_what_becomes_of_it() -> None:
     assert sorted(kinds) == [1, 2, 3]
 
 
-def test_group_that_has_not_done_all_is_not_settled() -> None:
-    """L10: what nobody acknowledges is left."""
-
+def test_share_group_with_unacknowledged_records_has_not_converged() -> None:
     async def scenario(simulation: Simulation) -> str | None:
         await produce(simulation, 3)
         groups = GroupWorkload(simulation, {"t": 3}, (PLAN,), 0)

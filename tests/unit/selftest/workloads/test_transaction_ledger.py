@@ -1,4 +1,4 @@
-"""A ledger of transactions knows what may be in the logs, and what may not."""
+"""The ledger checks the logs against the outcomes of transactions."""
 
 from __future__ import annotations
 
@@ -59,10 +59,9 @@ def ledger(*, asked: bool, confirmed: bool = False) -> TransactionLedger:
         (False, False, (True, True), "was not"),
     ],
 )
-def test_a_transaction_is_there_whole_or_not_at_all(
+def test_ledger_checks_that_transactions_are_atomic_and_match_their_outcome(
     asked: bool, confirmed: bool, there: tuple[bool, bool], wrong: str | None
 ) -> None:
-    """As its producer was told; and not without having been asked for."""
     logs = [
         written(place, value, committed=end)
         for place, value, end in zip((PLACE, OTHER), (b"x", b"y"), there, strict=True)
@@ -71,16 +70,14 @@ def test_a_transaction_is_there_whole_or_not_at_all(
     assert text is None if wrong is None else text is not None and wrong in text
 
 
-def test_a_value_is_there_once_and_where_it_was_sent() -> None:
-    """Neither twice, nor in another partition, nor one that nobody sent."""
+def test_ledger_detects_duplicate_misplaced_and_unknown_values() -> None:
     made = ledger(asked=True)
     assert made.wrong([written(PLACE, b"x", b"x"), written(OTHER, b"y")]) is not None
     assert made.wrong([written(PLACE, b"y"), written(OTHER, b"x")]) is not None
     assert made.wrong([written(PLACE, b"x", b"z"), written(OTHER, b"y")]) is not None
 
 
-def test_a_reader_is_given_what_was_asked_for_and_what_stays() -> None:
-    """A record that was read must stay at its offset, and must not belong to an abort."""
+def test_ledger_detects_reads_of_changed_unknown_or_aborted_records() -> None:
     made = ledger(asked=True)
     assert made.read(PLACE, [(0, b"x")]) is None
     assert made.read(PLACE, [(0, b"x")]) is None
@@ -94,7 +91,6 @@ def test_a_reader_is_given_what_was_asked_for_and_what_stays() -> None:
 
 
 def test_open_and_aborted_transactions_have_no_committed_values() -> None:
-    """Only the values of committed transactions are returned."""
     assert list(committed_values(written(PLACE, b"x", committed=None))) == []
     assert list(committed_values(written(PLACE, b"x", committed=False))) == []
     log = written(PLACE, b"x", b"y")
