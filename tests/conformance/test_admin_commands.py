@@ -48,7 +48,7 @@ def cli(servers: str, capsys: pytest.CaptureFixture[str]) -> Cli:
 def rows(text: str, topic: str, *columns: int) -> list[list[str]]:
     """Return some columns, counted from that of the topic, of the lines about a topic."""
     lines = [line.split() for line in text.splitlines() if topic in line.split()]
-    lines = [words for words in lines if words[-1] != "empty."]  # a warning of the tool
+    lines = [words for words in lines if "empty." not in words]  # a warning of the tool
     assert lines, text
     return sorted([words[words.index(topic) + column] for column in columns] for words in lines)
 
