@@ -8,7 +8,7 @@ from collections.abc import Generator
 from minikafka.broker.background_work import BackgroundWork
 
 
-async def test_stop_ends_work_that_begins_meanwhile() -> None:
+async def test_stop_cancels_tasks_spawned_while_stopping() -> None:
     """For example, the end of a task can let another part of the broker start one."""
     work = BackgroundWork(asyncio.get_running_loop(), "broker 1")
     never = asyncio.Event()

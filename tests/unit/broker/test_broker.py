@@ -74,8 +74,7 @@ async def test_every_broker_applies_the_same_metadata_log(transport: Transport) 
         assert [each.metadata.controller_id for each in brokers] == [1, 1, 1]
 
 
-async def test_decision_is_applied_here_before_it_is_answered() -> None:
-    """The image already contains a decision when the caller receives its result."""
+async def test_metadata_change_is_applied_before_the_response() -> None:
     async with AsyncCluster(brokers=1, config=SHORT) as cluster:
         controller = broker(cluster, 1)
         offset = controller.image.offset
@@ -84,8 +83,7 @@ async def test_decision_is_applied_here_before_it_is_answered() -> None:
         assert controller.image.configs[4, ""]["log.retention.ms"] == "1234"
 
 
-async def test_only_the_controller_decides() -> None:
-    """Elsewhere NOT_CONTROLLER, and nothing is written."""
+async def test_controller_operation_on_another_broker_gets_not_controller() -> None:
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:
         offset = broker(cluster, 1).image.offset
         with pytest.raises(KafkaError) as refused:
@@ -94,8 +92,7 @@ async def test_only_the_controller_decides() -> None:
         assert broker(cluster, 1).image.offset == offset
 
 
-async def test_wait_for_metadata_ends_by_the_image_or_the_deadline() -> None:
-    """True once it holds, which wakes it; False when the time is up."""
+async def test_metadata_wait_returns_true_on_a_match_and_false_on_timeout() -> None:
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:
         follower = broker(cluster, 2)
         deadline_ms = follower.clock.monotonic_ms() + 5_000
@@ -109,8 +106,9 @@ async def test_wait_for_metadata_ends_by_the_image_or_the_deadline() -> None:
 
 
 @both
-async def test_broker_without_metadata_catches_up_after_a_cut(transport: Transport) -> None:
-    """A broker applies the metadata that it missed once the link is healed."""
+async def test_broker_catches_up_on_metadata_after_a_network_partition(
+    transport: Transport,
+) -> None:
     async with AsyncCluster(brokers=3, config=SHORT, transport=transport) as cluster:
         cluster.network.partition([3], [1])
         for value in ("1", "2", "3"):
@@ -125,10 +123,9 @@ async def test_broker_without_metadata_catches_up_after_a_cut(transport: Transpo
 
 
 @both
-async def test_silent_broker_is_fenced_and_unfenced_when_heard_again(
+async def test_broker_is_fenced_without_heartbeats_and_unfenced_when_they_resume(
     transport: Transport,
 ) -> None:
-    """After broker.session.timeout.ms without a heartbeat, and back with the same registration."""
     async with AsyncCluster(brokers=3, config=SHORT, transport=transport) as cluster:
         epoch = broker(cluster, 3).lifecycle.broker_epoch
         cluster.network.partition([3], [1, 2])
@@ -171,8 +168,7 @@ async def test_leader_that_is_fenced_is_replaced_and_follows_when_it_is_back() -
 
 
 @both
-async def test_producer_ids_differ_over_all_brokers(transport: Transport) -> None:
-    """Each broker has a block of its own, and goes through it in order."""
+async def test_producer_ids_are_unique_across_brokers(transport: Transport) -> None:
     async with AsyncCluster(brokers=3, config=SHORT, transport=transport) as cluster:
         given = [
             await broker(cluster, each).producer_ids.next()
@@ -183,8 +179,7 @@ async def test_producer_ids_differ_over_all_brokers(transport: Transport) -> Non
         assert given[3] == given[0] + 1
 
 
-async def test_producer_ids_asked_for_together_come_from_one_block() -> None:
-    """One request to the controller is under way, and everybody waits for it."""
+async def test_concurrent_producer_id_requests_share_one_block() -> None:
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:
         follower = broker(cluster, 2)
         before = broker(cluster, 1).image.next_producer_id
@@ -196,8 +191,7 @@ async def test_producer_ids_asked_for_together_come_from_one_block() -> None:
 # --- tasks ---
 
 
-async def test_spawned_value_or_error_reaches_who_waits() -> None:
-    """In the turn in which the coroutine ends."""
+async def test_background_task_delivers_its_result_or_exception() -> None:
     async with AsyncCluster(brokers=1) as cluster:
 
         async def answer(value: int) -> int:
@@ -211,8 +205,7 @@ async def test_spawned_value_or_error_reaches_who_waits() -> None:
 
 
 @pytest.mark.parametrize("turns", [0, 2])
-async def test_stop_ends_what_was_spawned(turns: int) -> None:
-    """Whether it had begun or not, who waits for it hears that it was cancelled."""
+async def test_broker_stop_cancels_background_tasks(turns: int) -> None:
     cluster = AsyncCluster(brokers=1)
     await cluster.start()
     answer = broker(cluster, 1).work.spawn(asyncio.sleep(3_600))
@@ -226,8 +219,8 @@ async def test_stop_ends_what_was_spawned(turns: int) -> None:
 # --- shutting down ---
 
 
-async def test_stopped_broker_notes_its_registration_and_its_logs_are_durable() -> None:
-    """KIP-966: the note is there for the next start, which takes it."""
+async def test_clean_shutdown_flushes_logs_and_records_the_broker_epoch() -> None:
+    """The next start uses it to prove that the shutdown was clean (KIP-966)."""
     hosting = Watched()
     async with AsyncCluster(brokers=2, config=SHORT, hosting=hosting) as cluster:
         await cluster.create_topic("orders")
@@ -245,7 +238,7 @@ async def test_stopped_broker_notes_its_registration_and_its_logs_are_durable() 
         assert record.logs["orders-0"].log_end_offset == 1
 
 
-async def test_broker_that_cannot_flush_leaves_no_note() -> None:
+async def test_failed_flush_writes_no_clean_shutdown_file() -> None:
     """A shutdown whose flush fails counts as unclean, because records may be lost."""
     hosting = Watched()
     async with AsyncCluster(brokers=2, config=SHORT, hosting=hosting) as cluster:
@@ -259,8 +252,7 @@ async def test_broker_that_cannot_flush_leaves_no_note() -> None:
         assert hosting.listeners[2].of("stopped") == []
 
 
-async def test_stop_is_for_who_is_up_and_boot_for_who_is_not() -> None:
-    """A broker that shut down comes back with its records, and in sync."""
+async def test_stopped_broker_rejects_a_second_stop_and_rejoins_the_isr_on_boot() -> None:
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:
         await cluster.create_topic("orders")
         await cluster.client().produce("orders", 0, [b"a"])

@@ -26,7 +26,7 @@ HOST = "127.0.0.1"
 
 
 class Listener:
-    """Notes what it hears; `of` returns what was said of one kind."""
+    """An observer that records its calls."""
 
     def __init__(self) -> None:
         self.heard: list[tuple[str, tuple[Any, ...]]] = []
@@ -35,7 +35,7 @@ class Listener:
         return lambda *told: self.heard.append((name, told))
 
     def of(self, name: str) -> list[tuple[Any, ...]]:
-        """Return what was said of one kind, in order."""
+        """Return the arguments of each call of this method, in order."""
         return [told for kind, told in self.heard if kind == name]
 
     def answers(self, key: ApiKey) -> list[tuple[Any, bool]]:
@@ -59,8 +59,7 @@ class Watched(LocalHosting):
         return replace(super().place(broker, listeners), observer=observer)
 
 
-async def test_broker_is_heard_from_its_start_on() -> None:
-    """First its metadata log is opened, then it has started; then metadata, in order."""
+async def test_observer_sees_log_opening_start_and_metadata_in_order() -> None:
     hosting = Watched()
     async with AsyncCluster(1, hosting=hosting) as cluster:
         await cluster.create_topic("orders")
@@ -73,8 +72,7 @@ async def test_broker_is_heard_from_its_start_on() -> None:
     assert offsets[-1] == broker.image.offset
 
 
-async def test_leadership_is_heard_once_for_each_epoch() -> None:
-    """The controller's of the metadata log, and the leader's of a partition."""
+async def test_observer_is_notified_once_per_leader_epoch() -> None:
     hosting = Watched()
     async with AsyncCluster(2, hosting=hosting) as cluster:
         await cluster.create_topic("orders", partitions=4)
@@ -89,7 +87,7 @@ async def test_leadership_is_heard_once_for_each_epoch() -> None:
         assert len(led[1]) + len(led[2]) == 5
 
 
-async def test_answers_are_heard_whoever_asked() -> None:
+async def test_observer_sees_responses_to_clients_and_brokers() -> None:
     """A client behind a socket, one in this process, another broker; acks=0 gets None."""
     hosting = Watched()
     async with AsyncCluster(2, hosting=hosting, seed=0) as cluster:

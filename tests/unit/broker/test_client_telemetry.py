@@ -1,4 +1,4 @@
-"""What clients are to push, and when they may."""
+"""Client metrics subscriptions and pushes."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def push(
     return ErrorCode.NONE
 
 
-def test_matching_subscriptions_are_joined() -> None:
+def test_matching_metrics_subscriptions_are_merged() -> None:
     """The shortest interval and all metrics; `*` stands for all."""
     state = telemetry(
         a={"metrics": "a.,b.", "interval.ms": "500"},
@@ -60,7 +60,7 @@ def test_matching_subscriptions_are_joined() -> None:
     assert state.subscribe(found.instance_id, CLIENT, 1).metrics == ("*",)
 
 
-def test_client_waits_for_its_interval() -> None:
+def test_telemetry_requests_within_the_push_interval_are_throttled() -> None:
     """After an unknown subscription id it may ask at once, and so after a reconnection."""
     state = telemetry(a={"interval.ms": "500"})
     found = state.subscribe(None, CLIENT, 0)
@@ -76,8 +76,7 @@ def test_client_waits_for_its_interval() -> None:
     assert (again.instance_id, again.last_get_ms) == (found.instance_id, 1001)
 
 
-def test_bad_pushes_are_refused() -> None:
-    """Each with the error that tells the client what to do."""
+def test_invalid_telemetry_pushes_get_specific_errors() -> None:
     state = telemetry(a={"interval.ms": "100"})
     found = state.subscribe(None, CLIENT, 0)
     assert push(state, found, 100, codec=9) is ErrorCode.UNSUPPORTED_COMPRESSION_TYPE

@@ -61,7 +61,7 @@ def test_without_an_authorizer_everything_is_allowed() -> None:
     assert context.authorized_operations(ResourceType.GROUP, "g") == 0b1101_0100_1000
 
 
-def test_authorizer_decides() -> None:
+def test_request_context_delegates_permissions_to_the_authorizer() -> None:
     """It gets the user and the address of the client."""
     context = context_of(ReadsOnly())
     context.require(Operation.READ, ResourceType.TOPIC, "t")
@@ -80,7 +80,7 @@ def test_authorizer_decides() -> None:
         (ResourceType.DELEGATION_TOKEN, ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED),
     ],
 )
-def test_missing_permission_has_the_code_of_the_resource(
+def test_authorization_error_code_matches_the_resource_type(
     kind: ResourceType, code: ErrorCode
 ) -> None:
     """Clients raise an exception of their own for each."""

@@ -18,8 +18,7 @@ from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
-def test_request_response_and_client_arrive_unchanged() -> None:
-    """Names may have any character."""
+def test_envelope_round_trips_request_response_and_principal() -> None:
     key, version = ApiKey.DELETE_TOPICS, 6
     client = ForwardedClient("c", Principal("ä:b", "Group"), "fe80::1", True)
     request = build_request(key, version, {"topics": [{"name": "t"}], "timeout": 5})
@@ -42,7 +41,7 @@ def test_error_of_the_envelope_is_raised() -> None:
     assert raised.value.code == ErrorCode.UNSUPPORTED_VERSION
 
 
-async def test_unreadable_request_is_refused() -> None:
+async def test_envelope_with_an_unparsable_request_is_rejected() -> None:
     """Brokers of different releases can meet."""
     stub = BrokerStub()
     shape = {"request_data": b"?", "request_principal": b"", "client_host_address": b""}

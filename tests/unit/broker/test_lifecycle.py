@@ -1,4 +1,4 @@
-"""A broker's registration and heartbeats, sent to the real controller over a scripted way."""
+"""A broker's registration and heartbeats, sent to a real controller over a scripted channel."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ class Host(BrokerStub):
         self.start_again()
 
     def start_again(self, **more: Any) -> None:
-        """Begin another life, with nothing to publish metadata to."""
+        """Create a new lifecycle, as after a restart."""
         self.lifecycle = BrokerLifecycle(
             self.services,
             INCARNATION,
@@ -68,7 +68,7 @@ class Host(BrokerStub):
         )
 
     def to_controller(self, purpose: str, timeout_ms: int | None = None) -> Any:
-        """Return the scripted way."""
+        """Return the scripted channel."""
         return self
 
     def request(self, api_key: int, version: int, request: Any) -> Deferred[Any]:
@@ -118,7 +118,6 @@ async def running(host: Host, *conditions: Callable[[], bool]) -> None:
 
 
 async def test_broker_registers_and_is_unfenced() -> None:
-    """The controller learns address, rack and incarnation, and lets it in."""
     host = Host(broker_rack="r1")
     await running(host, lambda: host.lifecycle.is_unfenced)
     registered = host.image.brokers[NEWCOMER]
@@ -127,8 +126,7 @@ async def test_broker_registers_and_is_unfenced() -> None:
     assert host.lifecycle.broker_epoch == registered.broker_epoch
 
 
-async def test_listener_for_brokers_is_registered_beside_that_for_clients() -> None:
-    """Where there is one; images carry it, and clients' addresses are as they were."""
+async def test_inter_broker_and_client_listeners_are_both_registered() -> None:
     host = Host()
     host.start_again(advertised_to_brokers=("inside", 9_194))
     await running(host, lambda: host.lifecycle.is_unfenced)
@@ -137,8 +135,7 @@ async def test_listener_for_brokers_is_registered_beside_that_for_clients() -> N
     assert (registered.broker_host, registered.broker_port) == ("inside", 9_194)
 
 
-async def test_reason_of_a_refusal_is_kept() -> None:
-    """For whoever waits for a broker that is not let in."""
+async def test_reason_for_a_failed_registration_is_kept() -> None:
     host = Host()
     host.refused = 1
     assert host.lifecycle.refusal == ""
@@ -146,8 +143,7 @@ async def test_reason_of_a_refusal_is_kept() -> None:
     assert host.lifecycle.refusal == "cut"
 
 
-async def test_unregistered_broker_is_not_unfenced_and_leaves_in_silence() -> None:
-    """Without a registration there is nothing to take back."""
+async def test_unregistered_broker_shuts_down_without_contacting_the_controller() -> None:
     host = Host()
     assert not host.lifecycle.is_unfenced
     await host.lifecycle.leave()
@@ -155,8 +151,7 @@ async def test_unregistered_broker_is_not_unfenced_and_leaves_in_silence() -> No
     host.close()
 
 
-async def test_heartbeats_go_on_at_their_interval() -> None:
-    """One registration, then one heartbeat after the other, no faster than the interval."""
+async def test_heartbeats_are_sent_at_the_configured_interval() -> None:
     host = Host()
     loop = asyncio.get_running_loop()
     started = loop.time()
@@ -165,8 +160,7 @@ async def test_heartbeats_go_on_at_their_interval() -> None:
     assert loop.time() - started >= 3 * INTERVAL_MS / 1000
 
 
-async def test_fenced_broker_is_let_in_again_by_its_next_heartbeat() -> None:
-    """In the same registration."""
+async def test_next_heartbeat_unfences_a_broker_without_a_new_registration() -> None:
     host = Host()
 
     def fenced() -> bool:
@@ -179,8 +173,7 @@ async def test_fenced_broker_is_let_in_again_by_its_next_heartbeat() -> None:
     assert host.count(ApiKey.BROKER_REGISTRATION) == 1
 
 
-async def test_lost_registration_is_made_anew_by_the_same_incarnation() -> None:
-    """Where the controller knows another registration, heartbeats of the old one are stale."""
+async def test_broker_registers_again_after_its_epoch_becomes_stale() -> None:
     host = Host()
 
     def replaced() -> bool:
@@ -198,8 +191,7 @@ async def test_lost_registration_is_made_anew_by_the_same_incarnation() -> None:
     assert host.count(ApiKey.BROKER_REGISTRATION) >= 2
 
 
-async def test_unreachable_controller_is_asked_until_it_answers() -> None:
-    """A lost request is no end; a pause lies between two tries."""
+async def test_registration_is_retried_until_the_controller_responds() -> None:
     host = Host()
     host.refused = 3
     await running(host, lambda: host.lifecycle.is_unfenced)
@@ -207,7 +199,7 @@ async def test_unreachable_controller_is_asked_until_it_answers() -> None:
     assert host.count(ApiKey.API_VERSIONS) == 3
 
 
-async def test_lost_heartbeat_is_followed_by_a_heartbeat() -> None:
+async def test_lost_heartbeat_does_not_trigger_a_new_registration() -> None:
     """A registration waits for a commit, and would not extend the session meanwhile."""
     host = Host()
 
@@ -221,8 +213,7 @@ async def test_lost_heartbeat_is_followed_by_a_heartbeat() -> None:
     assert host.count(ApiKey.BROKER_REGISTRATION) == 1
 
 
-async def test_leaving_asks_for_a_controlled_shutdown() -> None:
-    """In the present registration; the controller fences a broker that leads nothing at once."""
+async def test_shutdown_sends_a_heartbeat_with_want_shut_down() -> None:
     host = Host()
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.tasks = []
@@ -233,8 +224,7 @@ async def test_leaving_asks_for_a_controlled_shutdown() -> None:
     assert host.image.brokers[NEWCOMER].fenced
 
 
-async def test_leaving_unheard_is_asked_again() -> None:
-    """A lost request is no leave to go."""
+async def test_lost_controlled_shutdown_request_is_retried() -> None:
     host = Host()
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.tasks = []
@@ -243,8 +233,8 @@ async def test_leaving_unheard_is_asked_again() -> None:
     assert host.image.brokers[NEWCOMER].fenced
 
 
-async def test_broker_that_leads_goes_when_the_others_know_their_part() -> None:
-    """KIP-841: leaderships move first; the controller lets go when all live brokers know it."""
+async def test_controlled_shutdown_waits_until_all_brokers_know_the_new_leaders() -> None:
+    """See KIP-841."""
     host = Host()
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.tasks = []
@@ -263,8 +253,7 @@ async def test_broker_that_leads_goes_when_the_others_know_their_part() -> None:
     assert host.image.topics["t"].partitions[0].isr == (1,)
 
 
-async def test_nobody_waits_who_does_not_hand_over() -> None:
-    """Where the config says so, the controller's leave is not waited for."""
+async def test_disabled_controlled_shutdown_sends_no_heartbeat() -> None:
     host = Host(controlled_shutdown_enable="false")
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.tasks = []
@@ -274,8 +263,8 @@ async def test_nobody_waits_who_does_not_hand_over() -> None:
     assert host.count(ApiKey.BROKER_HEARTBEAT) == before
 
 
-async def test_silent_controller_is_not_waited_for() -> None:
-    """After a session without an answer whoever is controller fences this broker anyway."""
+async def test_controlled_shutdown_gives_up_after_a_session_without_responses() -> None:
+    """By then the controller fences the broker anyway."""
     host = Host(broker_session_timeout_ms=100)
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.tasks = []
@@ -284,7 +273,7 @@ async def test_silent_controller_is_not_waited_for() -> None:
     assert host.refused > 900
 
 
-async def test_leaving_has_an_end_though_nobody_grants_it() -> None:
+async def test_controlled_shutdown_has_a_time_limit() -> None:
     """A broker does not wait forever for a controller that is gone."""
     limit_ms = lifecycle.CONTROLLED_SHUTDOWN_MS_MAX
     host = Host(broker_session_timeout_ms=10 * limit_ms)
@@ -299,8 +288,7 @@ async def test_leaving_has_an_end_though_nobody_grants_it() -> None:
     assert not host.image.brokers[NEWCOMER].fenced
 
 
-async def test_who_leaves_is_not_unfenced_by_a_heartbeat_of_its_own() -> None:
-    """The loop of heartbeats ends with the wish to leave."""
+async def test_heartbeats_stop_at_shutdown_so_the_broker_stays_fenced() -> None:
     host = Host()
     host.tasks = []
     life = asyncio.create_task(host.lifecycle.run())
@@ -313,7 +301,7 @@ async def test_who_leaves_is_not_unfenced_by_a_heartbeat_of_its_own() -> None:
 
 
 @pytest.mark.parametrize("previous", [-1, 5])
-async def test_registration_says_how_the_broker_shut_down(previous: int) -> None:
+async def test_registration_includes_the_previous_broker_epoch(previous: int) -> None:
     """KIP-966: with the broker epoch of its last clean shutdown, -1 after any other."""
     host = Host()
     host.start_again(previous_broker_epoch=previous)
@@ -322,8 +310,7 @@ async def test_registration_says_how_the_broker_shut_down(previous: int) -> None
     assert (key, registration.previous_broker_epoch) == (ApiKey.BROKER_REGISTRATION, previous)
 
 
-async def test_another_registration_that_is_alive_is_not_this_ones() -> None:
-    """Two brokers with one id: the one whose registration was replaced is out."""
+async def test_broker_whose_registration_was_replaced_considers_itself_fenced() -> None:
     host = Host()
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.fence(NEWCOMER)

@@ -27,8 +27,7 @@ def _change(op: ConfigOp, name: str = "1", *, validate_only: bool = False) -> No
     change_levels(1, name, [op], validate_only=validate_only)
 
 
-def test_levels_are_set_and_inherited() -> None:
-    """`root` is the logger of the package; without a level of its own a logger has that one."""
+def test_logger_levels_are_set_and_inherited_from_root() -> None:
     _change(ConfigOp("root", OpType.SET, "ERROR"))
     _change(ConfigOp(NAME, OpType.SET, "DEBUG"))
     assert (levels()["root"], levels()[NAME]) == ("ERROR", "DEBUG")
@@ -51,7 +50,7 @@ def test_levels_are_set_and_inherited() -> None:
         (ConfigOp("root", OpType.SET, "INFO"), "x", ErrorCode.INVALID_REQUEST),
     ],
 )
-def test_bad_change_is_refused(op: ConfigOp, name: str, error: ErrorCode) -> None:
+def test_invalid_logger_change_is_rejected(op: ConfigOp, name: str, error: ErrorCode) -> None:
     """Kafka has the same codes."""
     with pytest.raises(KafkaError) as raised:
         _change(op, name)

@@ -12,7 +12,7 @@ from minikafka.core.log.log_memory import BATCH_BYTES
 from minikafka.core.log.storage import MemoryStorage
 
 
-def test_full_memory_is_announced_once_and_then_refused(
+def test_memory_limit_warns_once_and_then_rejects_writes(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     """After records are deleted, the broker accepts others."""
@@ -30,8 +30,7 @@ def test_full_memory_is_announced_once_and_then_refused(
     limit.check()
 
 
-def test_storage_counts_its_bytes() -> None:
-    """Whatever is written, truncated, renamed, deleted, copied and lost."""
+def test_memory_storage_tracks_its_size_through_all_file_operations() -> None:
     storage = MemoryStorage()
     for name, size in (("a/1", 5), ("a/2", 7), ("b/1", 9), ("b/1", 2)):
         storage.append(name, bytes(size))
@@ -47,7 +46,7 @@ def test_storage_counts_its_bytes() -> None:
     assert storage.size_bytes == 0
 
 
-def test_small_batches_count_with_what_they_cost() -> None:
+def test_memory_limit_counts_per_batch_overhead() -> None:
     """The objects of a batch take more memory than one short record."""
     storage = MemoryStorage()
     limit = MemoryLimit(1, storage, 1000 * (100 + BATCH_BYTES))

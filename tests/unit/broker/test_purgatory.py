@@ -47,8 +47,7 @@ class Room:
         return waiting
 
 
-def test_wake_before_the_deadline_answers_once() -> None:
-    """The deadline then means nothing, and the condition is not watched any more."""
+def test_request_completed_before_its_deadline_responds_once() -> None:
     room = Room()
     waiting = room.enter("a", 100)
     waiting.ready = True
@@ -71,8 +70,7 @@ def test_wake_that_changes_nothing_leaves_the_request_waiting() -> None:
     assert room.ended == ["a expired"]
 
 
-def test_deadlines_come_in_their_order() -> None:
-    """Whatever order the requests came in; those of one moment as they came."""
+def test_delayed_requests_expire_in_deadline_order() -> None:
     room = Room()
     for name, in_ms in (("c", 300), ("a", 100), ("b", 200), ("b2", 200)):
         room.enter(name, in_ms)
@@ -95,7 +93,7 @@ class Sending(Waiting):
         loop.turns.soon(lambda: ended.append("sent"))
 
 
-def test_answer_of_a_deadline_leaves_in_the_turn_of_the_timer() -> None:
+def test_expired_request_responds_in_the_same_event_loop_turn() -> None:
     """An expired fetch responds in the timer's turn, which saves a poll of the sockets."""
     room = Room()
     room.purgatory.watch(Sending(room), (), room.loop.clock.monotonic_ms() + 100)
@@ -103,8 +101,7 @@ def test_answer_of_a_deadline_leaves_in_the_turn_of_the_timer() -> None:
     assert room.ended == ["sent", "next turn"]
 
 
-def test_past_deadline_ends_on_the_next_turn() -> None:
-    """A past deadline expires after the call returns, without time passing."""
+def test_past_deadline_expires_on_the_next_event_loop_turn() -> None:
     room = Room()
     room.enter("a", -50)
     assert room.ended == []
@@ -112,7 +109,7 @@ def test_past_deadline_ends_on_the_next_turn() -> None:
     assert room.ended == ["a expired"]
 
 
-def test_wake_wins_over_a_deadline_of_the_same_moment() -> None:
+def test_completion_wins_over_a_simultaneous_timeout() -> None:
     """An acks=all produce that made it is never reported as timed out."""
     room = Room()
     waiting = room.enter("a", 100)
@@ -127,8 +124,7 @@ def test_wake_wins_over_a_deadline_of_the_same_moment() -> None:
     assert room.ended == ["a done"]
 
 
-def test_request_leaves_all_conditions_at_its_end() -> None:
-    """By a wake of one of them as well as by its deadline."""
+def test_finished_request_is_removed_from_all_watch_lists() -> None:
     room = Room()
     conditions = [Condition(), Condition(), Condition()]
     room.enter("woken", 100, *conditions).ready = True
@@ -140,8 +136,7 @@ def test_request_leaves_all_conditions_at_its_end() -> None:
     assert [c.watchers for c in conditions] == [{}, {}, {}]
 
 
-def test_there_is_one_timer_and_none_when_nothing_waits() -> None:
-    """A thousand requests need no thousand timers."""
+def test_purgatory_uses_one_timer_and_none_when_empty() -> None:
     room = Room()
     for number in range(1_000):
         room.enter("x", 1_000 - number)
@@ -151,8 +146,7 @@ def test_there_is_one_timer_and_none_when_nothing_waits() -> None:
     assert room.loop.timers == 0
 
 
-def test_close_leaves_no_timer_and_answers_nobody() -> None:
-    """The broker is gone: who waited hears nothing, neither now nor by a later wake."""
+def test_closing_the_purgatory_drops_its_timer_and_delayed_requests() -> None:
     room = Room()
     room.enter("a", 100).ready = True
     room.purgatory.close()
@@ -162,8 +156,7 @@ def test_close_leaves_no_timer_and_answers_nobody() -> None:
     assert room.ended == []
 
 
-def test_quickly_done_requests_do_not_pile_up() -> None:
-    """Ten thousand that end long before their deadline leave less than a thousand entries."""
+def test_completed_requests_are_purged_before_their_deadline() -> None:
     room = Room()
     largest = 0
     for _ in range(10_000):
@@ -174,8 +167,7 @@ def test_quickly_done_requests_do_not_pile_up() -> None:
     assert largest < 1_000
 
 
-def test_sweep_keeps_who_still_waits() -> None:
-    """Only what is done is dropped; the rest keeps its deadline."""
+def test_purge_keeps_pending_requests() -> None:
     room = Room()
     patient = [room.enter(f"p{number}", 5_000 + number) for number in range(3)]
     other = Condition()
@@ -188,8 +180,7 @@ def test_sweep_keeps_who_still_waits() -> None:
     assert all(waiting.done for waiting in patient)
 
 
-def test_who_begins_to_wait_during_a_wake_waits_for_the_next() -> None:
-    """A request that is asked again from inside its own end is not ended by the same wake."""
+def test_watcher_added_during_a_wakeup_waits_for_the_next_one() -> None:
     room = Room()
 
     class Again(Watcher):
@@ -204,8 +195,7 @@ def test_who_begins_to_wait_during_a_wake_waits_for_the_next() -> None:
     assert Again.heard == 1
 
 
-def test_request_that_waits_again_at_its_deadline_is_kept() -> None:
-    """A new deadline set from inside `expire` is met, too."""
+def test_request_added_during_an_expiry_also_expires() -> None:
     room = Room()
 
     class Twice(Waiting):
@@ -221,8 +211,7 @@ def test_request_that_waits_again_at_its_deadline_is_kept() -> None:
     assert room.ended == ["first expired", "second expired"]
 
 
-def test_wait_is_true_by_the_predicate_and_false_by_the_deadline() -> None:
-    """At once where it holds already; then nothing is watched."""
+def test_wait_returns_true_when_the_predicate_holds_and_false_on_timeout() -> None:
     room = Room()
     value = [1]
     now_ms = room.loop.clock.monotonic_ms()
@@ -238,8 +227,7 @@ def test_wait_is_true_by_the_predicate_and_false_by_the_deadline() -> None:
     assert late.result() is False
 
 
-async def test_settled_returns_the_value_or_raises_the_error() -> None:
-    """Whether it is there already or comes later."""
+async def test_awaiting_a_deferred_returns_its_value_or_raises_its_error() -> None:
     ready: Deferred[int] = Deferred()
     ready.set(1)
     assert await settled(ready) == 1
@@ -249,8 +237,7 @@ async def test_settled_returns_the_value_or_raises_the_error() -> None:
         await settled(later)
 
 
-async def test_settled_may_be_cancelled() -> None:
-    """The value that comes afterwards disturbs nobody."""
+async def test_deferred_can_be_completed_after_its_waiter_is_cancelled() -> None:
     later: Deferred[int] = Deferred()
     task = asyncio.create_task(settled(later))
     await asyncio.sleep(0)

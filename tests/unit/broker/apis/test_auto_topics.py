@@ -1,4 +1,4 @@
-"""Topics that come into being because someone asked for them."""
+"""Automatic topic creation."""
 
 from __future__ import annotations
 
@@ -19,10 +19,9 @@ def context_of(stub: BrokerStub) -> RequestContext:
 
 
 @pytest.mark.parametrize(("controller_id", "forwarded"), [(1, []), (2, [19])])
-async def test_any_broker_has_topics_created_by_the_controller(
+async def test_auto_creation_goes_through_the_controller_with_broker_defaults(
     controller_id: int, forwarded: list[int]
 ) -> None:
-    """The controller decides itself, every other broker asks it; defaults are the broker's."""
     config = {"num.partitions": 4, "default.replication.factor": 2}
     stub = BrokerStub(config=dict(config), controller_id=controller_id)
     await create_missing(["t", "u"], context_of(stub))
@@ -38,8 +37,7 @@ async def test_any_broker_has_topics_created_by_the_controller(
     [{"default.replication.factor": 3}, {"request.timeout.ms": 0}],
     ids=["topic refused", "request refused"],
 )
-async def test_refusal_is_swallowed(config: dict[str, int]) -> None:
-    """Too few brokers, or no answer in time: nothing is raised, and nothing made."""
+async def test_failed_auto_creation_raises_no_error(config: dict[str, int]) -> None:
     stub = BrokerStub(brokers=(1,), config=dict(config))
     await create_missing(["t"], context_of(stub))
     assert stub.image.topics == {}
@@ -54,10 +52,9 @@ async def test_refusal_is_swallowed(config: dict[str, int]) -> None:
         ("t", 1, 1, None),
     ],
 )
-def test_kafkas_own_topics_have_their_own_shape(
+def test_internal_topics_are_auto_created_with_their_own_configs(
     name: str, partitions: int, factor: int, policy: str | None
 ) -> None:
-    """Internal topics are compacted and sized by configs of their own."""
     topic = creatable_topic(name, BrokerConfig.parse(1), 5)
     configs = {each["name"]: each["value"] for each in topic["configs"]}
     assert (topic["num_partitions"], topic["replication_factor"]) == (partitions, factor)

@@ -1,4 +1,4 @@
-"""The dispatcher: what reaches a handler, and what is turned away before."""
+"""Which requests the dispatcher passes to a handler, and which it rejects."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ BETWEEN_BROKERS = [key for key, row in SERVED.items() if row.internal]
 
 
 class OneSlot:
-    """A connection with room for one answer; says what became of it."""
+    """A connection that records the outcome of one request."""
 
     def __init__(self) -> None:
         self.number = 1
@@ -33,20 +33,19 @@ class OneSlot:
         self.outcome = "waiting"
 
     def answered(self) -> None:
-        """Hear that the slot has its answer."""
+        """Record that the request got a response."""
         self.outcome = "answered"
 
     def refuse(self, reason: str, frame: memoryview | None) -> None:
-        """Hear that the slot is not going to have one."""
+        """Record that the connection was closed."""
         self.outcome = "closed"
 
 
 @pytest.mark.parametrize("api_key", BETWEEN_BROKERS)
 @pytest.mark.parametrize(("from_broker", "closed"), [(False, True), (True, False)])
-async def test_frames_between_brokers_are_closed_to_clients(
+async def test_inter_broker_request_from_a_client_closes_the_connection(
     api_key: int, from_broker: bool, closed: bool
 ) -> None:
-    """Only the listener of the brokers takes them; Kafka's is that of the controller."""
     stub = BrokerStub()
     version = SERVED[api_key].max
     buffers = encode_request(api_key, version, 7, "c", build_request(api_key, version, {}))
@@ -59,8 +58,7 @@ async def test_frames_between_brokers_are_closed_to_clients(
 
 
 @pytest.mark.parametrize("api_key", BETWEEN_BROKERS)
-async def test_objects_between_brokers_are_refused_to_clients(api_key: int) -> None:
-    """A client in this process may do no more than one behind a socket."""
+async def test_inter_broker_request_from_an_in_process_client_is_rejected(api_key: int) -> None:
     stub = BrokerStub()
     request = build_request(api_key, SERVED[api_key].max, {})
     dispatcher = Dispatcher(cast("Broker", stub))
@@ -76,8 +74,9 @@ async def test_objects_between_brokers_are_refused_to_clients(api_key: int) -> N
 
 
 @pytest.mark.parametrize("closed", [False, True])
-async def test_answer_to_who_has_gone_is_not_heard_of(closed: bool) -> None:
-    """It does not leave: to who looks on it would count as told."""
+async def test_response_on_a_closed_connection_is_not_reported_to_the_observer(
+    closed: bool,
+) -> None:
     stub = BrokerStub()
     heard: list[int] = []
     observer = SimpleNamespace(answered=lambda key, *rest: heard.append(key))

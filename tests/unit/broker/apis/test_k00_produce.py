@@ -1,4 +1,4 @@
-"""Produce: what is appended, in which order it is refused, and what a refusal tells."""
+"""Produce: appends, the order of validation, and the fields of error responses."""
 
 from __future__ import annotations
 
@@ -103,14 +103,12 @@ async def test_topic_named_twice_is_answered_once() -> None:
     assert [result.index for result in topic.partitions] == [1, 0]
 
 
-async def test_topic_without_partitions_is_left_out() -> None:
-    """Nothing was asked of it, so nothing is answered."""
+async def test_topic_without_partitions_is_omitted_from_the_response() -> None:
     stub = await stub_with()
     assert send(stub, topic_of("t")) == ProduceResponse(topics=[])
 
 
-async def test_bad_batch_does_not_spoil_its_neighbour() -> None:
-    """Each partition succeeds or fails on its own."""
+async def test_corrupt_batch_fails_only_its_own_partition() -> None:
     stub = BrokerStub(brokers=(1,))
     await stub.create("t", [[1], [1]])
     response = send(stub, topic_of("t", (0, corrupt()), (1, good())))
@@ -127,13 +125,13 @@ async def test_bad_batch_does_not_spoil_its_neighbour() -> None:
         (None, ErrorCode.UNKNOWN_TOPIC_ID),
     ],
 )
-async def test_what_is_unknown_is_found_before_acks(name: str | None, code: ErrorCode) -> None:
-    """Only for a partition that is there, acks of 2 is what is wrong."""
+async def test_unknown_topic_error_takes_precedence_over_invalid_acks(
+    name: str | None, code: ErrorCode
+) -> None:
     assert send_one(await stub_with(), good(), name, acks=2).error_code == code
 
 
-async def test_refusal_of_the_log_tells_its_start() -> None:
-    """A header that cannot be is found by the log; the message stays with us."""
+async def test_invalid_record_error_includes_the_log_start_offset() -> None:
     stub = await stub_with()
     stub.append("t", 1, 2, 3)
     stub.hosted("t").log.advance_log_start(2)
@@ -141,8 +139,7 @@ async def test_refusal_of_the_log_tells_its_start() -> None:
     assert result == ProducePartitionResult(0, ErrorCode.INVALID_RECORD, log_start_offset=2)
 
 
-async def test_too_few_in_sync_replicas_tell_the_log_start() -> None:
-    """NOT_ENOUGH_REPLICAS comes from the log's leader, too, and has no message."""
+async def test_not_enough_replicas_error_includes_the_log_start_offset() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1, 2]], min_insync_replicas="2")
     leader = stub.hosted("t").leader
@@ -164,7 +161,7 @@ async def test_too_few_in_sync_replicas_tell_the_log_start() -> None:
     ],
     ids=["crc", "cut off", "null", "too large"],
 )
-async def test_refusal_before_the_log_tells_the_code_alone(
+async def test_corrupt_or_oversized_batch_error_has_only_an_error_code(
     records: memoryview | None, code: ErrorCode
 ) -> None:
     """No message and no log start offset, as in Kafka."""
@@ -172,15 +169,13 @@ async def test_refusal_before_the_log_tells_the_code_alone(
     assert send_one(stub, records) == ProducePartitionResult(0, code)
 
 
-async def test_bytes_that_are_no_batch_get_a_message() -> None:
-    """Kafka says what it stumbled over when it cannot even find the batch."""
+async def test_unparsable_records_get_corrupt_message_with_an_error_message() -> None:
     result = send_one(await stub_with(), memoryview(b"\xff" * 80))
     assert result.error_code == ErrorCode.CORRUPT_MESSAGE
     assert result.error_message
 
 
-async def test_bad_records_are_named() -> None:
-    """Where single records are to blame, each is named, with a message on the whole."""
+async def test_invalid_records_are_listed_in_record_errors() -> None:
     stub = await stub_with(cleanup_policy="compact")
     result = send_one(stub, build_batch([record(key=b"k"), record()]).view)
     assert (result.error_code, result.log_start_offset) == (ErrorCode.INVALID_RECORD, 0)
@@ -205,8 +200,9 @@ async def test_transactional_batch_needs_a_transactional_id() -> None:
 
 
 @pytest.mark.parametrize("other", [{"producer_id": 8}, {"producer_epoch": 1}])
-async def test_transactional_request_has_one_producer(other: dict[str, int]) -> None:
-    """All of its batches are refused if they have different producer ids or epochs."""
+async def test_transactional_request_with_mixed_producer_ids_or_epochs_is_rejected(
+    other: dict[str, int],
+) -> None:
     stub = BrokerStub()
     await stub.create("t", [[1], [1]])
     fields = {"transactional": True, "producer_id": 7, "producer_epoch": 0, "base_sequence": 0}
@@ -229,10 +225,9 @@ async def test_transactional_request_has_one_producer(other: dict[str, int]) -> 
         ("lz4", Codec.SNAPPY, Codec.LZ4),
     ],
 )
-async def test_topic_decides_how_batches_are_compressed(
+async def test_batch_is_stored_with_the_topics_compression_type(
     compression_type: str, sent: Codec, kept: Codec
 ) -> None:
-    """With compression.type other than `producer`, batches are stored under that codec."""
     stub = await stub_with(compression_type=compression_type)
     result = send_one(stub, good(5, 9, codec=sent, value=b"x" * 100))
     assert result.error_code == 0
@@ -242,8 +237,7 @@ async def test_topic_decides_how_batches_are_compressed(
     assert [each.timestamp_ms for each in decode_records(batch)] == [5, 9]
 
 
-async def test_batch_that_suits_the_topic_is_stored_as_it_came() -> None:
-    """The same codec again costs nothing: the log has the request's bytes."""
+async def test_batch_with_the_topics_codec_is_stored_unchanged() -> None:
     stub = await stub_with(compression_type="gzip")
     sent = good(codec=Codec.GZIP)
     assert send_one(stub, sent).error_code == 0
@@ -251,8 +245,7 @@ async def test_batch_that_suits_the_topic_is_stored_as_it_came() -> None:
     assert batch.view == sent
 
 
-async def test_batch_that_grows_too_large_is_refused() -> None:
-    """max.message.bytes also holds for what is stored in place of what came."""
+async def test_batch_over_max_message_bytes_after_recompression_is_rejected() -> None:
     stub = await stub_with(compression_type="uncompressed", max_message_bytes="300")
     result = send_one(stub, good(codec=Codec.GZIP, value=b"x" * 1000))
     assert result == ProducePartitionResult(0, ErrorCode.MESSAGE_TOO_LARGE)
@@ -274,15 +267,14 @@ def with_crc(data: bytearray) -> memoryview:
     return memoryview(data)
 
 
-async def test_no_acknowledgement_is_no_answer() -> None:
-    """With acks=0 the batch is stored and nothing is said."""
+async def test_acks_0_appends_without_a_response() -> None:
     stub = await stub_with()
     assert send(stub, topic_of("t", (0, good())), acks=0) is None
     assert stub.hosted("t").log.log_end_offset == 1
 
 
-async def test_refusal_without_acknowledgement_closes_the_connection() -> None:
-    """It is the only way left to say that something went wrong."""
+async def test_acks_0_error_closes_the_connection() -> None:
+    """Without a response, this is the only way to signal the error."""
     stub = await stub_with()
     with pytest.raises(CloseConnection):
         send(stub, topic_of("t", (0, corrupt())), acks=0)
@@ -292,7 +284,7 @@ async def test_refusal_without_acknowledgement_closes_the_connection() -> None:
     ("index", "want"),
     [(0, ErrorCode.INVALID_TOPIC_EXCEPTION), (9, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)],
 )
-async def test_brokers_own_topics_are_not_for_clients(index: int, want: ErrorCode) -> None:
+async def test_produce_to_an_internal_topic_is_rejected(index: int, want: ErrorCode) -> None:
     """A record from outside in `__consumer_offsets` would be taken for a group's."""
     stub = BrokerStub(brokers=(1,))
     await stub.create("__consumer_offsets", [[1]])
@@ -302,8 +294,7 @@ async def test_brokers_own_topics_are_not_for_clients(index: int, want: ErrorCod
     assert stub.hosted("__consumer_offsets").log.log_end_offset == 0
 
 
-async def test_a_duplicate_is_answered_with_its_first_place() -> None:
-    """Its offset and its timestamp, as Kafka tells them; the log does not grow."""
+async def test_duplicate_batch_returns_its_original_offset_and_timestamp() -> None:
     stub = await stub_with()
     stub.append("t", 1, 2)
     sent = {"producer_id": 5, "producer_epoch": 0, "base_sequence": 0}
@@ -314,8 +305,7 @@ async def test_a_duplicate_is_answered_with_its_first_place() -> None:
     assert stub.hosted("t").log.log_end_offset == 3
 
 
-async def test_a_duplicate_waits_for_the_watermark_like_the_first_one() -> None:
-    """A duplicate is not acknowledged while only one replica has the original batch."""
+async def test_duplicate_batch_waits_for_replication_of_the_original() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1, 2]])
     sent = good(producer_id=5, producer_epoch=0, base_sequence=0)
@@ -335,10 +325,9 @@ async def test_a_duplicate_waits_for_the_watermark_like_the_first_one() -> None:
         (0, 1, ErrorCode.INVALID_PRODUCER_EPOCH),
     ],
 )
-async def test_a_producer_is_told_what_is_wrong_with_its_sequence(
+async def test_out_of_order_sequence_and_old_producer_epoch_are_rejected(
     epoch: int, sequence: int, code: ErrorCode
 ) -> None:
-    """By the code alone, and the log start, as of everything that the log refuses."""
     stub = await stub_with()
     send_one(stub, good(producer_id=5, producer_epoch=1, base_sequence=0))
     batch = good(producer_id=5, producer_epoch=epoch, base_sequence=sequence)
@@ -346,7 +335,7 @@ async def test_a_producer_is_told_what_is_wrong_with_its_sequence(
     assert result == ProducePartitionResult(0, code, log_start_offset=0)
 
 
-async def test_full_memory_refuses_records_and_names_the_cure() -> None:
+async def test_produce_over_the_memory_limit_fails_and_names_the_config() -> None:
     """The client reports the message to the application, and does not send the batch again."""
     stub = await stub_with()
     stub.memory_limit = MemoryLimit(1, MemoryStorage(), 0)

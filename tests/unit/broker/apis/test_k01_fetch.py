@@ -1,4 +1,4 @@
-"""Fetch: what a partition is refused with, in which order it is told, and how sessions end."""
+"""Fetch: partition errors, their order in the response, and the end of sessions."""
 
 from __future__ import annotations
 
@@ -89,8 +89,7 @@ def partitions_of(response: FetchResponse) -> list[FetchPartitionResponse]:
     return [told for topic in response.topics for told in topic.partitions]
 
 
-async def test_unknown_partitions_are_told_last() -> None:
-    """Known partitions precede unknown ones, and each kind keeps the request's order."""
+async def test_unknown_partitions_come_last_in_the_response() -> None:
     stub = await FetchStub.with_records()
     asked = topic_of("t", part(0, 9), part(0, 1), part(0, 7), part(0, 0))
     response = send(stub, topic_of("absent", part()), asked)
@@ -108,36 +107,31 @@ async def test_unknown_partition_has_no_aborted_transactions(isolation_level: in
 
 
 async def test_unknown_topic_id_has_no_aborted_transactions() -> None:
-    """An id is like a name in this."""
     stub = await FetchStub.with_records()
     response = send(stub, FetchTopic(None, ABSENT_ID, [part()]), version=BY_ID)
     (told,) = partitions_of(response)
     assert (told.error_code, told.aborted_transactions) == (ErrorCode.UNKNOWN_TOPIC_ID, [])
 
 
-async def test_refusal_of_a_known_partition_has_null_for_aborted_transactions() -> None:
-    """There the log was asked, and said nothing of transactions."""
+async def test_offset_out_of_range_has_null_aborted_transactions() -> None:
     stub = await FetchStub.with_records()
     (told,) = partitions_of(send(stub, topic_of("t", part(99))))
     assert told == FetchPartitionResponse(0, ErrorCode.OFFSET_OUT_OF_RANGE)
 
 
-async def test_epoch_that_fits_no_other_is_out_of_range() -> None:
-    """The leader has no such epoch, so it can name no place to go back to."""
+async def test_unknown_last_fetched_epoch_gets_offset_out_of_range() -> None:
     stub = await FetchStub.with_records()
     (told,) = partitions_of(send(stub, topic_of("t", part(1, last_fetched_epoch=5))))
     assert told == FetchPartitionResponse(0, ErrorCode.OFFSET_OUT_OF_RANGE)
 
 
-async def test_diverging_end_is_told() -> None:
-    """The epoch is known but ended before the offset: the asker goes back to its end."""
+async def test_fetch_past_the_end_of_its_epoch_returns_the_diverging_epoch() -> None:
     stub = await FetchStub.with_records()
     (told,) = partitions_of(send(stub, topic_of("t", part(4, last_fetched_epoch=0))))
     assert (told.error_code, told.diverging_epoch) == (0, (0, 3))
 
 
 async def test_offset_below_the_log_start_is_out_of_range_whatever_the_epoch() -> None:
-    """Where nothing is left, a divergence does not matter."""
     stub = await FetchStub.with_records()
     log = stub.hosted("t").log
     log.epochs.assign(4, 3)
@@ -155,8 +149,9 @@ async def test_offset_below_the_log_start_is_out_of_range_whatever_the_epoch() -
     ],
     ids=["a follower", "a broker without a replica", "the leader itself"],
 )
-async def test_only_replicas_may_follow(replica_id: int, code: ErrorCode) -> None:
-    """A broker that is no replica gets no records in the name of one."""
+async def test_follower_fetch_from_a_non_replica_is_rejected(
+    replica_id: int, code: ErrorCode
+) -> None:
     stub = await FetchStub.with_records()
     (told,) = partitions_of(send(stub, topic_of("t", part()), replica_id=replica_id))
     assert told.error_code == code
@@ -164,7 +159,9 @@ async def test_only_replicas_may_follow(replica_id: int, code: ErrorCode) -> Non
 
 
 @pytest.mark.parametrize(("version", "known"), [(15, False), (16, True)])
-async def test_leader_is_named_from_version_16_on(version: int, known: bool) -> None:
+async def test_not_leader_error_includes_the_current_leader_from_version_16(
+    version: int, known: bool
+) -> None:
     """Earlier versions have the field, but Kafka leaves it empty there (KIP-951)."""
     stub = await FetchStub.with_records()
     topic_id = stub.image.topics["t"].topic_id
@@ -176,8 +173,7 @@ async def test_leader_is_named_from_version_16_on(version: int, known: bool) -> 
     assert [each.node_id for each in response.node_endpoints] == ([1] if known else [])
 
 
-async def test_negative_limit_of_a_partition_is_refused() -> None:
-    """Kafka fails on it where there is something to read, and only there."""
+async def test_negative_partition_max_bytes_fails_only_if_there_are_records() -> None:
     stub = await FetchStub.with_records()
     asked = topic_of("t", part(0, 0, -1), part(3, 1, -1))
     first, second = partitions_of(send(stub, asked))
@@ -185,7 +181,7 @@ async def test_negative_limit_of_a_partition_is_refused() -> None:
     assert (second.error_code, second.high_watermark) == (0, 3)
 
 
-async def test_negative_limit_of_the_request_spoils_one_partition() -> None:
+async def test_negative_request_max_bytes_fails_only_the_first_partition() -> None:
     """The next partition counts from zero, and gets its one batch."""
     stub = await FetchStub.with_records()
     first, second = partitions_of(send(stub, topic_of("t", part(), part(0, 1)), max_bytes=-1))
@@ -193,7 +189,7 @@ async def test_negative_limit_of_the_request_spoils_one_partition() -> None:
     assert (second.error_code, len(second.batches)) == (0, 1)
 
 
-async def test_batch_that_no_longer_fits_is_left_out() -> None:
+async def test_batch_exceeding_the_remaining_max_bytes_is_omitted() -> None:
     """Batches come whole, where Kafka would send the first bytes of the next one."""
     stub = await FetchStub.with_records()
     stub.append("t", 4)
@@ -204,7 +200,7 @@ async def test_batch_that_no_longer_fits_is_left_out() -> None:
 
 
 @pytest.mark.parametrize(("version", "listed"), [(BY_NAME, [0, 1]), (BY_ID, [])])
-async def test_unknown_isolation_level_fails_as_a_whole(
+async def test_unknown_isolation_level_fails_the_whole_fetch(
     version: int, listed: list[int]
 ) -> None:
     """The versions with names repeat the code for each partition."""
@@ -221,7 +217,6 @@ async def test_unknown_isolation_level_fails_as_a_whole(
 
 
 async def test_forgetting_the_last_partition_ends_the_session() -> None:
-    """The answer is one without a session, and the id is gone."""
     stub = await FetchStub.with_records()
     session_id = send(stub, topic_of("t", part()), session_epoch=0).session_id
     forgotten = [ForgottenTopic("t", None, [0])]
@@ -242,7 +237,7 @@ async def test_followers_session_outlives_its_last_partition() -> None:
     assert send(stub, **more).session_id == session_id != 0
 
 
-async def test_session_that_swaps_its_only_partition_goes_on() -> None:
+async def test_fetch_session_survives_replacing_its_only_partition() -> None:
     """A session is judged empty only after all changes of the request are applied."""
     stub = await FetchStub.with_records()
     session_id = send(stub, topic_of("t", part()), session_epoch=0).session_id
@@ -258,15 +253,14 @@ async def test_session_that_swaps_its_only_partition_goes_on() -> None:
     assert [told.index for told in partitions_of(response)] == [1]
 
 
-async def test_new_session_may_begin_empty() -> None:
-    """Only a request that goes on with a session can end it for want of partitions."""
+async def test_new_fetch_session_may_have_no_partitions() -> None:
     stub = await FetchStub.with_records()
     assert send(stub, session_epoch=0).session_id
     assert len(stub.fetch_sessions) == 1
 
 
-async def test_follower_that_is_registered_anew_is_noted_in_its_session() -> None:
-    """It says nothing else that is new; the controller would not take who it was before."""
+async def test_incremental_fetch_updates_the_followers_broker_epoch() -> None:
+    """The controller would reject an ISR change with the old broker epoch."""
     stub = await FetchStub.with_records()
     more: dict[str, Any] = {"replica_id": 2}
     asked = topic_of("t", part(3), part(3, 1))
@@ -286,10 +280,9 @@ async def test_follower_that_is_registered_anew_is_noted_in_its_session() -> Non
         (1, 6, ([], [])),  # from the open transaction on
     ],
 )
-async def test_readers_of_the_committed_stop_at_the_open_transaction(
+async def test_read_committed_fetch_stops_at_the_last_stable_offset(
     isolation_level: int, offset: int, want: tuple[list[int], list[tuple[int, int]] | None]
 ) -> None:
-    """They are told which of what they get was aborted; all are told the last stable offset."""
     stub = await FetchStub.with_records()
     log = stub.hosted("t").log
     marker = build_marker(1, 0, EndTransactionMarker(committed=False, coordinator_epoch=0), 5)

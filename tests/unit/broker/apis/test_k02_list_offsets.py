@@ -1,4 +1,4 @@
-"""ListOffsets: names of offsets, times, and who may see how far."""
+"""ListOffsets: special timestamps, lookups by time, and visibility limits."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 from tests.support.builders import producer_batch
 
@@ -37,7 +38,7 @@ async def look_up(
         for index, timestamp in enumerate(timestamps)
     ]
     topics = [{"name": "t", "partitions": partitions}]
-    answer = await stub.ask(2, version, replica_id=replica_id, topics=topics)
+    answer = await stub.ask(ApiKey.LIST_OFFSETS, version, replica_id=replica_id, topics=topics)
     stub.close()
     return answer.topics[0].partitions
 
@@ -60,7 +61,6 @@ async def look_up(
 async def test_consumer_sees_nothing_beyond_the_high_watermark(
     timestamp: int, want: tuple[int, int, int]
 ) -> None:
-    """Each name and each time leads to an offset below the high watermark, or to none."""
     (found,) = await look_up(await stub_with_records(), timestamp)
     assert code(found) == ErrorCode.NONE
     assert (found.timestamp, found.offset, found.leader_epoch) == want
@@ -71,10 +71,9 @@ async def test_consumer_sees_nothing_beyond_the_high_watermark(
     [(LATEST, (-1, 5, 0)), (MAX_TIMESTAMP, (5000, 4, 0)), (3001, (4000, 3, 0))],
 )
 @pytest.mark.parametrize("replica_id", [2, DEBUGGING])
-async def test_broker_sees_up_to_the_log_end(
+async def test_replica_lookup_sees_offsets_up_to_the_log_end(
     replica_id: int, timestamp: int, want: tuple[int, int, int]
 ) -> None:
-    """A replica id of a broker, or the debugging one, reads past the high watermark."""
     (found,) = await look_up(await stub_with_records(), timestamp, replica_id=replica_id)
     assert (found.timestamp, found.offset, found.leader_epoch) == want
 
@@ -83,17 +82,17 @@ async def test_broker_sees_up_to_the_log_end(
     ("version", "timestamp"),
     [(6, MAX_TIMESTAMP), (7, EARLIEST_LOCAL), (8, TIERED), (10, FUTURE), (10, -99)],
 )
-async def test_name_of_a_later_version_is_unsupported(version: int, timestamp: int) -> None:
-    """A negative timestamp that the version does not know is refused, the request is not."""
+async def test_special_timestamp_of_a_later_version_is_unsupported(
+    version: int, timestamp: int
+) -> None:
     (found,) = await look_up(await stub_with_records(), timestamp, version=version)
     assert code(found) == ErrorCode.UNSUPPORTED_VERSION
 
 
-async def test_partition_named_twice_is_refused_once() -> None:
-    """A doubled partition is one INVALID_REQUEST, also over two entries of its topic."""
+async def test_duplicate_partition_gets_one_invalid_request_error() -> None:
     stub = await stub_with_records()
     twice = {"name": "t", "partitions": [{"partition_index": 0, "timestamp": LATEST}]}
-    answer = await stub.ask(2, 10, replica_id=CONSUMER, topics=[twice, twice])
+    answer = await stub.ask(ApiKey.LIST_OFFSETS, 10, replica_id=CONSUMER, topics=[twice, twice])
     stub.close()
     ((found,),) = [topic.partitions for topic in answer.topics]
     assert code(found) == ErrorCode.INVALID_REQUEST
@@ -103,15 +102,16 @@ async def test_partition_named_twice_is_refused_once() -> None:
     ("epoch", "want"),
     [(-1, ErrorCode.NONE), (0, ErrorCode.NONE), (1, ErrorCode.UNKNOWN_LEADER_EPOCH)],
 )
-async def test_leader_epoch_is_checked(epoch: int, want: ErrorCode) -> None:
-    """An asker ahead of our metadata is told so; -1 asks for no check (KIP-320)."""
+async def test_newer_leader_epoch_gets_unknown_leader_epoch(
+    epoch: int, want: ErrorCode
+) -> None:
+    """An epoch of -1 skips the check (KIP-320)."""
     stub = await stub_with_records()
     (found,) = await look_up(stub, LATEST, current_leader_epoch=epoch)
     assert code(found) == want
 
 
-async def test_absent_partition_is_unknown_and_followed_one_has_its_leader_elsewhere() -> None:
-    """A missing partition is unknown, and a followed one gets NOT_LEADER_OR_FOLLOWER."""
+async def test_list_offsets_fails_for_unknown_partitions_and_on_followers() -> None:
     stub = BrokerStub()
     await stub.create("t", [[2, 1]])
     found = await look_up(stub, LATEST, LATEST)
@@ -143,70 +143,66 @@ async def new_leader_behind() -> BrokerStub:
     [(4, ErrorCode.LEADER_NOT_AVAILABLE), (5, ErrorCode.OFFSET_NOT_AVAILABLE)],
 )
 @pytest.mark.parametrize("timestamp", [LATEST, 3001, 9999])
-async def test_new_leader_with_a_low_watermark_does_not_say_where_the_end_is(
+async def test_latest_offset_is_unavailable_until_a_new_leaders_high_watermark_catches_up(
     timestamp: int, version: int, want: ErrorCode
 ) -> None:
-    """Until the watermark reaches its epoch's start, a leader may know less than was read."""
+    """Otherwise it could return an offset below what consumers have already read."""
     (found,) = await look_up(await new_leader_behind(), timestamp, version=version)
     assert code(found) == want
 
 
 @pytest.mark.parametrize(("timestamp", "offset"), [(EARLIEST, 0), (1000, 0), (2500, 1)])
-async def test_new_leader_with_a_low_watermark_still_says_what_it_knows(
+async def test_new_leader_still_returns_offsets_below_its_high_watermark(
     timestamp: int, offset: int
 ) -> None:
-    """The earliest offset and a record below the watermark are certain even then."""
     (found,) = await look_up(await new_leader_behind(), timestamp)
     assert (code(found), found.offset) == (ErrorCode.NONE, offset)
 
 
-async def test_broker_is_told_the_log_end_whatever_the_watermark() -> None:
-    """The doubt is about what consumers may see, not about the log."""
+async def test_replica_gets_the_log_end_offset_even_if_the_high_watermark_lags() -> None:
     (found,) = await look_up(await new_leader_behind(), LATEST, replica_id=2)
     assert (code(found), found.offset) == (ErrorCode.NONE, 5)
 
 
-async def test_watermark_at_the_start_of_the_epoch_is_no_doubt() -> None:
-    """A new, empty topic has a latest offset at once."""
+async def test_new_empty_partition_has_a_latest_offset_immediately() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1]])
     (found,) = await look_up(stub, LATEST)
     assert (code(found), found.offset, found.leader_epoch) == (ErrorCode.NONE, 0, 0)
 
 
-async def test_unknown_isolation_level_is_the_partitions_error() -> None:
-    """A number that is no isolation level fails the partition as an exception does in Kafka."""
+async def test_unknown_isolation_level_is_a_partition_level_error() -> None:
     stub = await stub_with_records()
     topics = [{"name": "t", "partitions": [{"partition_index": 0, "timestamp": LATEST}]}]
-    answer = await stub.ask(2, 10, replica_id=CONSUMER, isolation_level=7, topics=topics)
+    answer = await stub.ask(
+        ApiKey.LIST_OFFSETS, 10, replica_id=CONSUMER, isolation_level=7, topics=topics
+    )
     stub.close()
     assert code(answer.topics[0].partitions[0]) == ErrorCode.UNKNOWN_SERVER_ERROR
 
 
 @pytest.mark.parametrize("epoch", [-2, -7])
-async def test_leader_epoch_below_none_is_of_the_past(epoch: int) -> None:
-    """Only -1 says that the asker knows no epoch; Fetch is laxer."""
+async def test_leader_epoch_below_minus_one_is_fenced(epoch: int) -> None:
+    """Only -1 skips the check. Fetch is less strict."""
     (found,) = await look_up(await stub_with_records(), EARLIEST, current_leader_epoch=epoch)
     assert code(found) == ErrorCode.FENCED_LEADER_EPOCH
 
 
-async def test_topic_without_partitions_is_left_out() -> None:
-    """Nothing was asked of it, and nothing is answered."""
+async def test_topic_without_partitions_is_omitted_from_the_response() -> None:
     stub = await stub_with_records()
     topics = [
         {"name": "t", "partitions": []},
         {"name": "nope", "partitions": [{"partition_index": 0, "timestamp": LATEST}]},
     ]
-    answer = await stub.ask(2, 7, replica_id=CONSUMER, topics=topics)
+    answer = await stub.ask(ApiKey.LIST_OFFSETS, 7, replica_id=CONSUMER, topics=topics)
     stub.close()
     assert [topic.name for topic in answer.topics] == ["nope"]
 
 
 @pytest.mark.parametrize(("isolation_level", "latest"), [(0, 6), (1, 5)])
-async def test_readers_of_the_committed_find_nothing_in_an_open_transaction(
+async def test_read_committed_lookup_stops_at_the_last_stable_offset(
     isolation_level: int, latest: int
 ) -> None:
-    """The latest offset is the last stable one for them, and no record behind it is found."""
     stub = await stub_with_records()
     batch = producer_batch(0, timestamp_ms=9_999, transactional=True)
     stub.hosted("t").log.append_as_leader(batch, 0, now_timestamp_ms=0)
@@ -216,7 +212,7 @@ async def test_readers_of_the_committed_find_nothing_in_an_open_transaction(
     for timestamp in (LATEST, 9_999):
         partitions = [{"partition_index": 0, "timestamp": timestamp}]
         topics = [{"name": "t", "partitions": partitions}]
-        answer = await stub.ask(2, 10, topics=topics, **asked)
+        answer = await stub.ask(ApiKey.LIST_OFFSETS, 10, topics=topics, **asked)
         found.append(answer.topics[0].partitions[0].offset)
     stub.close()
     assert found == [latest, latest - 1 if isolation_level == 0 else -1]

@@ -1,4 +1,4 @@
-"""Metadata: which topics are meant in which version, and what a missing one leads to."""
+"""Metadata: topic selection by version, missing topics and cached responses."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.codec import encode_response
 from minikafka.core.wire.schemas import response_class
 from minikafka.core.wire.shapes import build_request
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import CLUSTER_ID, BrokerStub, code
 
 ABSENT_ID = uuid.UUID(int=77)
@@ -26,7 +27,7 @@ async def stub_with_topics() -> BrokerStub:
 
 async def names_and_codes(stub: BrokerStub, version: int, topics: Any) -> list[Any]:
     """Return (name, error code) of each topic in the answer."""
-    answer = await stub.ask(3, version, topics=topics)
+    answer = await stub.ask(ApiKey.METADATA, version, topics=topics)
     stub.close()
     return [(topic.name, code(topic)) for topic in answer.topics]
 
@@ -42,10 +43,9 @@ async def names_and_codes(stub: BrokerStub, version: int, topics: Any) -> list[A
         (13, [{"name": "b"}, {"name": "a"}, {"name": "b"}], ["a", "b"]),
     ],
 )
-async def test_null_asks_for_all_and_empty_for_none_but_in_version_0(
+async def test_null_topic_list_means_all_and_empty_means_none_except_in_version_0(
     version: int, topics: Any, want: list[str]
 ) -> None:
-    """All topics are meant by null, in version 0 by an empty list; each comes once, sorted."""
     answer = await names_and_codes(await stub_with_topics(), version, topics)
     assert answer == [(name, ErrorCode.NONE) for name in want]
 
@@ -53,7 +53,7 @@ async def test_null_asks_for_all_and_empty_for_none_but_in_version_0(
 async def test_brokers_partitions_and_controller_are_described() -> None:
     """Live brokers by id, partitions by index, the cluster id and a live controller."""
     stub = await stub_with_topics()
-    answer = await stub.ask(3, 12, topics=[{"name": "b"}])
+    answer = await stub.ask(ApiKey.METADATA, 12, topics=[{"name": "b"}])
     stub.close()
     assert [(b.node_id, b.host, b.port) for b in answer.brokers] == [
         (1, "host1", 9001),
@@ -77,7 +77,7 @@ async def test_fenced_broker_is_offline_and_never_the_controller() -> None:
     stub = await stub_with_topics()
     stub.controller_id = 3
     stub.fence(3)
-    answer = await stub.ask(3, 12, topics=[{"name": "a"}])
+    answer = await stub.ask(ApiKey.METADATA, 12, topics=[{"name": "a"}])
     stub.close()
     assert [broker.node_id for broker in answer.brokers] == [1, 2]
     assert answer.controller_id == 1
@@ -86,12 +86,11 @@ async def test_fenced_broker_is_offline_and_never_the_controller() -> None:
     assert (partition.replica_nodes, partition.offline_replicas) == ((3, 1, 2), (3,))
 
 
-async def test_partition_without_a_leader_says_so() -> None:
-    """With its last in-sync replica gone a partition has no leader, and is an error."""
+async def test_leaderless_partition_gets_leader_not_available() -> None:
     stub = BrokerStub()
     await stub.create("t", [[3]])
     stub.fence(3)
-    answer = await stub.ask(3, 12, topics=[{"name": "t"}])
+    answer = await stub.ask(ApiKey.METADATA, 12, topics=[{"name": "t"}])
     stub.close()
     (partition,) = answer.topics[0].partitions
     assert code(partition) == ErrorCode.LEADER_NOT_AVAILABLE
@@ -102,7 +101,7 @@ async def test_version_0_leaves_fenced_replicas_out() -> None:
     """The first version shows only live replicas, and says that some are missing."""
     stub = await stub_with_topics()
     stub.fence(3)
-    answer = await stub.ask(3, 0, topics=[{"name": "a"}])
+    answer = await stub.ask(ApiKey.METADATA, 0, topics=[{"name": "a"}])
     stub.close()
     (partition,) = answer.topics[0].partitions
     assert code(partition) == ErrorCode.REPLICA_NOT_AVAILABLE
@@ -110,10 +109,9 @@ async def test_version_0_leaves_fenced_replicas_out() -> None:
 
 
 @pytest.mark.parametrize("version", [0, 3, 4, 13])
-async def test_missing_topic_is_unknown_first_and_there_later(version: int) -> None:
-    """The asker hears UNKNOWN_TOPIC_OR_PARTITION while its topic is made, then finds it."""
+async def test_auto_created_topic_is_unknown_in_the_first_response_only(version: int) -> None:
     stub = await stub_with_topics()
-    first = await stub.ask(3, version, topics=[{"name": "new"}])
+    first = await stub.ask(ApiKey.METADATA, version, topics=[{"name": "new"}])
     assert code(first.topics[0]) == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     await stub.run_spawned()
     assert await names_and_codes(stub, version, [{"name": "new"}]) == [("new", ErrorCode.NONE)]
@@ -122,20 +120,22 @@ async def test_missing_topic_is_unknown_first_and_there_later(version: int) -> N
 @pytest.mark.parametrize(
     ("config", "allowed"), [({"auto.create.topics.enable": "false"}, True), ({}, False)]
 )
-async def test_topic_is_not_created_where_broker_or_client_forbids(
+async def test_auto_creation_needs_both_the_broker_config_and_the_request_flag(
     config: dict[str, str | int | float | bool], allowed: bool
 ) -> None:
-    """Both the broker's config and the request's flag must allow it."""
     stub = BrokerStub(config=config)
-    await stub.ask(3, 4, topics=[{"name": "new"}], allow_auto_topic_creation=allowed)
+    await stub.ask(
+        ApiKey.METADATA, 4, topics=[{"name": "new"}], allow_auto_topic_creation=allowed
+    )
     assert stub.spawned == []
     stub.close()
 
 
-async def test_impossible_name_is_refused_and_not_created() -> None:
-    """A name no topic can have is INVALID_TOPIC_EXCEPTION beside good ones (trap 11)."""
+async def test_invalid_topic_name_is_rejected_and_not_auto_created() -> None:
     stub = await stub_with_topics()
-    answer = await stub.ask(3, 9, topics=[{"name": "a b"}, {"name": ""}, {"name": "a"}])
+    answer = await stub.ask(
+        ApiKey.METADATA, 9, topics=[{"name": "a b"}, {"name": ""}, {"name": "a"}]
+    )
     assert [(topic.name, code(topic)) for topic in answer.topics] == [
         ("a", ErrorCode.NONE),
         ("", ErrorCode.INVALID_TOPIC_EXCEPTION),
@@ -145,8 +145,7 @@ async def test_impossible_name_is_refused_and_not_created() -> None:
     stub.close()
 
 
-async def test_topic_ids_count_alone_where_there_are_any() -> None:
-    """Ids lead to topics; an unknown one has no name; names beside ids mean nothing."""
+async def test_topic_names_are_ignored_if_the_request_has_topic_ids() -> None:
     stub = await stub_with_topics()
     known = stub.image.topics["a"].topic_id
     asked = [
@@ -167,23 +166,21 @@ async def test_topic_ids_count_alone_where_there_are_any() -> None:
         (13, {"name": None}, ErrorCode.UNKNOWN_SERVER_ERROR),
     ],
 )
-async def test_topic_that_names_nothing_refuses_the_request(
+async def test_null_topic_name_or_unsupported_topic_id_fails_the_request(
     version: int, topic: dict[str, Any], want: ErrorCode
 ) -> None:
-    """Ids before version 12 and null names refuse all: no brokers, no cluster in the answer."""
     stub = await stub_with_topics()
-    answer = await stub.ask(3, version, topics=[topic])
+    answer = await stub.ask(ApiKey.METADATA, version, topics=[topic])
     stub.close()
     assert (answer.brokers, answer.cluster_id, answer.controller_id) == ((), None, -1)
     assert [code(each) for each in answer.topics] == [want]
     assert version < 13 or code(answer) == want
 
 
-async def test_authorized_operations_are_all_when_asked_for() -> None:
-    """Without an authorizer everything is allowed, on topics and on the cluster."""
+async def test_all_operations_are_authorized_without_an_authorizer() -> None:
     stub = await stub_with_topics()
     answer = await stub.ask(
-        3,
+        ApiKey.METADATA,
         8,
         topics=[{"name": "a"}],
         include_topic_authorized_operations=True,
@@ -196,11 +193,12 @@ async def test_authorized_operations_are_all_when_asked_for() -> None:
 
 async def large_answer(stub: BrokerStub, version: int, topics: Any) -> Any:
     """Return the response before it is encoded."""
-    return await stub.answer(3, version, build_request(3, version, {"topics": topics}))
+    return await stub.answer(
+        ApiKey.METADATA, version, build_request(ApiKey.METADATA, version, {"topics": topics})
+    )
 
 
-async def test_large_answer_is_built_once_until_the_metadata_changes() -> None:
-    """Clients that ask for the same topics get the same response."""
+async def test_large_response_is_cached_until_the_metadata_changes() -> None:
     stub = BrokerStub()
     await stub.create("wide", [[1, 2, 3]] * 300)
     wide = [{"name": "wide"}]
@@ -217,12 +215,13 @@ async def test_large_answer_is_built_once_until_the_metadata_changes() -> None:
     stub.close()
 
 
-async def test_large_answer_is_encoded_as_any_other() -> None:
-    """Its bytes are those of the response that it stands for."""
+async def test_cached_response_encodes_to_the_same_bytes() -> None:
     stub = BrokerStub()
     await stub.create("wide", [[1, 2, 3]] * 300)
     kept = await large_answer(stub, 12, None)
     names = ("throttle_time", "brokers", "cluster_id", "controller_id", "topics")
-    plain = response_class(3, 12)(**{name: getattr(kept, name) for name in names})
-    assert encode_response(3, 12, 7, kept) == encode_response(3, 12, 7, plain)
+    plain = response_class(ApiKey.METADATA, 12)(**{name: getattr(kept, name) for name in names})
+    assert encode_response(ApiKey.METADATA, 12, 7, kept) == encode_response(
+        ApiKey.METADATA, 12, 7, plain
+    )
     stub.close()

@@ -1,4 +1,4 @@
-"""OffsetCommit: each partition has its own error, the group one for all."""
+"""OffsetCommit: stored fields, and errors of partitions and groups."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from uuid import UUID
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code, registered
 from tests.support.group_stub import coordinating, stable, topic_label
 
@@ -15,7 +16,7 @@ from tests.support.group_stub import coordinating, stable, topic_label
 async def commit(stub: BrokerStub, version: int, topics: Any, **fields: Any) -> list[ErrorCode]:
     """Return the error of each partition."""
     wanted = {"generation_id_or_member_epoch": -1, "member_id": "", "group_id": "g", **fields}
-    answer = await stub.ask(8, version, topics=topics, **wanted)
+    answer = await stub.ask(ApiKey.OFFSET_COMMIT, version, topics=topics, **wanted)
     return [code(each) for topic in answer.topics for each in topic.partitions]
 
 
@@ -24,9 +25,8 @@ def offset(index: int, value: int, **fields: Any) -> dict[str, Any]:
     return {"partition_index": index, "committed_offset": value, **fields}
 
 
-@pytest.mark.parametrize("version", registered(8))
-async def test_every_version_commits(version: int) -> None:
-    """Offset and metadata, and from version 6 on the leader epoch."""
+@pytest.mark.parametrize("version", registered(ApiKey.OFFSET_COMMIT))
+async def test_offset_commit_is_stored_in_every_version(version: int) -> None:
     stub = await coordinating()
     epoch = {"committed_leader_epoch": 7} if version >= 6 else {}
     topic = topic_label(stub, "t", version, 10)
@@ -40,8 +40,7 @@ async def test_every_version_commits(version: int) -> None:
     assert found.topic_id == stub.image.topics["t"].topic_id
 
 
-async def test_unknown_topic_ids_do_not_spoil_the_rest() -> None:
-    """UNKNOWN_TOPIC_ID for each of their partitions."""
+async def test_unknown_topic_id_fails_only_its_own_partitions() -> None:
     stub = await coordinating()
     wanted = [
         {"topic_id": UUID(int=5), "partitions": [offset(0, 1), offset(1, 1)]},
@@ -56,8 +55,7 @@ async def test_unknown_topic_ids_do_not_spoil_the_rest() -> None:
     stub.close()
 
 
-async def test_partitions_that_are_not_there_do_not_spoil_the_rest() -> None:
-    """UNKNOWN_TOPIC_OR_PARTITION for them, in the order of the request."""
+async def test_unknown_partition_does_not_fail_the_other_commits() -> None:
     stub = await coordinating()
     wanted = [
         {"name": "nope", "partitions": [offset(0, 1)]},
@@ -72,8 +70,7 @@ async def test_partitions_that_are_not_there_do_not_spoil_the_rest() -> None:
     stub.close()
 
 
-async def test_refusal_of_the_group_leaves_missing_partitions_missing() -> None:
-    """As Kafka, which looks for the partitions first."""
+async def test_unknown_partition_error_takes_precedence_over_a_group_error() -> None:
     stub = await coordinating()
     await stable(stub)
     wanted = [{"name": "t", "partitions": [offset(0, 2), offset(9, 3)]}]
@@ -87,10 +84,10 @@ async def test_refusal_of_the_group_leaves_missing_partitions_missing() -> None:
 @pytest.mark.parametrize(
     ("version", "want"), [(8, ErrorCode.ILLEGAL_GENERATION), (9, ErrorCode.GROUP_ID_NOT_FOUND)]
 )
-async def test_group_that_is_not_there_is_said_by_version(
+async def test_unknown_group_error_code_depends_on_the_version(
     version: int, want: ErrorCode
 ) -> None:
-    """Version 9 is the first whose clients know that word (KIP-848)."""
+    """Clients understand GROUP_ID_NOT_FOUND from version 9 (KIP-848)."""
     stub = await coordinating()
     wanted = [{"name": "t", "partitions": [offset(0, 2)]}]
     got = await commit(stub, version, wanted, generation_id_or_member_epoch=3, member_id="m")
@@ -98,7 +95,7 @@ async def test_group_that_is_not_there_is_said_by_version(
     assert got == [want]
 
 
-async def test_retention_of_its_own_is_kept() -> None:
+async def test_request_retention_time_sets_the_offset_expiry() -> None:
     """OffsetCommit 2 to 4; -1 leaves it to offsets.retention.minutes."""
     stub = await coordinating()
     wanted = [{"name": "t", "partitions": [offset(0, 2)]}]
@@ -108,8 +105,7 @@ async def test_retention_of_its_own_is_kept() -> None:
     assert found.expire_timestamp_ms == stub.clock.wall_ms() + 1_000
 
 
-async def test_broker_that_does_not_coordinate_says_so() -> None:
-    """NOT_COORDINATOR sends a client back to FindCoordinator."""
+async def test_offset_commit_on_another_broker_gets_not_coordinator() -> None:
     stub = await coordinating(replicas=(2,))
     wanted = [{"name": "t", "partitions": [offset(0, 2)]}]
     assert await commit(stub, 9, wanted) == [ErrorCode.NOT_COORDINATOR]

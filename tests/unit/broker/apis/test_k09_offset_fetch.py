@@ -1,4 +1,4 @@
-"""OffsetFetch: what is committed, and no error where nothing is."""
+"""OffsetFetch: committed offsets, and -1 for partitions without one."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import pytest
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code, registered
 from tests.support.group_stub import coordinating
 
@@ -22,7 +23,7 @@ async def committed(stub: BrokerStub, group_id: str = "g") -> None:
         "committed_metadata": "note",
     }
     await stub.ask(
-        8,
+        ApiKey.OFFSET_COMMIT,
         9,
         group_id=group_id,
         generation_id_or_member_epoch=-1,
@@ -46,9 +47,11 @@ async def fetch(
         ]
     if version >= 8:
         groups = [{"group_id": group_id, "topics": topics}]
-        [whole] = (await stub.ask(9, version, groups=groups, **fields)).groups
+        [whole] = (await stub.ask(ApiKey.OFFSET_FETCH, version, groups=groups, **fields)).groups
     else:
-        whole = await stub.ask(9, version, group_id=group_id, topics=topics, **fields)
+        whole = await stub.ask(
+            ApiKey.OFFSET_FETCH, version, group_id=group_id, topics=topics, **fields
+        )
     error = code(whole) if version >= 2 else ErrorCode.NONE
     return error, {
         (names[topic.topic_id] if version >= 10 else topic.name, each.partition_index): each
@@ -57,9 +60,8 @@ async def fetch(
     }
 
 
-@pytest.mark.parametrize("version", registered(9))
-async def test_every_version_has_the_offset(version: int) -> None:
-    """With its metadata, and from version 5 on the leader epoch."""
+@pytest.mark.parametrize("version", registered(ApiKey.OFFSET_FETCH))
+async def test_committed_offset_is_returned_in_every_version(version: int) -> None:
     stub = await coordinating()
     await committed(stub)
     error, found = await fetch(stub, version, [{"name": "t", "partition_indexes": [0, 1]}])
@@ -71,9 +73,8 @@ async def test_every_version_has_the_offset(version: int) -> None:
         assert (first.committed_leader_epoch, second.committed_leader_epoch) == (7, -1)
 
 
-@pytest.mark.parametrize("version", registered(9))
-async def test_unknown_group_is_no_error(version: int) -> None:
-    """Clients of every language rely on it: -1 for each partition."""
+@pytest.mark.parametrize("version", registered(ApiKey.OFFSET_FETCH))
+async def test_unknown_group_returns_offset_minus_one_without_an_error(version: int) -> None:
     stub = await coordinating()
     error, found = await fetch(
         stub, version, [{"name": "t", "partition_indexes": [3]}], "nobody"
@@ -83,8 +84,7 @@ async def test_unknown_group_is_no_error(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", [2, 7, 8, 9, 10])
-async def test_null_asks_for_all(version: int) -> None:
-    """Every partition that the group has an offset of."""
+async def test_null_topic_list_returns_all_committed_offsets(version: int) -> None:
     stub = await coordinating()
     await committed(stub)
     _, found = await fetch(stub, version, None)
@@ -93,8 +93,8 @@ async def test_null_asks_for_all(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", [1, 2, 8])
-async def test_broker_that_does_not_coordinate_says_so(version: int) -> None:
-    """For the whole group; version 1 has room for it in the partitions only."""
+async def test_offset_fetch_on_another_broker_gets_not_coordinator(version: int) -> None:
+    """Version 1 has no top-level error code, so the partitions carry it."""
     stub = await coordinating(replicas=(2,))
     error, found = await fetch(stub, version, [{"name": "t", "partition_indexes": [0]}])
     stub.close()
@@ -104,13 +104,13 @@ async def test_broker_that_does_not_coordinate_says_so(version: int) -> None:
         assert (error, found) == (ErrorCode.NOT_COORDINATOR, {})
 
 
-async def test_several_groups_are_answered_each() -> None:
+async def test_batched_offset_fetch_returns_each_groups_offsets() -> None:
     """KIP-709."""
     stub = await coordinating()
     await committed(stub, "h")
     topics = [{"name": "t", "partition_indexes": [0]}]
     groups = [{"group_id": each, "topics": topics} for each in ("g", "h")]
-    answer = await stub.ask(9, 8, groups=groups, require_stable=True)
+    answer = await stub.ask(ApiKey.OFFSET_FETCH, 8, groups=groups, require_stable=True)
     stub.close()
     assert [
         (group.group_id, group.topics[0].partitions[0].committed_offset)
@@ -118,8 +118,7 @@ async def test_several_groups_are_answered_each() -> None:
     ] == [("g", -1), ("h", 5)]
 
 
-async def test_an_offset_belongs_to_one_topic_id() -> None:
-    """A request by id gets no offset of an older topic with the same name."""
+async def test_fetch_by_topic_id_ignores_offsets_of_an_older_topic_with_that_name() -> None:
     stub = await coordinating()
     old = OffsetToCommit("t", 0, 5, topic_id=UUID(int=9))
     command = CommitOffsets("g", -1, "", None, (old,))
@@ -128,7 +127,9 @@ async def test_an_offset_belongs_to_one_topic_id() -> None:
     _, by_name = await fetch(stub, 9, topics)
     _, by_id = await fetch(stub, 10, topics)
     unknown = [{"topic_id": UUID(int=9), "partition_indexes": [0]}]
-    answer = await stub.ask(9, 10, groups=[{"group_id": "g", "topics": unknown}])
+    answer = await stub.ask(
+        ApiKey.OFFSET_FETCH, 10, groups=[{"group_id": "g", "topics": unknown}]
+    )
     stub.close()
     assert by_name["t", 0].committed_offset == 5
     assert (code(by_id["t", 0]), by_id["t", 0].committed_offset) == (ErrorCode.NONE, -1)

@@ -1,10 +1,11 @@
-"""JoinGroup: what the versions say, and what is refused by its form."""
+"""JoinGroup: differences between versions, and request validation."""
 
 from __future__ import annotations
 
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code, registered
 from tests.support.group_stub import coordinating, joining
 
@@ -18,9 +19,9 @@ async def joined(stub: BrokerStub, version: int) -> object:
     return answer
 
 
-@pytest.mark.parametrize("version", registered(11))
-async def test_every_version_joins(version: int) -> None:
-    """The first member leads and hears of itself; from 4 on it needs its id first (KIP-394)."""
+@pytest.mark.parametrize("version", registered(ApiKey.JOIN_GROUP))
+async def test_first_member_becomes_group_leader_in_every_version(version: int) -> None:
+    """From version 4, it must first obtain a member id (KIP-394)."""
     stub = await coordinating()
     answer = await joined(stub, version)
     stub.close()
@@ -33,7 +34,7 @@ async def test_every_version_joins(version: int) -> None:
         assert answer.protocol_type == "consumer"
 
 
-async def test_static_member_joins_at_once() -> None:
+async def test_static_member_joins_without_member_id_required() -> None:
     """KIP-345."""
     stub = await coordinating()
     answer = await joining(stub, 9, group_instance_id="i")
@@ -41,7 +42,7 @@ async def test_static_member_joins_at_once() -> None:
     assert (code(answer), answer.members[0].group_instance_id) == (ErrorCode.NONE, "i")
 
 
-async def test_old_members_have_one_timeout_for_both() -> None:
+async def test_version_0_uses_the_session_timeout_as_rebalance_timeout() -> None:
     """Version 0 knows no rebalance timeout (KIP-62)."""
     stub = await coordinating()
     await joined(stub, 0)
@@ -62,26 +63,23 @@ async def test_old_members_have_one_timeout_for_both() -> None:
         ({}, ErrorCode.UNKNOWN_MEMBER_ID, "m"),
     ],
 )
-async def test_refusals_name_the_member(
+async def test_join_group_errors_echo_the_member_id(
     fields: dict[str, object], want: ErrorCode, member_id: str
 ) -> None:
-    """group.min.session.timeout.ms and group.max.session.timeout.ms are Kafka's."""
     stub = await coordinating()
     answer = await joining(stub, 5, member_id="m", **fields)
     stub.close()
     assert (code(answer), answer.member_id, answer.protocol_name) == (want, member_id, "")
 
 
-async def test_broker_that_does_not_coordinate_says_so() -> None:
-    """Without a member id."""
+async def test_join_group_on_another_broker_gets_not_coordinator() -> None:
     stub = await coordinating(replicas=(2,))
     answer = await joining(stub, 9, member_id="m")
     stub.close()
     assert (code(answer), answer.member_id) == (ErrorCode.NOT_COORDINATOR, "")
 
 
-async def test_group_that_the_log_does_not_take_is_not_available() -> None:
-    """Too few replicas for acks=all: the client tries again."""
+async def test_join_group_under_min_isr_gets_coordinator_not_available() -> None:
     stub = await coordinating(replicas=(1, 2), **{"min.insync.replicas": 2})
     stub.fence(2)
     answer = await joining(stub, 3)

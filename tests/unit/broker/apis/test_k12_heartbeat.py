@@ -5,19 +5,25 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import code, registered
 from tests.support.group_stub import coordinating, stable
 
 
-@pytest.mark.parametrize("version", registered(12))
-async def test_every_version_beats(version: int) -> None:
-    """Member and generation are looked at."""
+@pytest.mark.parametrize("version", registered(ApiKey.HEARTBEAT))
+async def test_heartbeat_validates_group_member_and_generation_in_every_version(
+    version: int,
+) -> None:
     stub = await coordinating()
     joined = await stable(stub)
     got = [
         code(
             await stub.ask(
-                12, version, group_id=group_id, generation_id=generation, member_id=member_id
+                ApiKey.HEARTBEAT,
+                version,
+                group_id=group_id,
+                generation_id=generation,
+                member_id=member_id,
             )
         )
         for group_id, generation, member_id in (
@@ -38,10 +44,10 @@ async def test_every_version_beats(version: int) -> None:
     ]
 
 
-async def test_everybody_is_alive_while_the_group_is_loaded() -> None:
-    """Nobody shall be thrown out because a coordinator failed over."""
+async def test_heartbeat_succeeds_while_the_coordinator_is_loading() -> None:
+    """A coordinator failover must not evict members."""
     stub = await coordinating(replicas=(1,))
     stub.groups.of("g").loading = True
-    answer = await stub.ask(12, 4, group_id="g", generation_id=1, member_id="m")
+    answer = await stub.ask(ApiKey.HEARTBEAT, 4, group_id="g", generation_id=1, member_id="m")
     stub.close()
     assert code(answer) == ErrorCode.NONE

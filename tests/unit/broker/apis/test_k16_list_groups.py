@@ -7,16 +7,17 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import code, registered
 from tests.support.group_stub import coordinating, stable
 
 
-@pytest.mark.parametrize("version", registered(16))
-async def test_every_version_lists(version: int) -> None:
+@pytest.mark.parametrize("version", registered(ApiKey.LIST_GROUPS))
+async def test_groups_are_listed_in_every_version(version: int) -> None:
     """From 4 on with states (KIP-518), from 5 on with types."""
     stub = await coordinating()
     await stable(stub)
-    answer = await stub.ask(16, version)
+    answer = await stub.ask(ApiKey.LIST_GROUPS, version)
     stub.close()
     [group] = answer.groups
     assert (code(answer), group.group_id, group.protocol_type) == (0, "g", "consumer")
@@ -35,19 +36,20 @@ async def test_every_version_lists(version: int) -> None:
         ({"types_filter": ["consumer"]}, 0),
     ],
 )
-async def test_filters_leave_out_others(filters: Any, found: int) -> None:
-    """Without regard to case."""
+async def test_state_and_type_filters_match_case_insensitively(
+    filters: Any, found: int
+) -> None:
     stub = await coordinating()
     await stable(stub)
-    answer = await stub.ask(16, 5, **filters)
+    answer = await stub.ask(ApiKey.LIST_GROUPS, 5, **filters)
     stub.close()
     assert len(answer.groups) == found
 
 
-async def test_list_is_not_whole_while_a_partition_is_loaded() -> None:
-    """COORDINATOR_LOAD_IN_PROGRESS: a list that lacks groups would be a lie."""
+async def test_list_groups_fails_while_the_coordinator_is_loading() -> None:
+    """Otherwise the list would silently be incomplete."""
     stub = await coordinating()
     stub.groups.of("g").loading = True
-    answer = await stub.ask(16, 5)
+    answer = await stub.ask(ApiKey.LIST_GROUPS, 5)
     stub.close()
     assert (code(answer), answer.groups) == (ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ())

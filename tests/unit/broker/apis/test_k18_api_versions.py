@@ -1,4 +1,4 @@
-"""ApiVersions: what is listed, and whom it is told."""
+"""ApiVersions: version ranges, features and request validation."""
 
 from __future__ import annotations
 
@@ -8,14 +8,16 @@ from minikafka.broker.apis.k18_api_versions import unsupported_version
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import CLUSTER_ID, BrokerStub, code
 
 
 @pytest.mark.parametrize("version", [0, 2, 3, 4, 5])
-async def test_list_is_the_table_of_versions(version: int) -> None:
-    """Every client sees the same ranges, sorted by key, without those between brokers."""
+async def test_api_versions_lists_the_client_apis_of_the_release(version: int) -> None:
     stub = BrokerStub()
-    answer = await stub.ask(18, version, client_software_name="a", client_software_version="1")
+    answer = await stub.ask(
+        ApiKey.API_VERSIONS, version, client_software_name="a", client_software_version="1"
+    )
     stub.close()
     listed = [(each.api_key, each.min_version, each.max_version) for each in answer.api_keys]
     assert code(answer) == ErrorCode.NONE
@@ -25,10 +27,12 @@ async def test_list_is_the_table_of_versions(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", [3, 4])
-async def test_features_are_those_of_a_new_cluster(version: int) -> None:
+async def test_api_versions_reports_the_default_feature_levels(version: int) -> None:
     """Features with the lowest level 0 are listed for newer clients only (KAFKA-17492)."""
     stub = BrokerStub()
-    answer = await stub.ask(18, version, client_software_name="a", client_software_version="1")
+    answer = await stub.ask(
+        ApiKey.API_VERSIONS, version, client_software_name="a", client_software_version="1"
+    )
     stub.close()
     supported = {f.name: (f.min_version, f.max_version) for f in answer.supported_features}
     finalized = {f.name: f.max_version_level for f in answer.finalized_features}
@@ -42,7 +46,9 @@ async def test_features_are_those_of_a_new_cluster(version: int) -> None:
 async def test_old_release_has_no_features() -> None:
     """Kafka 2.8 with ZooKeeper has no epoch either."""
     stub = BrokerStub(release="2.8")
-    answer = await stub.ask(18, 3, client_software_name="a", client_software_version="1")
+    answer = await stub.ask(
+        ApiKey.API_VERSIONS, 3, client_software_name="a", client_software_version="1"
+    )
     stub.close()
     assert (answer.supported_features, answer.finalized_features) == ((), ())
     assert answer.finalized_features_epoch == 0
@@ -65,22 +71,24 @@ async def test_old_release_has_no_features() -> None:
         ("ä", "1", ErrorCode.INVALID_REQUEST),
     ],
 )
-async def test_client_that_names_itself_badly_is_told_nothing(
+async def test_invalid_client_software_name_or_version_is_rejected(
     name: str, software_version: str, want: ErrorCode
 ) -> None:
     """Name and version consist of letters, digits, dots and dashes, with neither at an end."""
     stub = BrokerStub()
     answer = await stub.ask(
-        18, 3, client_software_name=name, client_software_version=software_version
+        ApiKey.API_VERSIONS,
+        3,
+        client_software_name=name,
+        client_software_version=software_version,
     )
     stub.close()
     assert code(answer) == want
     assert bool(answer.api_keys) == (want is ErrorCode.NONE)
 
 
-def test_answer_to_an_unknown_version_names_the_known_ones() -> None:
-    """The client of the future learns in version 0 which version to use."""
-    answer = build_response(18, 0, unsupported_version(get_release("4.3")))
+def test_unsupported_version_response_lists_the_supported_range() -> None:
+    answer = build_response(ApiKey.API_VERSIONS, 0, unsupported_version(get_release("4.3")))
     assert code(answer) == ErrorCode.UNSUPPORTED_VERSION
     assert [(e.api_key, e.min_version, e.max_version) for e in answer.api_keys] == [(18, 0, 4)]
 
@@ -96,12 +104,14 @@ def test_answer_to_an_unknown_version_names_the_known_ones() -> None:
         (None, 1, ErrorCode.INVALID_REQUEST),
     ],
 )
-async def test_client_learns_that_it_has_reached_another_broker(
+async def test_wrong_cluster_or_node_id_gets_rebootstrap_required(
     cluster_id: str | None, node_id: int, want: ErrorCode
 ) -> None:
     """An address can belong to another cluster after a while (KIP-1242)."""
     stub = BrokerStub()
     names = {"client_software_name": "a", "client_software_version": "1"}
-    answer = await stub.ask(18, 5, cluster_id=cluster_id, node_id=node_id, **names)
+    answer = await stub.ask(
+        ApiKey.API_VERSIONS, 5, cluster_id=cluster_id, node_id=node_id, **names
+    )
     stub.close()
     assert code(answer) == want

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 TIMEOUT_MS = 1000
@@ -19,13 +20,14 @@ def topic(name: str, partitions: int = 2, factor: int = 3, **more: Any) -> dict[
 
 async def create(stub: BrokerStub, version: int, *topics: dict[str, Any], **more: Any) -> Any:
     """Return the topics of the answer."""
-    answer = await stub.ask(19, version, topics=topics, **{"timeout": TIMEOUT_MS, **more})
+    answer = await stub.ask(
+        ApiKey.CREATE_TOPICS, version, topics=topics, **{"timeout": TIMEOUT_MS, **more}
+    )
     stub.close()
     return answer.topics
 
 
-async def test_new_topic_is_described_in_the_answer() -> None:
-    """Id, counts and all configs come back, each config with a source that Java knows."""
+async def test_create_topics_response_has_topic_id_counts_and_configs() -> None:
     stub = BrokerStub()
     configs = [{"name": "retention.ms", "value": "1000"}]
     (created,) = await create(stub, 7, topic("t", configs=configs))
@@ -38,8 +40,8 @@ async def test_new_topic_is_described_in_the_answer() -> None:
     assert min(each.config_source for each in created.configs) > 0
 
 
-async def test_refused_topic_spoils_no_other() -> None:
-    """Each topic has its own error; configs of a refused one are empty, never null (trap 6)."""
+async def test_invalid_topic_does_not_fail_the_other_topics() -> None:
+    """The configs of a rejected topic are empty, never null."""
     stub = BrokerStub()
     answers = await create(stub, 5, topic("a b"), topic("t"), topic("u", factor=4))
     codes = {each.name: code(each) for each in answers}
@@ -52,15 +54,13 @@ async def test_refused_topic_spoils_no_other() -> None:
     assert [each.configs for each in answers if each.name != "t"] == [(), ()]
 
 
-async def test_bad_config_is_refused_also_when_only_validating() -> None:
-    """INVALID_CONFIG comes with validate_only as well (trap 11)."""
+async def test_validate_only_rejects_an_invalid_config() -> None:
     bad = topic("t", configs=[{"name": "nope", "value": "1"}])
     (refused,) = await create(BrokerStub(), 7, bad, validate_only=True)
     assert code(refused) == ErrorCode.INVALID_CONFIG
 
 
-async def test_validating_creates_nothing() -> None:
-    """A good topic is answered as if created, and is not."""
+async def test_validate_only_creates_no_topic() -> None:
     stub = BrokerStub()
     (valid,) = await create(stub, 7, topic("t"), validate_only=True)
     assert (code(valid), valid.num_partitions) == (ErrorCode.NONE, 2)
@@ -68,7 +68,6 @@ async def test_validating_creates_nothing() -> None:
 
 
 async def test_assignment_of_replicas_is_honoured() -> None:
-    """A manual assignment decides on partitions and replicas."""
     stub = BrokerStub()
     manual = [
         {"partition_index": 1, "broker_ids": [3]},
@@ -79,16 +78,14 @@ async def test_assignment_of_replicas_is_honoured() -> None:
 
 
 @pytest.mark.parametrize("timeout_ms", [0, -1])
-async def test_time_that_is_up_creates_nothing(timeout_ms: int) -> None:
-    """A timeout that is not positive has passed before the controller looks."""
+async def test_non_positive_timeout_creates_no_topic(timeout_ms: int) -> None:
     stub = BrokerStub()
     answers = await create(stub, 7, topic("t"), topic("t"), timeout=timeout_ms)
     assert [(each.name, code(each)) for each in answers] == [("t", ErrorCode.REQUEST_TIMED_OUT)]
     assert stub.image.topics == {}
 
 
-async def test_other_broker_forwards_to_the_controller() -> None:
-    """Clients may ask any broker; the controller's answer is theirs."""
+async def test_create_topics_is_forwarded_to_the_controller() -> None:
     stub = BrokerStub(controller_id=2)
     (created,) = await create(stub, 7, topic("t"))
     assert (code(created), stub.forwarded) == (ErrorCode.NONE, [19])

@@ -7,6 +7,7 @@ import uuid
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 TIMEOUT_MS = 1000
@@ -22,11 +23,12 @@ async def stub_with_topics(**config: str) -> BrokerStub:
 
 
 @pytest.mark.parametrize("version", [1, 3, 5])
-async def test_names_are_deleted_each_on_its_own(version: int) -> None:
-    """A known name goes, an unknown one is reported, one named twice stays."""
+async def test_delete_by_name_reports_unknown_and_duplicate_topics_separately(
+    version: int,
+) -> None:
     stub = await stub_with_topics()
     answer = await stub.ask(
-        20, version, topic_names=["a", "nope", "b", "b"], timeout=TIMEOUT_MS
+        ApiKey.DELETE_TOPICS, version, topic_names=["a", "nope", "b", "b"], timeout=TIMEOUT_MS
     )
     stub.close()
     assert {each.name: code(each) for each in answer.responses} == {
@@ -37,7 +39,7 @@ async def test_names_are_deleted_each_on_its_own(version: int) -> None:
     assert sorted(stub.image.topics) == ["b"]
 
 
-async def test_ids_are_deleted_and_unknown_ones_reported() -> None:
+async def test_delete_by_topic_id_rejects_unknown_and_ambiguous_entries() -> None:
     """From version 6 on a topic is named by name or by id, never by both or neither."""
     stub = await stub_with_topics()
     asked = [
@@ -46,7 +48,7 @@ async def test_ids_are_deleted_and_unknown_ones_reported() -> None:
         {"name": "b", "topic_id": ABSENT_ID},
         {"name": None},
     ]
-    answer = await stub.ask(20, 6, topics=asked, timeout=TIMEOUT_MS)
+    answer = await stub.ask(ApiKey.DELETE_TOPICS, 6, topics=asked, timeout=TIMEOUT_MS)
     stub.close()
     assert [(each.name, code(each)) for each in answer.responses] == [
         ("a", ErrorCode.NONE),
@@ -61,19 +63,24 @@ async def test_ids_are_deleted_and_unknown_ones_reported() -> None:
     ("version", "want"),
     [(2, ErrorCode.INVALID_REQUEST), (3, ErrorCode.TOPIC_DELETION_DISABLED)],
 )
-async def test_deletion_can_be_switched_off(version: int, want: ErrorCode) -> None:
-    """With delete.topic.enable=false nothing goes, said in words the version has (KIP-322)."""
+async def test_delete_topic_enable_false_rejects_deletion(
+    version: int, want: ErrorCode
+) -> None:
+    """The error code depends on the version (KIP-322)."""
     stub = await stub_with_topics(delete_topic_enable="false")
-    answer = await stub.ask(20, version, topic_names=["a"], timeout=TIMEOUT_MS)
+    answer = await stub.ask(
+        ApiKey.DELETE_TOPICS, version, topic_names=["a"], timeout=TIMEOUT_MS
+    )
     stub.close()
     assert [code(each) for each in answer.responses] == [want]
     assert "a" in stub.image.topics
 
 
-async def test_time_that_is_up_deletes_nothing() -> None:
-    """A timeout of 0 refuses every topic without a text."""
+async def test_zero_timeout_deletes_no_topic() -> None:
     stub = await stub_with_topics()
-    answer = await stub.ask(20, 6, topics=[{"name": "a"}, {"name": "b"}], timeout=0)
+    answer = await stub.ask(
+        ApiKey.DELETE_TOPICS, 6, topics=[{"name": "a"}, {"name": "b"}], timeout=0
+    )
     stub.close()
     assert [(each.name, code(each), each.error_message) for each in answer.responses] == [
         ("a", ErrorCode.REQUEST_TIMED_OUT, None),

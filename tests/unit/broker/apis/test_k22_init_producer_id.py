@@ -1,4 +1,4 @@
-"""InitProducerId: ids for idempotent producers, an honest no for transactional ones."""
+"""InitProducerId: ids for idempotent producers, and request validation."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 TRANSACTION_TIMEOUT_MAX_MS = 900_000
@@ -15,7 +16,7 @@ TRANSACTION_TIMEOUT_MAX_MS = 900_000
 async def init(stub: BrokerStub, version: int = 5, **fields: Any) -> tuple[ErrorCode, int, int]:
     """Return code, producer id and epoch of the answer."""
     asked = {"transactional_id": None, "transaction_timeout": 1000, **fields}
-    answer = await stub.ask(22, version, **asked)
+    answer = await stub.ask(ApiKey.INIT_PRODUCER_ID, version, **asked)
     stub.close()
     return code(answer), answer.producer_id, answer.producer_epoch
 
@@ -29,8 +30,7 @@ async def test_no_two_producers_get_the_same_id(version: int) -> None:
     assert first[1] != second[1]
 
 
-async def test_former_id_of_an_idempotent_producer_is_not_kept() -> None:
-    """Without a transactional id, id and epoch are new whatever they were."""
+async def test_idempotent_producer_gets_a_new_id_when_it_reinitializes() -> None:
     error, producer_id, epoch = await init(BrokerStub(), producer_id=5, producer_epoch=7)
     assert (error, epoch) == (ErrorCode.NONE, 0)
     assert producer_id != 5
@@ -56,6 +56,7 @@ async def test_former_id_of_an_idempotent_producer_is_not_kept() -> None:
         ),
     ],
 )
-async def test_refusal_carries_no_id(fields: dict[str, Any], want: ErrorCode) -> None:
-    """Half an identity is refused; a transactional id is checked, and has no coordinator."""
+async def test_init_producer_id_errors_return_no_id_or_epoch(
+    fields: dict[str, Any], want: ErrorCode
+) -> None:
     assert await init(BrokerStub(), **fields) == (want, -1, -1)

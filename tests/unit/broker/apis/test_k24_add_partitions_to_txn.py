@@ -8,8 +8,7 @@ from minikafka.core.base.errors import ErrorCode
 from tests.unit.broker.apis.transacting import ADD, add, end, init, transacting
 
 
-async def test_one_partition_that_is_not_there_keeps_all_out() -> None:
-    """The others were not attempted."""
+async def test_unknown_partition_prevents_adding_the_others() -> None:
     stub = await transacting()
     _, producer_id, epoch = await init(stub)
     assert await add(stub, (producer_id, epoch), 0, 9) == [
@@ -19,8 +18,7 @@ async def test_one_partition_that_is_not_there_keeps_all_out() -> None:
     stub.close()
 
 
-async def test_who_is_not_the_owner_adds_nothing() -> None:
-    """By producer id, and by epoch in words that the version knows."""
+async def test_wrong_producer_id_or_epoch_cannot_add_partitions() -> None:
     stub = await transacting()
     _, producer_id, epoch = await init(stub)
     stranger = await add(stub, (producer_id + 1, epoch), 0)
@@ -62,8 +60,7 @@ async def test_several_transactions_are_verified_in_one_request() -> None:
 
 
 @pytest.mark.parametrize("verify_only", [True, False])
-async def test_unknown_partitions_come_before_the_producer(verify_only: bool) -> None:
-    """The other partitions of the transaction are not looked at."""
+async def test_unknown_partitions_are_checked_before_the_producer_id(verify_only: bool) -> None:
     stub = await transacting()
     transaction = {
         "transactional_id": "stranger",

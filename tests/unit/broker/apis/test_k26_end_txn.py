@@ -11,10 +11,10 @@ from tests.unit.broker.apis.transacting import END, add, end, init, marks, trans
 
 @pytest.mark.parametrize("committed", [True, False])
 @pytest.mark.parametrize("version", registered(END))
-async def test_every_partition_is_told_how_its_transaction_ended(
+async def test_end_txn_writes_a_marker_to_every_partition(
     version: int, committed: bool
 ) -> None:
-    """By one marker each; from version 5 on in the next epoch, which the answer tells."""
+    """From version 5, the markers and the response have the bumped epoch."""
     stub = await transacting()
     _, *producer = await init(stub)
     assert await add(stub, (producer[0], 0), 0, 1) == [ErrorCode.NONE] * 2
@@ -35,7 +35,7 @@ async def test_every_partition_is_told_how_its_transaction_ended(
     ("version", "want"),
     [(1, ErrorCode.INVALID_PRODUCER_EPOCH), (2, ErrorCode.PRODUCER_FENCED)],
 )
-async def test_a_former_producer_is_told_in_words_that_it_knows(
+async def test_fenced_producer_error_code_depends_on_the_version(
     version: int, want: ErrorCode
 ) -> None:
     """KIP-588: PRODUCER_FENCED is newer than the API."""
@@ -46,8 +46,7 @@ async def test_a_former_producer_is_told_in_words_that_it_knows(
     stub.close()
 
 
-async def test_until_the_markers_are_written_everybody_waits() -> None:
-    """CONCURRENT_TRANSACTIONS for the owner and for who wants to be."""
+async def test_requests_get_concurrent_transactions_until_the_markers_are_written() -> None:
     stub = await transacting()
     _, producer_id, epoch = await init(stub)
     await add(stub, (producer_id, epoch), 0)

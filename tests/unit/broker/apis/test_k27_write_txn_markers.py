@@ -33,8 +33,7 @@ async def write(
     ]
 
 
-async def test_each_partition_succeeds_or_fails_by_itself() -> None:
-    """A partition that is not there does not keep the marker from the other."""
+async def test_unknown_partition_does_not_block_markers_for_the_others() -> None:
     stub = await transacting()
     unknown = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     assert await write(stub, 0, 9) == [ErrorCode.NONE, unknown]
@@ -42,8 +41,7 @@ async def test_each_partition_succeeds_or_fails_by_itself() -> None:
     stub.close()
 
 
-async def test_former_coordinators_and_former_producers_are_fenced() -> None:
-    """By the epochs of the last marker in the log."""
+async def test_markers_with_an_old_coordinator_or_producer_epoch_are_fenced() -> None:
     stub = await transacting()
     assert await write(stub, 0, epoch=1) == [ErrorCode.NONE]
     assert await write(stub, 0, epoch=1, coordinator_epoch=2) == [

@@ -1,4 +1,4 @@
-"""TxnOffsetCommit and AddOffsetsToTxn: offsets that count with the marker."""
+"""TxnOffsetCommit and AddOffsetsToTxn: offsets that take effect with the commit marker."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import pytest
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code, registered
 from tests.support.group_stub import topic_label
 from tests.unit.broker.apis.transacting import end, init, transacting
@@ -25,7 +26,7 @@ async def add_group(stub: BrokerStub, producer: tuple[int, int], version: int = 
     """Make group `g` part of the transaction."""
     producer_id, epoch = producer
     answer = await stub.ask(
-        25,
+        ApiKey.ADD_OFFSETS_TO_TXN,
         version,
         transactional_id="x",
         producer_id=producer_id,
@@ -41,7 +42,7 @@ async def commit(
     """Commit an offset of `g` for partition 0 of `t`."""
     partition = {"partition_index": 0, "committed_offset": offset, "committed_metadata": "m"}
     answer = await stub.ask(
-        28,
+        ApiKey.TXN_OFFSET_COMMIT,
         version,
         transactional_id="x",
         group_id="g",
@@ -56,15 +57,18 @@ async def commit(
 async def fetched(stub: BrokerStub, *, stable: bool = False) -> tuple[int, ErrorCode]:
     """Return the committed offset, and what is wrong with it."""
     topics = [{"name": "t", "partition_indexes": [0]}]
-    answer = await stub.ask(9, 7, group_id="g", topics=topics, require_stable=stable)
+    answer = await stub.ask(
+        ApiKey.OFFSET_FETCH, 7, group_id="g", topics=topics, require_stable=stable
+    )
     found = answer.topics[0].partitions[0]
     return found.committed_offset, code(found)
 
 
 @pytest.mark.parametrize("committed", [True, False])
-@pytest.mark.parametrize("version", registered(28))
-async def test_an_offset_is_seen_with_the_marker(version: int, committed: bool) -> None:
-    """Until then readers that want it stable are told to wait; after an abort there is none."""
+@pytest.mark.parametrize("version", registered(ApiKey.TXN_OFFSET_COMMIT))
+async def test_transactional_offset_is_visible_only_after_the_commit_marker(
+    version: int, committed: bool
+) -> None:
     stub, producer = await offering()
     assert await add_group(stub, producer) is ErrorCode.NONE
     assert await commit(stub, producer, 5, version) is ErrorCode.NONE
@@ -76,8 +80,8 @@ async def test_an_offset_is_seen_with_the_marker(version: int, committed: bool) 
     stub.close()
 
 
-async def test_a_group_is_added_by_the_commit_itself() -> None:
-    """From version 5 on; its partition gets the marker like any other (KIP-890)."""
+async def test_txn_offset_commit_version_5_adds_the_group_implicitly() -> None:
+    """See KIP-890."""
     stub, producer = await offering()
     assert await commit(stub, producer, 5, 5) is ErrorCode.NONE
     await end(stub, producer, version=5)
@@ -86,8 +90,10 @@ async def test_a_group_is_added_by_the_commit_itself() -> None:
     stub.close()
 
 
-@pytest.mark.parametrize("version", [each for each in registered(28) if each < 5])
-async def test_a_group_that_was_not_added_is_refused(version: int) -> None:
+@pytest.mark.parametrize(
+    "version", [each for each in registered(ApiKey.TXN_OFFSET_COMMIT) if each < 5]
+)
+async def test_txn_offset_commit_without_add_offsets_to_txn_is_rejected(version: int) -> None:
     """Its partition would never get a marker. From version 4 on, the producer can abort (KIP-890)."""
     stub, producer = await offering()
     refusal = ErrorCode.TRANSACTION_ABORTABLE if version >= 4 else ErrorCode.INVALID_TXN_STATE
@@ -96,20 +102,21 @@ async def test_a_group_that_was_not_added_is_refused(version: int) -> None:
     stub.close()
 
 
-async def test_verification_ends_with_the_dynamic_config() -> None:
-    """transaction.partition.verification.enable changes without a restart (KIP-226)."""
+async def test_partition_verification_can_be_disabled_dynamically() -> None:
     stub, producer = await offering()
     assert await commit(stub, producer, 5) is not ErrorCode.NONE
     name = "transaction.partition.verification.enable"
     change = {"name": name, "config_operation": 0, "value": "false"}
     resource = {"resource_type": 4, "resource_name": "", "configs": [change]}
-    await stub.ask(44, 1, resources=[resource], validate_only=False)
+    await stub.ask(
+        ApiKey.INCREMENTAL_ALTER_CONFIGS, 1, resources=[resource], validate_only=False
+    )
     assert await commit(stub, producer, 5) is ErrorCode.NONE
     stub.close()
 
 
-async def test_who_names_a_member_is_held_to_it() -> None:
-    """A consumer that is in the group no longer must not have its offsets committed (KIP-447)."""
+async def test_txn_offset_commit_from_a_former_member_is_rejected() -> None:
+    """See KIP-447."""
     stub, producer = await offering()
     await add_group(stub, producer)
     gone = {"generation_id": 3, "member_id": "gone"}
@@ -121,7 +128,7 @@ async def test_who_names_a_member_is_held_to_it() -> None:
     ("version", "refusal"),
     [(5, ErrorCode.ILLEGAL_GENERATION), (6, ErrorCode.GROUP_ID_NOT_FOUND)],
 )
-async def test_a_member_of_no_group_is_refused_by_version(
+async def test_unknown_group_error_code_depends_on_the_version(
     version: int, refusal: ErrorCode
 ) -> None:
     """Producers know GROUP_ID_NOT_FOUND since KIP-1319."""
@@ -131,8 +138,7 @@ async def test_a_member_of_no_group_is_refused_by_version(
     stub.close()
 
 
-async def test_a_new_coordinator_of_the_group_knows_what_is_pending() -> None:
-    """It reads offsets and markers of transactions from the log."""
+async def test_new_group_coordinator_reloads_pending_transactional_offsets() -> None:
     stub, producer = await offering()
     await add_group(stub, producer)
     await commit(stub, producer, 5)

@@ -51,7 +51,6 @@ async def request_all(stub: BrokerStub) -> tuple[Any, Any, Any]:
 
 
 async def test_admin_creates_describes_and_deletes_acls() -> None:
-    """The descriptions are by resource."""
     created, described, deleted = await request_all(stub_of("admin"))
     assert code(created) == ErrorCode.NONE
     (resource,) = described.resources
@@ -61,13 +60,12 @@ async def test_admin_creates_describes_and_deletes_acls() -> None:
 
 
 @pytest.mark.parametrize("user", ["alice", "ANONYMOUS"])
-async def test_other_users_cannot(user: str) -> None:
+async def test_acl_requests_without_cluster_permission_are_rejected(user: str) -> None:
     """They need ALTER or DESCRIBE on the cluster."""
     for result in await request_all(stub_of(user)):
         assert code(result) == ErrorCode.CLUSTER_AUTHORIZATION_FAILED
 
 
-async def test_without_an_authorizer_there_are_no_acls() -> None:
-    """Clients raise SecurityDisabled, or return an empty list."""
+async def test_acl_requests_without_an_authorizer_get_security_disabled() -> None:
     for result in await request_all(BrokerStub()):
         assert code(result) == ErrorCode.SECURITY_DISABLED

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 from tests.support.consumer_stub import join
 from tests.support.group_stub import coordinating
@@ -26,13 +27,12 @@ async def describe(
         {"resource_type": kind, "resource_name": name, "configuration_keys": keys}
         for kind, name, keys in resources
     ]
-    answer = await stub.ask(32, version, resources=asked, **more)
+    answer = await stub.ask(ApiKey.DESCRIBE_CONFIGS, version, resources=asked, **more)
     stub.close()
     return answer.results
 
 
-async def test_topic_shows_its_own_values_over_the_brokers() -> None:
-    """Only the named keys come, each with its source and what stands behind it."""
+async def test_topic_override_is_described_with_its_broker_synonyms() -> None:
     stub = BrokerStub(config={"log.retention.ms": 5000})
     await stub.create("t", [[1]], retention_ms="1000")
     keys = ["retention.ms", "nope"]
@@ -52,8 +52,7 @@ async def test_topic_shows_its_own_values_over_the_brokers() -> None:
 
 
 @pytest.mark.parametrize("keys", [None, []])
-async def test_no_keys_means_all_of_them(keys: list[str] | None) -> None:
-    """Null and an empty list of keys ask for every config, without synonyms unless asked."""
+async def test_null_or_empty_key_list_describes_all_configs(keys: list[str] | None) -> None:
     stub = BrokerStub()
     await stub.create("t", [[1]])
     (result,) = await describe(stub, (TOPIC, "t", keys), version=1)
@@ -61,8 +60,7 @@ async def test_no_keys_means_all_of_them(keys: list[str] | None) -> None:
     assert {entry.synonyms for entry in result.configs} == {()}
 
 
-async def test_broker_describes_itself() -> None:
-    """The configs given to a broker are described as static, which is what tools expect."""
+async def test_broker_startup_configs_are_described_as_static() -> None:
     given = {"advertised.listeners": "PLAINTEXT://h:1", "num.partitions": 3}
     stub = BrokerStub(config=dict(given))
     (result,) = await describe(stub, (BROKER, "1", None))
@@ -85,40 +83,44 @@ async def test_broker_describes_itself() -> None:
         (GROUP, "", ErrorCode.INVALID_REQUEST),
     ],
 )
-async def test_resource_that_cannot_be_described_spoils_no_other(
+async def test_invalid_resource_does_not_fail_the_other_resources(
     kind: int, name: str, want: ErrorCode
 ) -> None:
-    """Each resource has its own error, with an empty list of configs."""
     bad, good = await describe(BrokerStub(), (kind, name, None), (BROKER, "", None))
     assert (code(bad), bad.configs, bad.resource_name) == (want, (), name)
     assert code(good) == ErrorCode.NONE
     assert [each.name for each in good.configs] == ["min.insync.replicas"]
 
 
-async def test_number_that_is_no_kind_of_resource_refuses_the_request() -> None:
-    """One resource of an unknown type refuses them all, with a text."""
+async def test_unknown_resource_type_fails_the_whole_request() -> None:
     results = await describe(BrokerStub(), (3, "x", None), (BROKER, "1", None))
     assert [code(each) for each in results] == [ErrorCode.INVALID_REQUEST] * 2
     assert all(each.error_message for each in results)
 
 
-async def test_configs_of_a_group_are_set_described_and_followed() -> None:
-    """Whether the group is there or not; members hear of them with the next heartbeat."""
+async def test_group_configs_can_be_altered_and_described_and_take_effect() -> None:
     stub = await coordinating()
     change = {
         "name": "consumer.heartbeat.interval.ms", "config_operation": 0, "value": "7000",
     }  # fmt: skip
     asked = {"resource_type": 32, "resource_name": "g", "configs": [change]}
-    altered = await stub.ask(44, 1, resources=[asked], validate_only=False)
+    altered = await stub.ask(
+        ApiKey.INCREMENTAL_ALTER_CONFIGS, 1, resources=[asked], validate_only=False
+    )
     resource = {
         "resource_type": 32,
         "resource_name": "g",
         "configuration_keys": [change["name"], "consumer.session.timeout.ms"],
     }
-    answer = await stub.ask(32, 4, resources=[resource], include_synonyms=True)
+    answer = await stub.ask(
+        ApiKey.DESCRIBE_CONFIGS, 4, resources=[resource], include_synonyms=True
+    )
     member = await join(stub, 1, "m")
     refused = await stub.ask(
-        44, 1, resources=[{**asked, "configs": [{**change, "value": "1"}]}], validate_only=False
+        ApiKey.INCREMENTAL_ALTER_CONFIGS,
+        1,
+        resources=[{**asked, "configs": [{**change, "value": "1"}]}],
+        validate_only=False,
     )
     stub.close()
     assert code(altered.responses[0]) == ErrorCode.NONE

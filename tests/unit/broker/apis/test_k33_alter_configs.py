@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 TOPIC, BROKER, LOGGER, METRICS = 2, 4, 8, 16
@@ -24,13 +25,14 @@ async def _alter(
         }
         for kind, name, configs in resources
     ]
-    answer = await stub.ask(33, version, resources=asked, validate_only=validate_only)
+    answer = await stub.ask(
+        ApiKey.ALTER_CONFIGS, version, resources=asked, validate_only=validate_only
+    )
     return [code(each) for each in answer.responses]
 
 
 @pytest.mark.parametrize("controller_id", [1, 2])
-async def test_config_that_is_not_named_gets_its_default(controller_id: int) -> None:
-    """AlterConfigs resets the configs that it omits, even if a broker forwards the request."""
+async def test_alter_configs_resets_omitted_configs(controller_id: int) -> None:
     stub = BrokerStub(controller_id=controller_id)
     await stub.create("t", [[1]], retention_ms="5")
     assert await _alter(stub, (TOPIC, "t", {"segment.ms": "7"}), version=0) == [ErrorCode.NONE]
@@ -40,7 +42,7 @@ async def test_config_that_is_not_named_gets_its_default(controller_id: int) -> 
     stub.close()
 
 
-async def test_resources_are_refused_each_on_its_own() -> None:
+async def test_alter_configs_returns_a_separate_error_for_each_resource() -> None:
     """Loggers cannot be replaced, and min.insync.replicas of all brokers cannot be removed."""
     stub = BrokerStub()
     await stub.create("t", [[1]])

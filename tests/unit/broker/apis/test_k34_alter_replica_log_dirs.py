@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -19,14 +20,13 @@ from tests.support.broker_stub import BrokerStub, code
         ("/tmp/kafka-logs", "t" * 249, 0, ErrorCode.INVALID_TOPIC_EXCEPTION),
     ],
 )
-async def test_replica_stays_where_it_is(
+async def test_replica_move_succeeds_only_to_its_current_log_dir(
     version: int, path: str, topic: str, index: int, want: ErrorCode
 ) -> None:
-    """Moving it there is done already; anywhere else it cannot go."""
     stub = BrokerStub()
     await stub.create("t", [[1], [2]])
     wanted = [{"path": path, "topics": [{"name": topic, "partitions": [index]}]}]
-    answer = await stub.ask(34, version, dirs=wanted)
+    answer = await stub.ask(ApiKey.ALTER_REPLICA_LOG_DIRS, version, dirs=wanted)
     stub.close()
     (result,) = answer.results
     assert result.topic_name == topic

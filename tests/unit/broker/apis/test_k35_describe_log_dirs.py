@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -15,7 +16,7 @@ async def described(version: int, topics: list[dict[str, Any]] | None) -> list[A
     stub = BrokerStub()
     await stub.create("t", [[1, 2], [3, 1], [2, 3]])
     stub.append("t", 1)
-    answer = await stub.ask(35, version, topics=topics)
+    answer = await stub.ask(ApiKey.DESCRIBE_LOG_DIRS, version, topics=topics)
     stub.close()
     (result,) = answer.results
     assert code(result) is ErrorCode.NONE
@@ -26,8 +27,7 @@ async def described(version: int, topics: list[dict[str, Any]] | None) -> list[A
 
 
 @pytest.mark.parametrize("version", [1, 2, 3, 4])
-async def test_all_replicas_here_are_described(version: int) -> None:
-    """With their sizes in bytes; none is on its way to another directory."""
+async def test_null_topic_list_describes_all_local_replicas(version: int) -> None:
     found = await described(version, None)
     assert [(each.partition_index, each.partition_size > 0) for each in found] == [
         (0, True),
@@ -36,7 +36,7 @@ async def test_all_replicas_here_are_described(version: int) -> None:
     assert not any(each.is_future_key or each.offset_lag for each in found)
 
 
-async def test_only_what_was_asked_for_is_described() -> None:
+async def test_only_requested_partitions_are_described() -> None:
     """Unknown partitions are skipped, and an empty list describes no partition."""
     found = await described(4, [{"topic": "t", "partitions": [1, 2, 9]}, {"topic": "no"}])
     assert [each.partition_index for each in found] == [1]

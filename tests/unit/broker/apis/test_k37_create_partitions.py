@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -12,14 +13,15 @@ async def grow(
     stub: BrokerStub, *topics: dict[str, object], version: int = 3, **more: object
 ) -> dict[str, ErrorCode]:
     """Return the error code of each topic."""
-    answer = await stub.ask(37, version, topics=topics, **{"timeout": 1000, **more})
+    answer = await stub.ask(
+        ApiKey.CREATE_PARTITIONS, version, topics=topics, **{"timeout": 1000, **more}
+    )
     stub.close()
     return {each.name: code(each) for each in answer.results}
 
 
 @pytest.mark.parametrize("version", [0, 3])
-async def test_topic_grows_to_the_count(version: int) -> None:
-    """`count` is how many there are afterwards; unknown and unchanged topics are refused."""
+async def test_create_partitions_grows_a_topic_to_the_requested_total(version: int) -> None:
     stub = BrokerStub()
     await stub.create("t", [[1, 2]])
     await stub.create("same", [[1]])
@@ -38,16 +40,15 @@ async def test_topic_grows_to_the_count(version: int) -> None:
     assert len(stub.image.topics["t"].partitions) == 3
 
 
-async def test_assignment_places_the_new_partitions_only() -> None:
-    """The list of replicas is for the partitions to come."""
+async def test_manual_assignment_applies_to_the_new_partitions_only() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1, 2]])
     await grow(stub, {"name": "t", "count": 2, "assignments": [{"broker_ids": [3, 1]}]})
     assert [each.replicas for each in stub.image.topics["t"].partitions] == [(1, 2), (3, 1)]
 
 
-async def test_empty_assignment_is_not_a_missing_one() -> None:
-    """Null lets the controller choose, an empty list assigns nothing and is refused."""
+async def test_empty_assignment_list_is_rejected() -> None:
+    """Only null lets the controller choose the replicas."""
     stub = BrokerStub()
     await stub.create("t", [[1, 2]])
     codes = await grow(stub, {"name": "t", "count": 2, "assignments": []})
@@ -58,10 +59,9 @@ async def test_empty_assignment_is_not_a_missing_one() -> None:
     ("more", "want"),
     [({"validate_only": True}, ErrorCode.NONE), ({"timeout": 0}, ErrorCode.REQUEST_TIMED_OUT)],
 )
-async def test_nothing_grows_when_only_asked_or_too_late(
+async def test_validate_only_or_zero_timeout_adds_no_partitions(
     more: dict[str, object], want: ErrorCode
 ) -> None:
-    """Validation and a timeout that is up leave the topic as it was."""
     stub = BrokerStub()
     await stub.create("t", [[1, 2]])
     topic = {"name": "t", "count": 2, "assignments": None}

@@ -1,22 +1,27 @@
-"""DeleteGroups: groups without members go."""
+"""DeleteGroups: only empty groups are deleted."""
 
 from __future__ import annotations
 
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import code, registered
 from tests.support.group_stub import coordinating, stable
 
 
-@pytest.mark.parametrize("version", registered(42))
-async def test_each_group_has_its_own_error(version: int) -> None:
+@pytest.mark.parametrize("version", registered(ApiKey.DELETE_GROUPS))
+async def test_delete_groups_deletes_empty_groups_and_rejects_the_others(version: int) -> None:
     """KIP-229: in the order of the request, each once."""
     stub = await coordinating()
     await stable(stub)
     partition = {"partition_index": 0, "committed_offset": 5}
-    await stub.ask(8, 9, group_id="h", topics=[{"name": "t", "partitions": [partition]}])
-    answer = await stub.ask(42, version, groups_names=["g", "h", "nobody", "h"])
+    await stub.ask(
+        ApiKey.OFFSET_COMMIT, 9, group_id="h", topics=[{"name": "t", "partitions": [partition]}]
+    )
+    answer = await stub.ask(
+        ApiKey.DELETE_GROUPS, version, groups_names=["g", "h", "nobody", "h"]
+    )
     left = stub.groups.of("h").read(lambda groups: groups.committed("h"))
     stub.close()
     assert [(each.group_id, code(each)) for each in answer.results] == [
@@ -27,9 +32,8 @@ async def test_each_group_has_its_own_error(version: int) -> None:
     assert not left
 
 
-async def test_broker_that_does_not_coordinate_says_so() -> None:
-    """Of each group."""
+async def test_delete_groups_on_another_broker_gets_not_coordinator() -> None:
     stub = await coordinating(replicas=(2,))
-    answer = await stub.ask(42, 2, groups_names=["g"])
+    answer = await stub.ask(ApiKey.DELETE_GROUPS, 2, groups_names=["g"])
     stub.close()
     assert code(answer.results[0]) == ErrorCode.NOT_COORDINATOR

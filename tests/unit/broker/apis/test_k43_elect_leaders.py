@@ -1,4 +1,4 @@
-"""ElectLeaders: who leads is asked for, each partition on its own."""
+"""ElectLeaders: preferred and unclean elections."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 PREFERRED = 0
@@ -23,7 +24,7 @@ async def elect(
         **({"election_type": PREFERRED} if version else {}),
         **more,
     }
-    answer = await stub.ask(43, version, **shape)
+    answer = await stub.ask(ApiKey.ELECT_LEADERS, version, **shape)
     stub.close()
     return answer
 
@@ -46,8 +47,7 @@ async def moved() -> BrokerStub:
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])
-async def test_partitions_are_refused_each_on_its_own(version: int) -> None:
-    """Led as asked, no leader that may lead, no such partition, no such topic."""
+async def test_elect_leaders_returns_a_separate_error_for_each_partition(version: int) -> None:
     answer = await elect(await moved(), ("b", [0, 1, 9]), ("nope", [0]), version=version)
     assert codes(answer) == {
         "b": [
@@ -59,8 +59,7 @@ async def test_partitions_are_refused_each_on_its_own(version: int) -> None:
     }
 
 
-async def test_all_topics_are_named_and_only_the_elections_needed() -> None:
-    """Null topics mean all partitions."""
+async def test_election_for_all_topics_omits_partitions_that_need_none() -> None:
     answer = await elect(await moved())
     assert codes(answer) == {"a": [], "b": [(1, ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE)]}
 
@@ -85,10 +84,9 @@ async def test_unclean_election_takes_any_live_replica() -> None:
         ({"election_type": 7}, ErrorCode.INVALID_REQUEST),
     ],
 )
-async def test_whole_request_is_refused_for_every_partition(
+async def test_request_level_error_is_repeated_for_every_partition(
     more: dict[str, Any], want: ErrorCode
 ) -> None:
-    """Each partition that was named hears of it."""
     answer = await elect(await moved(), ("a", [0]), ("b", [0, 1]), **more)
     assert code(answer) == want
     assert codes(answer) == {"a": [(0, want)], "b": [(0, want), (1, want)]}

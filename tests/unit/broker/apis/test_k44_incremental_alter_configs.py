@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 TOPIC, BROKER, LOGGER, GROUP = 2, 4, 8, 32
@@ -27,14 +28,18 @@ async def alter(
         }
         for kind, name, configs in changes
     ]
-    answer = await stub.ask(44, version, resources=resources, validate_only=validate_only)
+    answer = await stub.ask(
+        ApiKey.INCREMENTAL_ALTER_CONFIGS,
+        version,
+        resources=resources,
+        validate_only=validate_only,
+    )
     stub.close()
     return [(each.resource_name, code(each)) for each in answer.responses]
 
 
 @pytest.mark.parametrize("controller_id", [1, 2])
-async def test_resources_change_each_on_its_own_in_the_order_asked(controller_id: int) -> None:
-    """Good resources change, bad ones are refused, on the controller and through another."""
+async def test_each_resource_gets_its_own_result_in_request_order(controller_id: int) -> None:
     stub = BrokerStub(controller_id=controller_id)
     await stub.create("t", [[1]])
     codes = await alter(
@@ -68,10 +73,9 @@ async def test_changed_config_reaches_the_log() -> None:
 
 
 @pytest.mark.parametrize("validate_only", [False, True])
-async def test_bad_value_is_refused_and_nothing_of_its_resource_changes(
+async def test_invalid_value_leaves_all_configs_of_its_resource_unchanged(
     validate_only: bool,
 ) -> None:
-    """INVALID_CONFIG, also when only validating (trap 11); the good change beside it too."""
     stub = BrokerStub()
     await stub.create("t", [[1]])
     bad = (TOPIC, "t", [("segment.ms", SET, "5"), ("retention.ms", SET, "x")])
@@ -80,8 +84,7 @@ async def test_bad_value_is_refused_and_nothing_of_its_resource_changes(
     assert stub.image.topic_overrides("t") == {}
 
 
-async def test_validating_changes_nothing() -> None:
-    """A good change is answered as if made, and is not."""
+async def test_validate_only_changes_no_config() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1]])
     good = (TOPIC, "t", [("retention.ms", SET, "5")])
@@ -89,8 +92,7 @@ async def test_validating_changes_nothing() -> None:
     assert stub.image.topic_overrides("t") == {}
 
 
-async def test_resource_named_twice_is_refused_twice() -> None:
-    """Neither of two changes of one resource happens."""
+async def test_duplicate_resource_is_rejected_in_both_entries() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1]])
     change = (TOPIC, "t", [("retention.ms", SET, "5")])
@@ -100,16 +102,16 @@ async def test_resource_named_twice_is_refused_twice() -> None:
 
 @pytest.mark.parametrize("controller_id", [1, 2])
 @pytest.mark.parametrize("name", ["2", "9", "x"])
-async def test_broker_refuses_the_configs_of_another(controller_id: int, name: str) -> None:
-    """A client must ask the broker that it means, also where that is the controller."""
+async def test_altering_another_brokers_config_is_rejected(
+    controller_id: int, name: str
+) -> None:
     stub = BrokerStub(controller_id=controller_id)
     change = (BROKER, name, [("log.retention.ms", SET, "5")])
     assert await alter(stub, change) == [(name, ErrorCode.INVALID_REQUEST)]
     assert stub.forwarded == []
 
 
-async def test_controller_takes_what_another_broker_sends_on() -> None:
-    """The asked broker has seen to it that the request names itself."""
+async def test_controller_accepts_a_forwarded_broker_config_change() -> None:
     stub = BrokerStub(node_id=2, controller_id=1)
     change = (BROKER, "2", [("log.retention.ms", SET, "5")])
     assert await alter(stub, change) == [("2", ErrorCode.NONE)]
@@ -117,8 +119,7 @@ async def test_controller_takes_what_another_broker_sends_on() -> None:
     assert stub.image.broker_overrides(2)["log.retention.ms"] == "5"
 
 
-async def test_refused_request_is_not_sent_on() -> None:
-    """Where nothing is left after the asked broker's checks, the controller hears nothing."""
+async def test_locally_handled_resources_are_not_forwarded_to_the_controller() -> None:
     stub = BrokerStub(controller_id=2)
     await alter(stub, (99, "m", []), (LOGGER, "1", []))
     assert stub.forwarded == []

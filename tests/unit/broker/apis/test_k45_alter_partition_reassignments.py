@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -22,14 +23,18 @@ async def ask(stub: BrokerStub, version: int, *topics: dict[str, Any], **more: A
     """Return the answer."""
     if version >= 1:
         more.setdefault("allow_replication_factor_change", True)
-    answer = await stub.ask(45, version, topics=topics, **{"timeout": 1000, **more})
+    answer = await stub.ask(
+        ApiKey.ALTER_PARTITION_REASSIGNMENTS,
+        version,
+        topics=topics,
+        **{"timeout": 1000, **more},
+    )
     stub.close()
     return answer
 
 
 @pytest.mark.parametrize("version", [0, 1])
 async def test_partitions_are_answered_in_the_order_of_the_request(version: int) -> None:
-    """Good and bad stand side by side, and the request as a whole is fine."""
     stub = BrokerStub()
     await stub.create("t", [[1, 2], [1, 2]])
     answer = await ask(stub, version, move("t", [3, 1], [9]), move("no", [1]), move("t", None))
@@ -45,8 +50,8 @@ async def test_partitions_are_answered_in_the_order_of_the_request(version: int)
     assert stub.image.topics["t"].partitions[0].replicas == (1, 2)
 
 
-async def test_factor_may_be_held() -> None:
-    """Version 1 can say that the number of replicas is to stay (KIP-860)."""
+async def test_replication_factor_change_can_be_disallowed() -> None:
+    """See KIP-860."""
     stub = BrokerStub()
     await stub.create("t", [[1, 2]])
     answer = await ask(stub, 1, move("t", [1]), allow_replication_factor_change=False)
@@ -54,8 +59,7 @@ async def test_factor_may_be_held() -> None:
     assert code(answer.responses[0].partitions[0]) is ErrorCode.INVALID_REPLICATION_FACTOR
 
 
-async def test_timeout_that_is_up_refuses_the_whole() -> None:
-    """The error stands at the top and at each partition."""
+async def test_zero_timeout_fails_the_whole_reassignment_request() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1, 2]])
     answer = await ask(stub, 0, move("t", [3]), timeout=0)

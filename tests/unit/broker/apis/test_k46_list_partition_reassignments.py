@@ -1,10 +1,11 @@
-"""ListPartitionReassignments: what moves, and nothing else."""
+"""ListPartitionReassignments: ongoing reassignments."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -13,7 +14,12 @@ async def moving() -> BrokerStub:
     stub = BrokerStub()
     await stub.create("t", [[1], [1], [1]])
     target = {"partition_index": 1, "replicas": [3]}
-    await stub.ask(45, 0, topics=[{"name": "t", "partitions": [target]}], timeout=1000)
+    await stub.ask(
+        ApiKey.ALTER_PARTITION_REASSIGNMENTS,
+        0,
+        topics=[{"name": "t", "partitions": [target]}],
+        timeout=1000,
+    )
     return stub
 
 
@@ -23,10 +29,9 @@ def listed(answer: Any) -> list[tuple[str, int]]:
     return [(t.name, each.partition_index) for t in answer.topics for each in t.partitions]
 
 
-async def test_all_that_moves_is_listed() -> None:
-    """With the replicas as they are now, and who comes and goes."""
+async def test_ongoing_reassignment_is_listed_with_adding_and_removing_replicas() -> None:
     stub = await moving()
-    answer = await stub.ask(46, 0, topics=None, timeout=1000)
+    answer = await stub.ask(ApiKey.LIST_PARTITION_REASSIGNMENTS, 0, topics=None, timeout=1000)
     stub.close()
     assert listed(answer) == [("t", 1)]
     found = answer.topics[0].partitions[0]
@@ -37,13 +42,13 @@ async def test_all_that_moves_is_listed() -> None:
     )
 
 
-async def test_only_what_was_asked_for_is_listed() -> None:
-    """Nothing asked, nothing told; unknown ones are passed over, and no timeout is too short."""
+async def test_only_requested_reassignments_are_listed() -> None:
+    """Unknown partitions are skipped, and a timeout of 0 is accepted."""
     stub = await moving()
     wanted = [{"name": "t", "partition_indexes": [0, 1, 7]}, {"name": "no"}]
-    some = await stub.ask(46, 0, topics=wanted, timeout=1000)
-    none = await stub.ask(46, 0, topics=[], timeout=0)
-    late = await stub.ask(46, 0, topics=None, timeout=0)
+    some = await stub.ask(ApiKey.LIST_PARTITION_REASSIGNMENTS, 0, topics=wanted, timeout=1000)
+    none = await stub.ask(ApiKey.LIST_PARTITION_REASSIGNMENTS, 0, topics=[], timeout=0)
+    late = await stub.ask(ApiKey.LIST_PARTITION_REASSIGNMENTS, 0, topics=None, timeout=0)
     stub.close()
     assert listed(some) == [("t", 1)]
     assert listed(none) == []

@@ -1,19 +1,21 @@
-"""OffsetDelete: offsets that nobody needs."""
+"""OffsetDelete: deleting committed offsets."""
 
 from __future__ import annotations
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import code
 from tests.support.group_stub import coordinating
 
 
-async def test_offsets_are_deleted_one_by_one() -> None:
-    """KIP-496: a partition that is not there has its own error."""
+async def test_offset_delete_removes_requested_offsets_and_reports_unknown_partitions() -> None:
     stub = await coordinating()
     partitions = [{"partition_index": index, "committed_offset": 5} for index in (0, 1)]
-    await stub.ask(8, 9, group_id="g", topics=[{"name": "t", "partitions": partitions}])
+    await stub.ask(
+        ApiKey.OFFSET_COMMIT, 9, group_id="g", topics=[{"name": "t", "partitions": partitions}]
+    )
     answer = await stub.ask(
-        47,
+        ApiKey.OFFSET_DELETE,
         0,
         group_id="g",
         topics=[{"name": "t", "partitions": [{"partition_index": 9}, {"partition_index": 1}]}],
@@ -28,10 +30,12 @@ async def test_offsets_are_deleted_one_by_one() -> None:
     assert list(left) == [("t", 0)]
 
 
-async def test_group_that_is_not_there_is_refused_as_a_whole() -> None:
-    """GROUP_ID_NOT_FOUND at the top, INVALID_GROUP_ID for no name."""
+async def test_unknown_or_empty_group_id_is_a_top_level_error() -> None:
     stub = await coordinating()
     topics = [{"name": "t", "partitions": [{"partition_index": 0}]}]
-    got = [code(await stub.ask(47, 0, group_id=each, topics=topics)) for each in ("g", "")]
+    got = [
+        code(await stub.ask(ApiKey.OFFSET_DELETE, 0, group_id=each, topics=topics))
+        for each in ("g", "")
+    ]
     stub.close()
     assert got == [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.INVALID_GROUP_ID]

@@ -1,4 +1,4 @@
-"""Vote: what a candidate may ask, and what it is told."""
+"""Vote: granting votes, and request validation."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 LOG = "__cluster_metadata"
@@ -14,7 +15,7 @@ FAR = 9_999_999
 
 
 def candidate(epoch: int, **more: Any) -> dict[str, Any]:
-    """Return what a stranger asks of the log's one partition."""
+    """Return the partition of a Vote request from node 9."""
     log = {"last_offset_epoch": 0, "last_offset": 0}
     return {"partition_index": 0, "replica_id": 9, "replica_epoch": epoch, **log, **more}
 
@@ -28,18 +29,17 @@ async def vote(
 ) -> Any:
     """Return the answer."""
     topics = [{"topic_name": topic, "partitions": list(partitions)}]
-    return await stub.ask(52, version, topics=topics, **{"cluster_id": None, **more})
+    return await stub.ask(ApiKey.VOTE, version, topics=topics, **{"cluster_id": None, **more})
 
 
 def told(answer: Any) -> tuple[ErrorCode, bool]:
-    """Return what the one partition was told."""
+    """Return the error code, and whether the vote was granted."""
     (partition,) = answer.topics[0].partitions
     return code(partition), partition.vote_granted
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])
-async def test_later_epoch_with_a_log_that_lacks_nothing_gets_the_vote(version: int) -> None:
-    """Once: another candidate of that epoch gets none."""
+async def test_vote_is_granted_to_one_up_to_date_candidate_per_epoch(version: int) -> None:
     stub = BrokerStub()
     later = stub.quorum.machine.epoch + 1
     asked = candidate(later, last_offset_epoch=later - 1, last_offset=FAR)
@@ -63,10 +63,9 @@ async def test_later_epoch_with_a_log_that_lacks_nothing_gets_the_vote(version: 
         ({"replica_epoch": 0, "pre_vote": True}, ErrorCode.FENCED_LEADER_EPOCH),
     ],
 )
-async def test_candidate_that_cannot_be_changes_nothing(
+async def test_invalid_or_stale_vote_request_leaves_the_quorum_state_unchanged(
     more: dict[str, Any], error: ErrorCode
 ) -> None:
-    """Its log is of no epoch before its own, or its epoch is over."""
     stub = BrokerStub()
     before = stub.quorum.machine.state
     assert told(await vote(stub, candidate(7, **more))) == (error, False)
@@ -74,8 +73,8 @@ async def test_candidate_that_cannot_be_changes_nothing(
     stub.close()
 
 
-async def test_vote_meant_for_another_voter_is_not_given() -> None:
-    """KIP-853 names whom a request is meant for; without a name it is whoever is asked."""
+async def test_vote_request_for_another_voter_gets_invalid_voter_key() -> None:
+    """See KIP-853."""
     stub = BrokerStub()
     assert told(await vote(stub, candidate(7), voter_id=3)) == (
         ErrorCode.INVALID_VOTER_KEY,
@@ -86,13 +85,14 @@ async def test_vote_meant_for_another_voter_is_not_given() -> None:
     stub.close()
 
 
-@pytest.mark.parametrize("kind", [52, 53, 54])
-async def test_other_logs_and_clusters_are_refused_as_a_whole(kind: int) -> None:
-    """No topic is in the answer, as nothing was asked that there is."""
+@pytest.mark.parametrize(
+    "kind", [ApiKey.VOTE, ApiKey.BEGIN_QUORUM_EPOCH, ApiKey.END_QUORUM_EPOCH]
+)
+async def test_quorum_requests_for_another_cluster_or_partition_are_rejected(kind: int) -> None:
     stub = BrokerStub()
     asked = (
         candidate(7)
-        if kind == 52
+        if kind == ApiKey.VOTE
         else {"partition_index": 0, "leader_id": 9, "leader_epoch": 7}
     )
 

@@ -1,4 +1,4 @@
-"""BeginQuorumEpoch: who leads is heard, whomever it was meant for."""
+"""BeginQuorumEpoch: accepting a new leader."""
 
 from __future__ import annotations
 
@@ -7,14 +7,17 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
 async def begin(stub: BrokerStub, epoch: int, **more: Any) -> ErrorCode:
-    """Return what the one partition was told by who says that broker 2 leads."""
+    """Announce broker 2 as the leader, and return the partition's error code."""
     asked = {"partition_index": 0, "leader_id": 2, "leader_epoch": epoch}
     topics = [{"topic_name": "__cluster_metadata", "partitions": [asked]}]
-    answer = await stub.ask(53, 1, topics=topics, cluster_id=None, **more)
+    answer = await stub.ask(
+        ApiKey.BEGIN_QUORUM_EPOCH, 1, topics=topics, cluster_id=None, **more
+    )
     return code(answer.topics[0].partitions[0])
 
 
@@ -22,8 +25,10 @@ async def begin(stub: BrokerStub, epoch: int, **more: Any) -> ErrorCode:
     ("voter", "error"),
     [(-1, ErrorCode.NONE), (1, ErrorCode.NONE), (3, ErrorCode.INVALID_VOTER_KEY)],
 )
-async def test_leader_is_heard_and_told_where_it_erred(voter: int, error: ErrorCode) -> None:
-    """As in Kafka: the epoch has begun, though another voter was to learn of it."""
+async def test_new_leader_is_accepted_even_if_the_voter_key_is_invalid(
+    voter: int, error: ErrorCode
+) -> None:
+    """Kafka does the same."""
     stub = BrokerStub()
     later = stub.quorum.machine.epoch + 1
     assert await begin(stub, later, voter_id=voter) == error
@@ -31,8 +36,7 @@ async def test_leader_is_heard_and_told_where_it_erred(voter: int, error: ErrorC
     stub.close()
 
 
-async def test_epoch_that_is_over_is_fenced_for_whomever_it_was_meant() -> None:
-    """A request with an old epoch is fenced even if it is addressed to another voter."""
+async def test_old_epoch_is_fenced_before_the_voter_key_is_checked() -> None:
     stub = BrokerStub()
     await begin(stub, stub.quorum.machine.epoch + 2)
     epoch = stub.quorum.machine.epoch

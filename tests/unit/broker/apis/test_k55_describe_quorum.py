@@ -24,11 +24,11 @@ def topics(*names: tuple[str, list[int]]) -> list[dict[str, Any]]:
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])
-async def test_leader_describes_itself(version: int) -> None:
-    """A sole voter has all that is committed; its messages are empty, not null."""
+async def test_single_voter_quorum_is_described(version: int) -> None:
+    """The error messages are empty, not null."""
     stub = BrokerStub()
     await stub.create("a", [[1]])
-    answer = await stub.ask(55, version, topics=topics((LOG, [0])))
+    answer = await stub.ask(ApiKey.DESCRIBE_QUORUM, version, topics=topics((LOG, [0])))
     machine = stub.quorum.machine
     told = answer.topics[0].partitions[0]
     assert (told.leader_id, told.leader_epoch) == (machine.node_id, machine.epoch)
@@ -51,13 +51,12 @@ async def test_leader_describes_itself(version: int) -> None:
         [(LOG, [0]), (LOG, [0])],
     ],
 )
-async def test_metadata_log_is_asked_for_alone_or_all_is_refused(
+async def test_describe_quorum_accepts_only_the_metadata_partition(
     asked: list[tuple[str, list[int]]],
 ) -> None:
-    """Any other partition fails the whole request, with error messages and without nodes."""
     stub = BrokerStub()
     await stub.create("a", [[1]])
-    answer = await stub.ask(55, 2, topics=topics(*asked))
+    answer = await stub.ask(ApiKey.DESCRIBE_QUORUM, 2, topics=topics(*asked))
     told = [each for topic in answer.topics for each in topic.partitions]
     assert len(told) == sum(len(indexes) for _, indexes in asked)
     assert {code(each) for each in told} == {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION}
@@ -67,8 +66,7 @@ async def test_metadata_log_is_asked_for_alone_or_all_is_refused(
 
 
 @pytest.mark.realtime
-async def test_any_broker_tells_voters_from_observers() -> None:
-    """With their listeners for clients; who has caught up is at the leader's end."""
+async def test_every_broker_describes_the_voters_and_observers() -> None:
     async with AsyncCluster(4, seed=1) as cluster:
         request = build_request(ApiKey.DESCRIBE_QUORUM, 2, {"topics": topics((LOG, [0]))})
         client = cluster.client()

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -26,7 +27,11 @@ async def propose(stub: BrokerStub, version: int, isr: tuple[int, ...], **more: 
     proposal.pop("new_isr" if version >= 3 else "new_isr_with_epochs")
     topic = {"topic_id": stub.image.topics["t"].topic_id, "partitions": [proposal]}
     answer = await stub.ask(
-        56, version, broker_id=1, broker_epoch=brokers[1].broker_epoch, topics=[topic]
+        ApiKey.ALTER_PARTITION,
+        version,
+        broker_id=1,
+        broker_epoch=brokers[1].broker_epoch,
+        topics=[topic],
     )
     stub.close()
     return answer
@@ -57,10 +62,9 @@ async def test_accepted_isr_comes_back_with_the_next_partition_epoch(version: in
         ({"partition_index": 7}, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
     ],
 )
-async def test_refused_isr_is_the_partitions_error(
+async def test_invalid_isr_change_is_a_partition_level_error(
     more: dict[str, int], want: ErrorCode
 ) -> None:
-    """An invalid ISR proposal changes nothing, and fails the partition but not the request."""
     stub = BrokerStub()
     await stub.create("t", [[1, 2, 3]])
     answer = await propose(stub, 3, (1, 2), **more)
@@ -69,9 +73,8 @@ async def test_refused_isr_is_the_partitions_error(
     assert stub.image.topics["t"].partitions[0].isr == (1, 2, 3)
 
 
-async def test_stale_broker_epoch_refuses_the_request() -> None:
-    """Only the latest registration of a broker may change an ISR."""
+async def test_stale_broker_epoch_fails_alter_partition() -> None:
     stub = BrokerStub()
-    answer = await stub.ask(56, 3, broker_id=1, broker_epoch=999, topics=[])
+    answer = await stub.ask(ApiKey.ALTER_PARTITION, 3, broker_id=1, broker_epoch=999, topics=[])
     stub.close()
     assert (code(answer), answer.topics) == (ErrorCode.STALE_BROKER_EPOCH, ())

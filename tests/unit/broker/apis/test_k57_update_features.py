@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 UPGRADE, DOWNGRADE, LOSSY = 1, 2, 3
@@ -17,23 +18,27 @@ def _update(name: str, level: int, kind: int = UPGRADE) -> dict[str, Any]:
     return {"feature": name, "max_version_level": level, "upgrade_type": kind}
 
 
-async def test_levels_change_until_the_next_update() -> None:
-    """Level 0 switches the feature off."""
+async def test_feature_can_be_downgraded_and_upgraded_again() -> None:
     stub = BrokerStub()
-    down = await stub.ask(57, 2, feature_updates=[_update(GROUP, 0, DOWNGRADE)])
+    down = await stub.ask(
+        ApiKey.UPDATE_FEATURES, 2, feature_updates=[_update(GROUP, 0, DOWNGRADE)]
+    )
     lower = stub.image.feature_level(GROUP)
-    up = await stub.ask(57, 2, feature_updates=[_update(GROUP, 1)])
+    up = await stub.ask(ApiKey.UPDATE_FEATURES, 2, feature_updates=[_update(GROUP, 1)])
     stub.close()
     assert (code(down), lower) == (ErrorCode.NONE, 0)
     assert (code(up), stub.image.feature_level(GROUP)) == (ErrorCode.NONE, 1)
 
 
-async def test_dry_run_changes_nothing() -> None:
-    """It finds errors."""
+async def test_validate_only_reports_errors_and_changes_no_feature() -> None:
     stub = BrokerStub()
     updates = [_update(GROUP, 0, DOWNGRADE)]
-    fine = await stub.ask(57, 1, feature_updates=updates, validate_only=True)
-    bad = await stub.ask(57, 1, feature_updates=[_update(GROUP, 7)], validate_only=True)
+    fine = await stub.ask(
+        ApiKey.UPDATE_FEATURES, 1, feature_updates=updates, validate_only=True
+    )
+    bad = await stub.ask(
+        ApiKey.UPDATE_FEATURES, 1, feature_updates=[_update(GROUP, 7)], validate_only=True
+    )
     stub.close()
     assert (code(fine), code(bad)) == (ErrorCode.NONE, ErrorCode.INVALID_UPDATE_VERSION)
     assert stub.image.feature_level(GROUP) == 1
@@ -64,25 +69,26 @@ async def test_invalid_update_changes_no_feature(
     """One invalid update prevents the valid updates of the same request too."""
     stub = BrokerStub()
     updates = [_update("transaction.version", 1, DOWNGRADE), _update(name, level, kind)]
-    answer = await stub.ask(57, 2, feature_updates=updates)
+    answer = await stub.ask(ApiKey.UPDATE_FEATURES, 2, feature_updates=updates)
     stub.close()
     assert code(answer) is ErrorCode.INVALID_UPDATE_VERSION
     assert reason in answer.error_message
     assert stub.image.feature_level("transaction.version") == 2
 
 
-async def test_feature_that_was_switched_off_is_not_downgraded_to_a_higher_level() -> None:
-    """The kind of the update must fit."""
+async def test_downgrade_to_a_higher_level_is_rejected() -> None:
     stub = BrokerStub()
-    await stub.ask(57, 2, feature_updates=[_update(GROUP, 0, DOWNGRADE)])
-    answer = await stub.ask(57, 2, feature_updates=[_update(GROUP, 1, DOWNGRADE)])
+    await stub.ask(ApiKey.UPDATE_FEATURES, 2, feature_updates=[_update(GROUP, 0, DOWNGRADE)])
+    answer = await stub.ask(
+        ApiKey.UPDATE_FEATURES, 2, feature_updates=[_update(GROUP, 1, DOWNGRADE)]
+    )
     stub.close()
     assert answer.error_message.endswith("Can't downgrade to a newer version.")
 
 
-async def test_older_release_has_its_own_levels() -> None:
+async def test_older_release_rejects_features_it_does_not_support() -> None:
     """Kafka 3.9 does not know the feature that switches the consumer protocol on."""
     stub = BrokerStub(release="3.9")
-    answer = await stub.ask(57, 1, feature_updates=[_update(GROUP, 1)])
+    answer = await stub.ask(ApiKey.UPDATE_FEATURES, 1, feature_updates=[_update(GROUP, 1)])
     stub.close()
     assert "does not support this feature" in answer.error_message

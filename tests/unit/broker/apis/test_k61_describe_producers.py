@@ -1,4 +1,4 @@
-"""DescribeProducers: what a replica knows of those that write to it."""
+"""DescribeProducers: the producer state of a replica."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from typing import Any
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 from tests.support.builders import producer_batch
 
@@ -13,14 +14,13 @@ from tests.support.builders import producer_batch
 async def described(stub: BrokerStub, name: str, *indexes: int) -> list[Any]:
     """Return what is told of partitions of one topic."""
     topics = [{"name": name, "partition_indexes": list(indexes)}]
-    answer = await stub.ask(61, 0, topics=topics)
+    answer = await stub.ask(ApiKey.DESCRIBE_PRODUCERS, 0, topics=topics)
     stub.close()
     assert [topic.name for topic in answer.topics] == [name]
     return list(answer.topics[0].partitions)
 
 
-async def test_each_producer_is_told_with_its_last_batch() -> None:
-    """Its epoch, sequence and timestamp, and where its transaction is open."""
+async def test_producers_are_described_with_last_sequence_and_open_transaction() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1]])
     log = stub.hosted("t").log
@@ -48,24 +48,21 @@ async def test_each_producer_is_told_with_its_last_batch() -> None:
     assert got == [(7, 3, 5, 80, 4, -1), (8, 0, 0, 70, -1, 4), (9, 0, 1, 50, -1, -1)]
 
 
-async def test_a_follower_knows_the_producers_too() -> None:
-    """Kafka asks for a replica, not for the leader."""
+async def test_follower_can_serve_describe_producers() -> None:
     stub = BrokerStub()
     await stub.create("t", [[2, 1]])
     (partition,) = await described(stub, "t", 0)
     assert (code(partition), partition.active_producers) == (ErrorCode.NONE, ())
 
 
-async def test_what_is_not_here_is_refused_partition_by_partition() -> None:
-    """Unknown, held by others alone, or with a name that none may have."""
+async def test_unknown_and_non_local_partitions_get_separate_errors() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1], [2]])
     got = [code(each) for each in await described(stub, "t", 1, 2)]
     assert got == [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]
 
 
-async def test_a_name_that_cannot_be_is_told_why() -> None:
-    """In Kafka's words."""
+async def test_invalid_topic_name_gets_an_error_message() -> None:
     (partition,) = await described(BrokerStub(), "a/b", 0)
     assert code(partition) == ErrorCode.INVALID_TOPIC_EXCEPTION
     assert "a/b" in partition.error_message

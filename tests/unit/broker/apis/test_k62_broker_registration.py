@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import CLUSTER_ID, BrokerStub, code, registered
 
 LISTENERS = [{"name": "PLAINTEXT", "host": "h", "port": 9, "security_protocol": 0}]
@@ -24,14 +25,13 @@ async def register(stub: BrokerStub, version: int = 4, **more: Any) -> tuple[Err
         "rack": "r1",
         **more,
     }
-    answer = await stub.ask(62, version, **fields)
+    answer = await stub.ask(ApiKey.BROKER_REGISTRATION, version, **fields)
     stub.close()
     return code(answer), answer.broker_epoch
 
 
-@pytest.mark.parametrize("version", registered(62))
-async def test_new_broker_is_fenced_with_an_epoch_of_its_own(version: int) -> None:
-    """The registration holds address and rack, and its number grows with the metadata."""
+@pytest.mark.parametrize("version", registered(ApiKey.BROKER_REGISTRATION))
+async def test_newly_registered_broker_is_fenced_and_gets_a_new_epoch(version: int) -> None:
     stub = BrokerStub()
     error, broker_epoch = await register(stub, version)
     broker = stub.image.brokers[4]
@@ -44,10 +44,10 @@ async def test_new_broker_is_fenced_with_an_epoch_of_its_own(version: int) -> No
     ("version", "clean", "elr"),
     [(4, True, (3,)), (3, True, (3,)), (4, False, ()), (2, True, ())],
 )
-async def test_only_the_epoch_of_the_last_registration_proves_a_clean_shutdown(
+async def test_broker_stays_in_the_elr_only_with_its_correct_previous_epoch(
     version: int, clean: bool, elr: tuple[int, ...]
 ) -> None:
-    """KIP-966: else the broker is in no ISR and no ELR when it is answered; before version 3, too."""
+    """That epoch proves a clean shutdown; versions below 3 cannot send it (KIP-966)."""
     stub = BrokerStub()
     await stub.create("t", [[1, 3]], min_insync_replicas="2")
     former = stub.image.brokers[3].broker_epoch
@@ -76,18 +76,21 @@ async def test_wrong_registration_is_refused(more: dict[str, Any], want: ErrorCo
 
 
 @pytest.mark.parametrize("listeners", [[FOR_BROKERS, *LISTENERS], [*LISTENERS, FOR_BROKERS]])
-async def test_clients_are_never_told_the_listener_for_brokers(
+async def test_inter_broker_listener_is_not_advertised_to_clients(
     listeners: list[dict[str, object]],
 ) -> None:
-    """It is told apart by its name, wherever it stands; Metadata shows the other one."""
     stub = BrokerStub()
     fields = {"broker_id": 4, "cluster_id": CLUSTER_ID, "incarnation_id": uuid.UUID(int=7)}
-    registration = await stub.ask(62, 4, **fields, listeners=listeners, rack=None)
+    registration = await stub.ask(
+        ApiKey.BROKER_REGISTRATION, 4, **fields, listeners=listeners, rack=None
+    )
     beat = {"broker_epoch": registration.broker_epoch, "current_metadata_offset": 1_000}
-    await stub.ask(63, 1, broker_id=4, **beat, want_fence=False, want_shut_down=False)
+    await stub.ask(
+        ApiKey.BROKER_HEARTBEAT, 1, broker_id=4, **beat, want_fence=False, want_shut_down=False
+    )
     broker = stub.image.brokers[4]
     assert (broker.host, broker.port, broker.fenced) == ("h", 9, False)
     assert (broker.broker_host, broker.broker_port) == ("b", 8)
-    shown = await stub.ask(3, 12, topics=[])
+    shown = await stub.ask(ApiKey.METADATA, 12, topics=[])
     stub.close()
     assert [(each.host, each.port) for each in shown.brokers if each.node_id == 4] == [("h", 9)]

@@ -1,4 +1,4 @@
-"""BrokerHeartbeat: how a broker stands, and what it asks for."""
+"""BrokerHeartbeat: fencing, unfencing and controlled shutdown."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -18,14 +19,13 @@ async def beat(stub: BrokerStub, version: int = 1, **fields: Any) -> Any:
         "current_metadata_offset": stub.image.offset - 1,
         **fields,
     }
-    answer = await stub.ask(63, version, **asked)
+    answer = await stub.ask(ApiKey.BROKER_HEARTBEAT, version, **asked)
     stub.close()
     return answer
 
 
 @pytest.mark.parametrize("version", [0, 1])
-async def test_fenced_broker_that_has_caught_up_is_let_in(version: int) -> None:
-    """A heartbeat with the metadata applied unfences; without, the broker stays out."""
+async def test_broker_is_unfenced_once_it_has_caught_up_with_metadata(version: int) -> None:
     stub = BrokerStub()
     stub.fence(2)
     behind = await beat(stub, version, current_metadata_offset=0)
@@ -39,8 +39,7 @@ async def test_fenced_broker_that_has_caught_up_is_let_in(version: int) -> None:
     assert not stub.image.brokers[2].fenced
 
 
-async def test_broker_that_wants_out_is_fenced() -> None:
-    """`want_fence` is granted at once, `want_shut_down` when nothing is led any more."""
+async def test_heartbeat_with_want_fence_or_want_shut_down_fences_the_broker() -> None:
     stub = BrokerStub()
     fenced = await beat(stub, want_fence=True)
     assert (fenced.is_fenced, fenced.should_shut_down) == (True, False)
@@ -49,6 +48,5 @@ async def test_broker_that_wants_out_is_fenced() -> None:
 
 
 async def test_stale_broker_epoch_is_refused() -> None:
-    """An earlier registration of the id has nothing to say."""
     answer = await beat(BrokerStub(), broker_epoch=999)
     assert (code(answer), answer.is_fenced) == (ErrorCode.STALE_BROKER_EPOCH, True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -10,8 +11,8 @@ async def test_unregistered_broker_is_gone_from_isr_and_metadata() -> None:
     """It stays a replica of what it held; a second time it is not registered."""
     stub = BrokerStub()
     await stub.create("t", [[3, 1]])
-    first = await stub.ask(64, 0, broker_id=3)
-    again = await stub.ask(64, 0, broker_id=3)
+    first = await stub.ask(ApiKey.UNREGISTER_BROKER, 0, broker_id=3)
+    again = await stub.ask(ApiKey.UNREGISTER_BROKER, 0, broker_id=3)
     stub.close()
     assert code(first) is ErrorCode.NONE
     assert code(again) is ErrorCode.BROKER_ID_NOT_REGISTERED

@@ -7,16 +7,16 @@ import asyncio
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import code, registered
 from tests.support.consumer_stub import beat, join, owned
 from tests.support.group_stub import coordinating
 
-VERSIONS = registered(68)
+VERSIONS = registered(ApiKey.CONSUMER_GROUP_HEARTBEAT)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_every_version_joins_and_leaves(version: int) -> None:
-    """The answer names the member, its epoch, when to come again, and what it has."""
+async def test_member_joins_and_leaves_in_every_version(version: int) -> None:
     stub = await coordinating()
     joined = await join(stub, version, "m")
     gone = await beat(stub, version, "m", -1)
@@ -30,8 +30,7 @@ async def test_every_version_joins_and_leaves(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_every_version_says_why_it_refuses(version: int) -> None:
-    """With a text beside the code."""
+async def test_heartbeat_errors_have_a_message_in_every_version(version: int) -> None:
     stub = await coordinating()
     answers = [
         await beat(stub, version, "m", 1),
@@ -49,21 +48,26 @@ async def test_every_version_says_why_it_refuses(version: int) -> None:
     assert all(answer.error_message for answer in answers)
 
 
-@pytest.mark.parametrize(("api_key", "version"), [(68, 1), (69, 1)])
-async def test_protocol_can_be_disabled(api_key: int, version: int) -> None:
+@pytest.mark.parametrize(
+    ("api_key", "version"),
+    [(ApiKey.CONSUMER_GROUP_HEARTBEAT, 1), (ApiKey.CONSUMER_GROUP_DESCRIBE, 1)],
+)
+async def test_consumer_protocol_can_be_disabled(api_key: int, version: int) -> None:
     """Members of a disabled protocol get UNSUPPORTED_VERSION, which Java reports clearly."""
     stub = await coordinating(**{"group.coordinator.rebalance.protocols": "classic"})
-    if api_key == 68:
+    if api_key == ApiKey.CONSUMER_GROUP_HEARTBEAT:
         answer = await join(stub, version, "m")
     else:
-        answer = (await stub.ask(69, version, group_ids=["g"])).groups[0]
+        answer = (
+            await stub.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, version, group_ids=["g"])
+        ).groups[0]
     stub.close()
     assert code(answer) is ErrorCode.UNSUPPORTED_VERSION
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_only_version_0_lets_the_coordinator_make_the_id(version: int) -> None:
-    """KIP-1082: from 1 on the member has to bring one."""
+async def test_coordinator_generates_the_member_id_only_in_version_0(version: int) -> None:
+    """See KIP-1082."""
     stub = await coordinating()
     answer = await join(stub, version, "")
     stub.close()
@@ -74,8 +78,7 @@ async def test_only_version_0_lets_the_coordinator_make_the_id(version: int) -> 
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_every_version_waits_for_what_is_given_up(version: int) -> None:
-    """The second member gets its share once the first has acknowledged."""
+async def test_partition_is_reassigned_only_after_its_owner_revokes_it(version: int) -> None:
     stub = await coordinating()
     await join(stub, version, "a")
     second = await join(stub, version, "b")
@@ -90,8 +93,7 @@ async def test_every_version_waits_for_what_is_given_up(version: int) -> None:
     assert got.assignment.topic_partitions[0].partitions == (1,)
 
 
-async def test_expression_is_resolved_after_the_answer() -> None:
-    """The member hears of its topics with its next heartbeat."""
+async def test_regex_subscription_is_resolved_by_the_next_heartbeat() -> None:
     stub = await coordinating()
     first = await join(stub, 1, "m", subscribed_topic_names=None, subscribed_topic_regex="t|u")
     assert first.assignment.topic_partitions == ()
@@ -107,8 +109,7 @@ async def test_expression_is_resolved_after_the_answer() -> None:
     assert code(refused) == ErrorCode.INVALID_REGULAR_EXPRESSION
 
 
-async def test_new_topics_reach_the_group() -> None:
-    """Metadata is followed: the next heartbeat brings them."""
+async def test_newly_created_subscribed_topic_is_assigned_in_the_next_heartbeat() -> None:
     stub = await coordinating()
     await join(stub, 1, "m", subscribed_topic_names=("t", "later"))
     await stub.create("other", [[1]])
@@ -119,8 +120,7 @@ async def test_new_topics_reach_the_group() -> None:
     assert len(answer.assignment.topic_partitions) == 2
 
 
-async def test_members_are_refused_where_nobody_coordinates() -> None:
-    """As everywhere: NOT_COORDINATOR, or that the group is being loaded."""
+async def test_heartbeat_is_rejected_while_the_coordinator_is_loading() -> None:
     stub = await coordinating()
     stub.groups.of("g").loading = True
     loading = await join(stub, 1, "m")

@@ -1,4 +1,4 @@
-"""ConsumerGroupDescribe: groups of the consumer protocol for people, in every version."""
+"""ConsumerGroupDescribe, in every version."""
 
 from __future__ import annotations
 
@@ -7,24 +7,29 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, registered
 from tests.support.consumer_stub import beat, join, owned
 from tests.support.group_stub import coordinating, stable
 
-VERSIONS = registered(69)
+VERSIONS = registered(ApiKey.CONSUMER_GROUP_DESCRIBE)
 
 
 async def describe(stub: BrokerStub, version: int, *group_ids: str, asks: bool = False) -> Any:
     """Return what is said of groups."""
     answer = await stub.ask(
-        69, version, group_ids=group_ids, include_authorized_operations=asks
+        ApiKey.CONSUMER_GROUP_DESCRIBE,
+        version,
+        group_ids=group_ids,
+        include_authorized_operations=asks,
     )
     return answer.groups
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_every_version_shows_what_members_have_and_are_to_have(version: int) -> None:
-    """While one gives up what the other is to get. It has that until it confirms."""
+async def test_current_and_target_assignments_are_described_during_reconciliation(
+    version: int,
+) -> None:
     stub = await coordinating()
     await join(stub, version, "a", instance_id="i", rack_id="r")
     await join(stub, version, "b")
@@ -47,8 +52,7 @@ async def test_every_version_shows_what_members_have_and_are_to_have(version: in
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_every_version_refuses_each_group_by_itself(version: int) -> None:
-    """Classic groups, none at all, and no name."""
+async def test_classic_unknown_and_empty_group_ids_get_separate_errors(version: int) -> None:
     stub = await coordinating()
     await stable(stub)
     groups = await describe(stub, version, "g", "none", "")
@@ -61,8 +65,9 @@ async def test_every_version_refuses_each_group_by_itself(version: int) -> None:
 
 
 @pytest.mark.parametrize(("asks", "want"), [(False, -(1 << 31)), (True, 3400)])
-async def test_operations_are_shown_where_asked_for(asks: bool, want: int) -> None:
-    """KIP-430, for groups of this protocol as well."""
+async def test_authorized_operations_are_returned_only_on_request(
+    asks: bool, want: int
+) -> None:
     stub = await coordinating()
     await join(stub, 1, "m")
     [group] = await describe(stub, 1, "g", asks=asks)

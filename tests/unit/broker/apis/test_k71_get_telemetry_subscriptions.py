@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import timedelta
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 METRICS = 16
@@ -15,20 +16,24 @@ SUBSCRIPTION = {
 }
 
 
-async def test_client_pushes_what_the_subscription_asks_for() -> None:
+async def test_metrics_subscription_enables_the_telemetry_apis_and_pushes() -> None:
     """A broker without subscriptions does not list the requests, and asks for nothing."""
     stub = BrokerStub()
-    before = await stub.ask(18, 4, client_software_name="x", client_software_version="1")
-    empty = await stub.ask(71, 0, client_instance_id=None)
+    before = await stub.ask(
+        ApiKey.API_VERSIONS, 4, client_software_name="x", client_software_version="1"
+    )
+    empty = await stub.ask(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, 0, client_instance_id=None)
     assert (empty.requested_metrics, empty.push_interval) == ((), timedelta(minutes=5))
-    await stub.ask(33, 2, resources=[SUBSCRIPTION], validate_only=False)
-    after = await stub.ask(18, 4, client_software_name="x", client_software_version="1")
+    await stub.ask(ApiKey.ALTER_CONFIGS, 2, resources=[SUBSCRIPTION], validate_only=False)
+    after = await stub.ask(
+        ApiKey.API_VERSIONS, 4, client_software_name="x", client_software_version="1"
+    )
     new = {each.api_key for each in after.api_keys} - {each.api_key for each in before.api_keys}
     assert new == {71, 72}
-    found = await stub.ask(71, 0, client_instance_id=None)
+    found = await stub.ask(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, 0, client_instance_id=None)
     assert (found.requested_metrics, found.push_interval) == (("a.",), timedelta(seconds=1))
     pushed = await stub.ask(
-        72,
+        ApiKey.PUSH_TELEMETRY,
         0,
         client_instance_id=found.client_instance_id,
         subscription_id=found.subscription_id,
@@ -36,7 +41,9 @@ async def test_client_pushes_what_the_subscription_asks_for() -> None:
         compression_type=0,
         metrics=b"x",
     )
-    refused = await stub.ask(71, 0, client_instance_id=found.client_instance_id)
+    refused = await stub.ask(
+        ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, 0, client_instance_id=found.client_instance_id
+    )
     stub.close()
     assert code(pushed) is ErrorCode.NONE
     assert [each.payload for each in stub.telemetry.pushed] == [b"x"]

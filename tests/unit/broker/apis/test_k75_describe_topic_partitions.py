@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -21,7 +22,13 @@ async def stub_with_topics(**config: int) -> BrokerStub:
 async def describe(stub: BrokerStub, *names: str, limit: int = 2000, **more: Any) -> Any:
     """Return the answer for these topics."""
     topics = [{"name": name} for name in names]
-    answer = await stub.ask(75, 0, topics=topics, response_partition_limit=limit, **more)
+    answer = await stub.ask(
+        ApiKey.DESCRIBE_TOPIC_PARTITIONS,
+        0,
+        topics=topics,
+        response_partition_limit=limit,
+        **more,
+    )
     stub.close()
     return answer
 
@@ -52,8 +59,7 @@ async def test_limit_ends_the_page_and_the_cursor_names_the_next_partition(
     assert page(await describe(await stub_with_topics(), *names, limit=limit)) == want
 
 
-async def test_brokers_own_limit_counts_too() -> None:
-    """max.request.partition.size.limit bounds what a client may ask for."""
+async def test_broker_partition_size_limit_caps_the_page() -> None:
     stub = await stub_with_topics(max_request_partition_size_limit=2)
     assert page(await describe(stub)) == ([("a", [0]), ("b", [0])], ("b", 1))
 
@@ -77,15 +83,14 @@ async def test_cursor_starts_where_the_page_before_ended(
 
 
 @pytest.mark.parametrize("cursor", [("a", 0), ("b", -1)])
-async def test_impossible_cursor_refuses_the_request(cursor: tuple[str, int]) -> None:
+async def test_invalid_cursor_fails_the_request(cursor: tuple[str, int]) -> None:
     """A cursor outside the asked topics, or before partition 0, is INVALID_REQUEST."""
     asked = {"topic_name": cursor[0], "partition_index": cursor[1]}
     answer = await describe(await stub_with_topics(), "b", cursor=asked)
     assert [(t.name, code(t)) for t in answer.topics] == [("b", ErrorCode.INVALID_REQUEST)]
 
 
-async def test_absent_topics_are_reported_in_their_place() -> None:
-    """Unknown and impossible names are errors of their own, sorted among the others."""
+async def test_unknown_and_invalid_topics_are_reported_in_sorted_order() -> None:
     answer = await describe(await stub_with_topics(), "z", "a b", "b")
     assert [(t.name, code(t)) for t in answer.topics] == [
         ("a b", ErrorCode.INVALID_TOPIC_EXCEPTION),
@@ -96,7 +101,7 @@ async def test_absent_topics_are_reported_in_their_place() -> None:
 
 
 async def test_eligible_leaders_are_empty_and_never_null() -> None:
-    """The Java client reads both lists without looking (trap 12)."""
+    """The Java client reads both lists without a null check."""
     answer = await describe(await stub_with_topics(), "a")
     (partition,) = answer.topics[0].partitions
     assert (partition.eligible_leader_replicas, partition.last_known_elr) == ((), ())
@@ -107,8 +112,8 @@ async def test_eligible_leaders_are_empty_and_never_null() -> None:
     )
 
 
-async def test_eligible_leaders_and_the_last_known_one_are_shown() -> None:
-    """KIP-966: who may lead when the ISR is empty, and who led last."""
+async def test_elr_and_last_known_elr_are_described() -> None:
+    """See KIP-966."""
     stub = await stub_with_topics()
     stub.fence(3)
     last = (await describe(stub, "b")).topics[0].partitions[2]
@@ -119,8 +124,7 @@ async def test_eligible_leaders_and_the_last_known_one_are_shown() -> None:
     )
 
 
-async def test_partition_without_a_leader_is_no_error_here() -> None:
-    """`leader_id` -1 says it all."""
+async def test_leaderless_partition_is_described_without_an_error() -> None:
     stub = await stub_with_topics()
     stub.fence(3)
     answer = await describe(stub, "b")

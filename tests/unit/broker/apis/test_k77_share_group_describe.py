@@ -1,23 +1,28 @@
-"""ShareGroupDescribe: share groups for people to look at, in every version."""
+"""ShareGroupDescribe, in every version."""
 
 from __future__ import annotations
 
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import registered
 from tests.support.share_stub import MEMBER, join, sharing
 
-VERSIONS = registered(77)
+VERSIONS = registered(ApiKey.SHARE_GROUP_DESCRIBE)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.realtime
-async def test_every_version_shows_members_and_what_they_read(version: int) -> None:
-    """The response has members and assignments, and ListGroups shows a share group."""
+async def test_share_group_members_and_assignments_are_described(version: int) -> None:
     stub = await sharing()
     await join(stub)
-    answer = await stub.ask(77, version, group_ids=["g"], include_authorized_operations=True)
+    answer = await stub.ask(
+        ApiKey.SHARE_GROUP_DESCRIBE,
+        version,
+        group_ids=["g"],
+        include_authorized_operations=True,
+    )
     [group] = answer.groups
     assert (group.error_code, group.group_state, group.assignor_name) == (0, "Stable", "simple")
     assert (group.group_epoch, group.assignment_epoch) == (3, 3)
@@ -27,17 +32,21 @@ async def test_every_version_shows_members_and_what_they_read(version: int) -> N
     assert member.subscribed_topic_names == ("t",)
     [topic] = member.assignment.topic_partitions
     assert (topic.topic_name, topic.partitions) == ("t", (0,))
-    [listed] = (await stub.ask(16, 5, states_filter=[], types_filter=["share"])).groups
+    [listed] = (
+        await stub.ask(ApiKey.LIST_GROUPS, 5, states_filter=[], types_filter=["share"])
+    ).groups
     stub.close()
     assert (listed.group_id, listed.protocol_type, listed.group_type) == ("g", "share", "share")
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_every_version_refuses_each_group_by_itself(version: int) -> None:
-    """None at all, and no name."""
+async def test_unknown_and_empty_group_ids_get_separate_errors(version: int) -> None:
     stub = await sharing()
     answer = await stub.ask(
-        77, version, group_ids=["none", ""], include_authorized_operations=False
+        ApiKey.SHARE_GROUP_DESCRIBE,
+        version,
+        group_ids=["none", ""],
+        include_authorized_operations=False,
     )
     stub.close()
     assert [group.error_code for group in answer.groups] == [

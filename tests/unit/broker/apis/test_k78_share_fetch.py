@@ -10,6 +10,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code, registered
 from tests.support.builders import producer_batch
 from tests.support.share_stub import MEMBER, acknowledge, beat, fetch, join, sharing
@@ -21,7 +22,7 @@ ACCEPT, RELEASE = 1, 2
 
 
 async def reading(**config: Any) -> BrokerStub:
-    """Return a broker with a member of `g` whose share-partition has begun, at offset 0."""
+    """Return a broker with a member of `g` whose share partition starts at offset 0."""
     stub = await sharing(**config)
     await join(stub)
     answer = await fetch(stub, 0)
@@ -46,9 +47,8 @@ def acquired(answer: Any) -> list[tuple[int, int, int]]:
     ]
 
 
-@pytest.mark.parametrize("version", registered(78))
-async def test_every_version_gives_records_to_one_member(version: int) -> None:
-    """Whole batches as they are in the log, and which of their records are meant."""
+@pytest.mark.parametrize("version", registered(ApiKey.SHARE_FETCH))
+async def test_records_are_acquired_by_only_one_member(version: int) -> None:
     stub = await reading()
     stub.append("t", 1, 2)
     stub.append("t", 3)
@@ -62,8 +62,7 @@ async def test_every_version_gives_records_to_one_member(version: int) -> None:
     assert acquired(other) == []
 
 
-async def test_only_what_a_member_gets_is_sent() -> None:
-    """Batches before and behind it are left out."""
+async def test_share_fetch_returns_only_batches_with_acquired_records() -> None:
     stub = await reading()
     for each in range(3):
         stub.append("t", each)
@@ -82,7 +81,7 @@ async def test_only_what_a_member_gets_is_sent() -> None:
         ("read_committed", [(1, 3, 1)], [(4, 5, 1)]),
     ],
 )
-async def test_a_group_may_read_committed_records_only(
+async def test_share_fetch_honors_the_groups_isolation_level(
     level: str,
     before_the_end: list[tuple[int, int, int]],
     after_it: list[tuple[int, int, int]],
@@ -91,7 +90,9 @@ async def test_a_group_may_read_committed_records_only(
     stub = await reading()
     config = {"name": "share.isolation.level", "config_operation": 0, "value": level}
     resource = {"resource_type": 32, "resource_name": "g", "configs": [config]}
-    await stub.ask(44, 1, resources=[resource], validate_only=False)
+    await stub.ask(
+        ApiKey.INCREMENTAL_ALTER_CONFIGS, 1, resources=[resource], validate_only=False
+    )
     hosted = stub.hosted("t")
     assert hosted.leader is not None
     leader = hosted.leader
@@ -116,7 +117,7 @@ async def test_a_group_may_read_committed_records_only(
     stub.close()
 
 
-async def test_acknowledgements_come_along() -> None:
+async def test_share_fetch_applies_piggybacked_acknowledgements() -> None:
     """An accepted record is complete, and a released one goes to the next fetch."""
     stub = await reading()
     stub.append("t", 1, 2)
@@ -127,8 +128,8 @@ async def test_acknowledgements_come_along() -> None:
     stub.close()
 
 
-async def test_what_is_not_held_is_not_acknowledged() -> None:
-    """The error is told of the partition, and records come all the same."""
+async def test_acknowledging_another_members_record_gets_invalid_record_state() -> None:
+    """The fetch in the same request still returns records."""
     stub = await reading()
     stub.append("t", 1)
     await fetch(stub, 1)
@@ -145,7 +146,6 @@ async def test_what_is_not_held_is_not_acknowledged() -> None:
     "ack", [(0, 0, 7), (1, 0, ACCEPT), (0, 2, ACCEPT, ACCEPT), (0, 0), (-2, 0, ACCEPT)]
 )
 async def test_malformed_acknowledgements_are_refused(ack: tuple[int, ...]) -> None:
-    """Types that are none, or too few, and offsets that run backwards."""
     stub = await reading()
     stub.append("t", 1, 2, 3)
     await fetch(stub, 1)
@@ -154,8 +154,7 @@ async def test_malformed_acknowledgements_are_refused(ack: tuple[int, ...]) -> N
     assert partition(answer).acknowledge_error_code == ErrorCode.INVALID_REQUEST
 
 
-async def test_a_lock_that_ends_gives_records_to_another() -> None:
-    """After group.share.record.lock.duration.ms."""
+async def test_expired_acquisition_lock_releases_records_to_another_member() -> None:
     stub = await reading(**{"group.share.record.lock.duration.ms": 15_000})
     stub.append("t", 1)
     await fetch(stub, 1)
@@ -166,8 +165,7 @@ async def test_a_lock_that_ends_gives_records_to_another() -> None:
     assert acquired(answer) == [(0, 0, 2)]
 
 
-async def test_the_end_of_a_session_gives_back() -> None:
-    """The records of a closed session go to other members, and the delivery is counted."""
+async def test_closing_a_share_session_releases_its_records() -> None:
     stub = await reading()
     stub.append("t", 1)
     await fetch(stub, 1)
@@ -201,8 +199,7 @@ async def test_records_of_a_lost_connection_count_as_delivered() -> None:
     stub.close()
 
 
-async def test_sessions_go_on_in_order() -> None:
-    """A session that is not there, another epoch, and one that begins with acknowledgements."""
+async def test_share_fetch_validates_the_session_and_its_epoch() -> None:
     stub = await reading()
     assert code(await fetch(stub, 1, OTHER)) is ErrorCode.SHARE_SESSION_NOT_FOUND
     assert code(await fetch(stub, 5)) is ErrorCode.INVALID_SHARE_SESSION_EPOCH
@@ -210,7 +207,7 @@ async def test_sessions_go_on_in_order() -> None:
     stub.close()
 
 
-async def test_there_are_only_so_many_sessions() -> None:
+async def test_share_session_limit_is_enforced() -> None:
     """group.share.max.share.sessions is for all groups of a broker."""
     stub = await reading(**{"group.share.max.share.sessions": 1})
     assert code(await fetch(stub, 0)) is ErrorCode.NONE
@@ -218,8 +215,7 @@ async def test_there_are_only_so_many_sessions() -> None:
     stub.close()
 
 
-async def test_partitions_have_their_own_errors() -> None:
-    """Led elsewhere, with the leader; a group that never began; a topic that is none."""
+async def test_share_fetch_returns_partition_level_errors() -> None:
     stub = await reading()
     await stub.create("away", [[2]])
     unread = await fetch(stub, 0, OTHER, group_id="never", max_wait=1_000)
@@ -240,8 +236,7 @@ async def test_partitions_have_their_own_errors() -> None:
     stub.close()
 
 
-async def test_a_new_leader_goes_on_where_the_former_was() -> None:
-    """It asks the share coordinator: what was accepted is done, what was out comes again."""
+async def test_new_leader_redelivers_only_unacknowledged_records() -> None:
     stub = await reading()
     stub.append("t", 1, 2, 3)
     await fetch(stub, 1)
@@ -254,7 +249,7 @@ async def test_a_new_leader_goes_on_where_the_former_was() -> None:
     assert acquired(answer) == [(1, 2, 1)]
 
 
-async def test_share_groups_are_a_preview_in_earlier_releases() -> None:
+async def test_share_groups_are_disabled_by_default_in_kafka_4_1() -> None:
     """`share.version` is 0 in a new cluster of Kafka 4.1."""
     stub = BrokerStub(release="4.1")
     await stub.create("t", [[1]])
@@ -265,8 +260,8 @@ async def test_share_groups_are_a_preview_in_earlier_releases() -> None:
     assert code(told) is ErrorCode.UNSUPPORTED_VERSION
 
 
-async def test_members_may_leave_while_they_hold() -> None:
-    """Membership and sessions are apart: the broker that coordinates is another one."""
+async def test_member_can_acknowledge_after_leaving_the_group() -> None:
+    """The partition leader keeps the session, independently of the group coordinator."""
     stub = await reading()
     stub.append("t", 1)
     await fetch(stub, 1)
@@ -279,12 +274,17 @@ async def test_members_may_leave_while_they_hold() -> None:
 @pytest.mark.parametrize(
     ("reset", "first"), [("earliest", 0), ("latest", None), ("by_duration:PT1H", 0)]
 )
-async def test_a_group_begins_where_its_config_says(reset: str, first: int | None) -> None:
-    """share.auto.offset.reset is for the first time that the group reads a partition."""
+async def test_share_auto_offset_reset_sets_the_start_offset(
+    reset: str, first: int | None
+) -> None:
     stub = await sharing()
     config = {"name": "share.auto.offset.reset", "config_operation": 0, "value": reset}
     resource = {"resource_type": 32, "resource_name": "g", "configs": [config]}
-    [set_] = (await stub.ask(44, 1, resources=[resource], validate_only=False)).responses
+    [set_] = (
+        await stub.ask(
+            ApiKey.INCREMENTAL_ALTER_CONFIGS, 1, resources=[resource], validate_only=False
+        )
+    ).responses
     assert code(set_) is ErrorCode.NONE
     await join(stub)
     stub.append("t", stub.clock.wall_ms())
@@ -295,12 +295,13 @@ async def test_a_group_begins_where_its_config_says(reset: str, first: int | Non
     assert got[0][0] == (1 if first is None else first)
 
 
-async def test_a_group_has_a_lock_of_its_own() -> None:
-    """share.record.lock.duration.ms is told with every answer."""
+async def test_group_config_overrides_the_record_lock_duration() -> None:
     stub = await reading()
     config = {"name": "share.record.lock.duration.ms", "config_operation": 0, "value": "20000"}
     resource = {"resource_type": 32, "resource_name": "g", "configs": [config]}
-    await stub.ask(44, 1, resources=[resource], validate_only=False)
+    await stub.ask(
+        ApiKey.INCREMENTAL_ALTER_CONFIGS, 1, resources=[resource], validate_only=False
+    )
     stub.append("t", 1)
     answer = await fetch(stub, 1)
     [live] = stub.shares._live.values()

@@ -1,4 +1,4 @@
-"""ShareAcknowledge: what is to become of records, without asking for more."""
+"""ShareAcknowledge: acknowledging records without fetching."""
 
 from __future__ import annotations
 
@@ -15,8 +15,9 @@ ACCEPT, RELEASE, REJECT = 1, 2, 3
 
 
 @pytest.mark.parametrize("kind", [ACCEPT, REJECT])
-async def test_what_is_acknowledged_does_not_come_again(kind: int) -> None:
-    """Accepted or rejected; and it is written down by the time of the answer."""
+async def test_accepted_or_rejected_records_are_not_redelivered_after_a_reload(
+    kind: int,
+) -> None:
     stub = await sharing()
     await join(stub)
     await fetch(stub, 0)
@@ -33,8 +34,7 @@ async def test_what_is_acknowledged_does_not_come_again(kind: int) -> None:
     stub.close()
 
 
-async def test_the_last_acknowledgement_ends_the_session() -> None:
-    """With epoch -1 the rest of what the member held goes back."""
+async def test_final_session_epoch_releases_unacknowledged_records() -> None:
     stub = await sharing()
     await join(stub)
     await fetch(stub, 0)
@@ -47,8 +47,7 @@ async def test_the_last_acknowledgement_ends_the_session() -> None:
     assert (got.first_offset, got.delivery_count) == (1, 2)
 
 
-async def test_sessions_go_on_in_order() -> None:
-    """It begins none, and goes on with the epoch that is due."""
+async def test_share_acknowledge_validates_the_session_and_its_epoch() -> None:
     stub = await sharing()
     await join(stub)
     await fetch(stub, 0)
@@ -61,8 +60,8 @@ async def test_sessions_go_on_in_order() -> None:
     assert code(missing) is ErrorCode.SHARE_SESSION_NOT_FOUND
 
 
-async def test_what_is_not_read_here_cannot_be_acknowledged() -> None:
-    """As after the partition has got another leader."""
+async def test_acknowledging_an_unloaded_share_partition_is_rejected() -> None:
+    """This happens after a leader change."""
     stub = await sharing()
     await join(stub)
     await fetch(stub, 0)

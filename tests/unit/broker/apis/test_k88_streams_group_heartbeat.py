@@ -9,9 +9,10 @@ import pytest
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.streams.internal_topics import StatusCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code, registered
 
-VERSIONS = registered(88)
+VERSIONS = registered(ApiKey.STREAMS_GROUP_HEARTBEAT)
 NO_TASKS: dict[str, Any] = {"active_tasks": [], "standby_tasks": [], "warmup_tasks": []}
 
 
@@ -50,7 +51,7 @@ async def streaming(**config: Any) -> BrokerStub:
 async def beat(stub: BrokerStub, version: int, epoch: int, **fields: Any) -> Any:
     """Send a heartbeat, and run what the broker does beside it."""
     given = {"group_id": "g", "member_id": "m", "member_epoch": epoch, **NO_TASKS, **fields}
-    answer = await stub.ask(88, version, **given)
+    answer = await stub.ask(ApiKey.STREAMS_GROUP_HEARTBEAT, version, **given)
     await stub.run_spawned()
     return answer
 
@@ -62,7 +63,7 @@ async def join(stub: BrokerStub, version: int, *parts: dict[str, Any]) -> Any:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_every_version_gets_tasks_once_the_broker_made_the_topics(version: int) -> None:
+async def test_tasks_are_assigned_after_the_internal_topics_are_created(version: int) -> None:
     """The changelog has the partitions of the source and the configs of the application."""
     stub = await streaming()
     first = await join(stub, version, part("state"))
@@ -76,8 +77,7 @@ async def test_every_version_gets_tasks_once_the_broker_made_the_topics(version:
     assert (tasks.subtopology_id, tasks.partitions) == ("0", (0, 1))
 
 
-async def test_the_status_tells_why_a_topic_was_refused() -> None:
-    """From the second heartbeat on."""
+async def test_status_reports_a_failed_internal_topic_creation() -> None:
     stub = await streaming()
     first = await join(stub, 1, part("state", factor=9))
     second = await beat(stub, 1, first.member_epoch)
@@ -89,7 +89,6 @@ async def test_the_status_tells_why_a_topic_was_refused() -> None:
 
 
 async def test_streams_groups_can_be_disabled() -> None:
-    """By the config that Kafka has for it."""
     stub = await streaming(**{"group.coordinator.rebalance.protocols": "classic"})
     answer = await join(stub, 1, part("state"))
     stub.close()

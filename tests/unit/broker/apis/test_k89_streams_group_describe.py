@@ -1,22 +1,24 @@
-"""StreamsGroupDescribe: streams groups for people to look at, in every version."""
+"""StreamsGroupDescribe, in every version."""
 
 from __future__ import annotations
 
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import registered
 from tests.unit.broker.apis.test_k88_streams_group_heartbeat import beat, join, part, streaming
 
 
-@pytest.mark.parametrize("version", registered(89))
-async def test_every_version_shows_the_topology_and_the_tasks(version: int) -> None:
-    """With the number of partitions that the internal topics have."""
+@pytest.mark.parametrize("version", registered(ApiKey.STREAMS_GROUP_DESCRIBE))
+async def test_topology_and_tasks_are_described_in_every_version(version: int) -> None:
     stub = await streaming()
     first = await join(stub, 1, part("state"))
     await beat(stub, 1, first.member_epoch)
-    answer = await stub.ask(89, version, group_ids=["g", "none"])
-    [listed] = (await stub.ask(16, 5, states_filter=[], types_filter=["streams"])).groups
+    answer = await stub.ask(ApiKey.STREAMS_GROUP_DESCRIBE, version, group_ids=["g", "none"])
+    [listed] = (
+        await stub.ask(ApiKey.LIST_GROUPS, 5, states_filter=[], types_filter=["streams"])
+    ).groups
     stub.close()
     group, missing = answer.groups
     assert (group.group_state, group.group_epoch, group.assignment_epoch) == ("Stable", 3, 3)

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code, registered
 from tests.support.share_stub import beat, fetch, join, sharing
 
@@ -30,22 +31,23 @@ async def offsets(stub: BrokerStub) -> dict[tuple[str, int], int]:
 
 
 async def alter(stub: BrokerStub, offset: int, version: int = 0, name: str = "t") -> Any:
-    """Let group `g` begin anew in partition 0."""
+    """Set the start offset of group `g` in partition 0."""
     partition = {"partition_index": 0, "start_offset": offset}
     topics = [{"topic_name": name, "partitions": [partition]}]
     return await stub.ask(ALTER, version, group_id="g", topics=topics)
 
 
 async def delete(stub: BrokerStub, *names: str, version: int = 0) -> Any:
-    """Let group `g` forget topics."""
+    """Delete the offsets of group `g` for these topics."""
     topics = [{"topic_name": name} for name in names]
     return await stub.ask(DELETE, version, group_id="g", topics=topics)
 
 
 @pytest.mark.parametrize("version", registered(ALTER))
 @pytest.mark.realtime
-async def test_an_empty_group_begins_anew(version: int) -> None:
-    """The next member gets what lies behind the new start offset."""
+async def test_altering_offsets_of_an_empty_share_group_moves_its_start_offset(
+    version: int,
+) -> None:
     stub = await sharing()
     await join(stub)
     stub.append("t", 1, 2, 3)
@@ -64,7 +66,7 @@ async def test_an_empty_group_begins_anew(version: int) -> None:
 
 @pytest.mark.parametrize("version", registered(DELETE))
 @pytest.mark.realtime
-async def test_an_empty_group_forgets_topics(version: int) -> None:
+async def test_offsets_of_an_empty_share_group_can_be_deleted(version: int) -> None:
     """Offsets are deleted, and a topic that the group never read is reported as unknown."""
     stub = await sharing()
     await stub.create("u", [[1]])
@@ -78,8 +80,7 @@ async def test_an_empty_group_forgets_topics(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", registered(DESCRIBE))
-async def test_what_has_not_begun_is_minus_one(version: int) -> None:
-    """Of partitions that are named, also of topics that are none."""
+async def test_uninitialized_share_partition_has_start_offset_minus_one(version: int) -> None:
     stub = await sharing()
     topics = [
         {"topic_name": "t", "partitions": [0]},
@@ -92,7 +93,7 @@ async def test_what_has_not_begun_is_minus_one(version: int) -> None:
 
 
 @pytest.mark.realtime
-async def test_a_group_with_members_is_left_alone() -> None:
+async def test_offsets_of_a_non_empty_share_group_cannot_be_changed() -> None:
     """Offsets can be deleted only if the group exists, and changed only if it is empty."""
     stub = await sharing()
     assert code(await delete(stub, "t")) is ErrorCode.GROUP_ID_NOT_FOUND
@@ -102,18 +103,18 @@ async def test_a_group_with_members_is_left_alone() -> None:
     stub.close()
 
 
-async def test_new_offsets_create_a_group() -> None:
-    """It has no members, and starts at these offsets."""
+async def test_altering_offsets_creates_a_missing_share_group() -> None:
     stub = await sharing()
     assert code(await alter(stub, 1)) is ErrorCode.NONE
-    [group] = (await stub.ask(16, 5, states_filter=["empty"], types_filter=["share"])).groups
+    [group] = (
+        await stub.ask(ApiKey.LIST_GROUPS, 5, states_filter=["empty"], types_filter=["share"])
+    ).groups
     stub.close()
     assert group.group_id == "g"
 
 
 @pytest.mark.realtime
-async def test_each_partition_has_its_own_error() -> None:
-    """Here one of a topic that is not there."""
+async def test_altering_offsets_of_an_unknown_topic_is_a_partition_error() -> None:
     stub = await sharing()
     await join(stub)
     await beat(stub, 1, -1)
@@ -123,7 +124,7 @@ async def test_each_partition_has_its_own_error() -> None:
     assert code(found) is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 
 
-async def test_share_groups_are_a_preview_in_earlier_releases() -> None:
+async def test_share_groups_are_disabled_by_default_in_kafka_4_1() -> None:
     """`share.version` is 0 in a new cluster of Kafka 4.1."""
     stub = BrokerStub(release="4.1")
     assert code(await described(stub)) is ErrorCode.UNSUPPORTED_VERSION
@@ -132,8 +133,7 @@ async def test_share_groups_are_a_preview_in_earlier_releases() -> None:
     stub.close()
 
 
-async def test_group_without_a_name_is_refused() -> None:
-    """With Kafka's message."""
+async def test_empty_group_id_is_rejected() -> None:
     stub = await sharing()
     answer = await stub.ask(ALTER, 0, group_id="", topics=[])
     assert (code(answer), answer.error_message) == (

@@ -1,16 +1,17 @@
-"""UnregisterController: which controllers could go."""
+"""UnregisterController: rejected requests."""
 
 from __future__ import annotations
 
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
-async def test_active_and_unknown_controllers_are_refused() -> None:
+async def test_active_or_unknown_controller_cannot_be_unregistered() -> None:
     """The messages are Kafka's."""
     stub = BrokerStub()
-    own = await stub.ask(94, 0, controller_id=1)
-    unknown = await stub.ask(94, 0, controller_id=9)
+    own = await stub.ask(ApiKey.UNREGISTER_CONTROLLER, 0, controller_id=1)
+    unknown = await stub.ask(ApiKey.UNREGISTER_CONTROLLER, 0, controller_id=9)
     stub.close()
     assert code(own) is ErrorCode.INVALID_REQUEST
     assert own.error_message == "Controller cannot unregister itself while it is active."

@@ -1,4 +1,4 @@
-"""Where the leader is, told along with NOT_LEADER_OR_FOLLOWER (KIP-951)."""
+"""Leader hints that accompany NOT_LEADER_OR_FOLLOWER (KIP-951)."""
 
 from __future__ import annotations
 
@@ -16,8 +16,7 @@ from tests.support.replica_cell import Cell
 TOPIC = TopicPartition("t", 0)
 
 
-def test_current_leader_is_what_this_broker_knows() -> None:
-    """Leader and epoch of a known partition; nothing about another."""
+def test_leader_hint_comes_from_the_brokers_metadata() -> None:
     cell = Cell()
     cell.create(replicas=(2, 3))
     assert current_leader(cell[1].image, TOPIC) == (2, 0)
@@ -27,8 +26,7 @@ def test_current_leader_is_what_this_broker_knows() -> None:
     assert current_leader(cell[1].image, TopicPartition("u", 0)) is None
 
 
-def test_leader_address_is_told_once() -> None:
-    """However many partitions it leads; others are added behind."""
+def test_each_leader_endpoint_is_listed_once() -> None:
     image = Cell()[1].image
     two = NodeEndpoint(2, "host2", 9_002, None)
     three = NodeEndpoint(3, "host3", 9_003, None)
@@ -38,8 +36,7 @@ def test_leader_address_is_told_once() -> None:
     assert list(endpoints(image, known, 3, "")) == [two, three]
 
 
-def test_nobody_has_no_address() -> None:
-    """Neither a missing leader nor one that is not registered."""
+def test_missing_or_unregistered_leader_has_no_endpoint() -> None:
     image = Cell()[1].image
     assert endpoints(image, (), NO_LEADER, "") == ()
     assert endpoints(image, (), 99, "") == ()
@@ -49,7 +46,9 @@ def test_nobody_has_no_address() -> None:
     ("version", "expected"),
     [(6, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE), (7, ErrorCode.NOT_LEADER_OR_FOLLOWER)],
 )
-def test_errors_of_a_batch_come_before_the_leader(version: int, expected: ErrorCode) -> None:
+def test_unsupported_compression_takes_precedence_over_not_leader(
+    version: int, expected: ErrorCode
+) -> None:
     """A producer that may not send zstd learns this from any broker."""
     cell = Cell()
     cell.create(replicas=(2, 3))

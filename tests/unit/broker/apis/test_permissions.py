@@ -119,7 +119,7 @@ async def test_partitions_are_added_to_permitted_topics() -> None:
 
 
 @pytest.mark.parametrize("allowed", [(), ((Operation.ALTER, CLUSTER_NAME),)])
-async def test_requests_about_the_cluster_are_refused_as_a_whole(
+async def test_missing_cluster_permission_fails_the_whole_request(
     allowed: tuple[tuple[Operation, str], ...],
 ) -> None:
     """Another operation on the cluster does not help."""
@@ -131,7 +131,9 @@ async def test_requests_about_the_cluster_are_refused_as_a_whole(
 
 
 @pytest.mark.parametrize("readable", ["t", "none"])
-async def test_refused_partition_does_not_end_the_wait_for_another(readable: str) -> None:
+async def test_fetch_with_an_unauthorized_topic_still_waits_for_the_others(
+    readable: str,
+) -> None:
     """The response has both when a record arrives, or at once if no partition can be read."""
     stub = BrokerStub()
     for name in "tu":

@@ -9,8 +9,7 @@ from minikafka.core.base.errors import BrokerBug
 from minikafka.core.wire.versions import ApiKey
 
 
-def test_second_handler_of_an_api_is_a_bug() -> None:
-    """The first registration stands."""
+def test_registering_a_second_handler_for_an_api_raises() -> None:
     first = REGISTERED[ApiKey.METADATA]
     with pytest.raises(BrokerBug):
         api(ApiKey.METADATA)(lambda request, context: {})

@@ -47,7 +47,7 @@ def of_state(**fields: Any) -> dict[str, Any]:
 
 def in_an_envelope() -> dict[str, Any]:
     """Return a request that a broker has forwarded for a client."""
-    request = build_request(19, 7, {"topics": [], "timeout": 9})
+    request = build_request(ApiKey.CREATE_TOPICS, 7, {"topics": [], "timeout": 9})
     envelope = wrap_request(19, 7, request, ForwardedClient("c", ANONYMOUS, "10.0.0.1"))
     names = ("request_data", "request_principal", "client_host_address")
     return {name: getattr(envelope, name) for name in names}
@@ -55,72 +55,84 @@ def in_an_envelope() -> dict[str, Any]:
 
 # A request of each API that uses as many fields as it has; what a version lacks is dropped.
 REQUESTS: dict[int, dict[str, Any]] = {
-    2: {"replica_id": -1, "topics": [{"name": "t", "partitions": OF_TIME}]},
-    3: {"topics": TOPIC_NAMES},
-    10: {"key": "g", "key_type": 0, "coordinator_keys": ["g", "h"]},
-    17: {"mechanism": "PLAIN"},
-    18: {"client_software_name": "a", "client_software_version": "1.0"},
-    19: {"topics": [{"name": "u", "num_partitions": 2, "replication_factor": 2}], "timeout": 9},
-    8: {
+    ApiKey.LIST_OFFSETS: {"replica_id": -1, "topics": [{"name": "t", "partitions": OF_TIME}]},
+    ApiKey.METADATA: {"topics": TOPIC_NAMES},
+    ApiKey.FIND_COORDINATOR: {"key": "g", "key_type": 0, "coordinator_keys": ["g", "h"]},
+    ApiKey.SASL_HANDSHAKE: {"mechanism": "PLAIN"},
+    ApiKey.API_VERSIONS: {"client_software_name": "a", "client_software_version": "1.0"},
+    ApiKey.CREATE_TOPICS: {
+        "topics": [{"name": "u", "num_partitions": 2, "replication_factor": 2}],
+        "timeout": 9,
+    },
+    ApiKey.OFFSET_COMMIT: {
         "group_id": "g",
         "generation_id_or_member_epoch": -1,
         "member_id": "",
         "topics": [{"name": "t", "partitions": [COMMIT]}],
     },
-    9: {
+    ApiKey.OFFSET_FETCH: {
         "group_id": "g",
         "topics": [{"name": "t", "partition_indexes": [0]}],
         "groups": [
             {"group_id": "g", "topics": [{"name": "t", "partition_indexes": [0]}]},
         ],
     },
-    11: {
+    ApiKey.JOIN_GROUP: {
         "group_id": "g",
         "session_timeout": 10_000,
         "rebalance_timeout": 10_000,
         "protocol_type": "consumer",
         "protocols": [{"name": "range", "metadata": b"m"}],
     },
-    12: {"group_id": "g", "generation_id": 1, "member_id": "m"},
-    13: {"group_id": "g", "member_id": "m", "members": [{"member_id": "m"}]},
-    14: {
+    ApiKey.HEARTBEAT: {"group_id": "g", "generation_id": 1, "member_id": "m"},
+    ApiKey.LEAVE_GROUP: {"group_id": "g", "member_id": "m", "members": [{"member_id": "m"}]},
+    ApiKey.SYNC_GROUP: {
         "group_id": "g",
         "generation_id": 1,
         "member_id": "m",
         "protocol_type": "consumer",
         "protocol_name": "range",
     },
-    15: {"groups": ["g"], "include_authorized_operations": True},
-    16: {"states_filter": ["stable"], "types_filter": ["classic"]},
-    42: {"groups_names": ["g"]},
-    47: {
+    ApiKey.DESCRIBE_GROUPS: {"groups": ["g"], "include_authorized_operations": True},
+    ApiKey.LIST_GROUPS: {"states_filter": ["stable"], "types_filter": ["classic"]},
+    ApiKey.DELETE_GROUPS: {"groups_names": ["g"]},
+    ApiKey.OFFSET_DELETE: {
         "group_id": "g",
         "topics": [{"name": "t", "partitions": [{"partition_index": 0}]}],
     },
-    20: {"topics": TOPIC_NAMES, "topic_names": ["t", "nope"], "timeout": 9},
-    21: {"topics": [{"name": "t", "partitions": [{"partition_index": 0, "offset": 0}]}]},
-    22: {"transactional_id": None, "transaction_timeout": 1000},
-    23: {"topics": [{"topic": "t", "partitions": [{"partition": 0, "leader_epoch": 0}]}]},
-    24: {
+    ApiKey.DELETE_TOPICS: {"topics": TOPIC_NAMES, "topic_names": ["t", "nope"], "timeout": 9},
+    ApiKey.DELETE_RECORDS: {
+        "topics": [{"name": "t", "partitions": [{"partition_index": 0, "offset": 0}]}]
+    },
+    ApiKey.INIT_PRODUCER_ID: {"transactional_id": None, "transaction_timeout": 1000},
+    ApiKey.OFFSET_FOR_LEADER_EPOCH: {
+        "topics": [{"topic": "t", "partitions": [{"partition": 0, "leader_epoch": 0}]}]
+    },
+    ApiKey.ADD_PARTITIONS_TO_TXN: {
         "transactions": [{"transactional_id": "x", "producer_id": 1, "topics": ADDED}],
         "v3_and_below_transactional_id": "x",
         "v3_and_below_topics": ADDED,
     },
-    26: {"transactional_id": "x", "producer_id": 1, "producer_epoch": 0, "committed": True},
-    27: {
+    ApiKey.END_TXN: {
+        "transactional_id": "x",
+        "producer_id": 1,
+        "producer_epoch": 0,
+        "committed": True,
+    },
+    ApiKey.WRITE_TXN_MARKERS: {
         "markers": [{"producer_id": 1, "topics": [{"name": "t", "partition_indexes": [0, 9]}]}]
     },
-    25: {"transactional_id": "x", "producer_id": 1, "group_id": "g"},
-    28: {
+    ApiKey.ADD_OFFSETS_TO_TXN: {"transactional_id": "x", "producer_id": 1, "group_id": "g"},
+    ApiKey.TXN_OFFSET_COMMIT: {
         "transactional_id": "x",
         "group_id": "g",
         "producer_id": 1,
         "topics": [{"name": "t", "partitions": [COMMIT]}],
     },
-    65: {"transactional_ids": ["x", ""]},
-    66: {"state_filters": ["Ongoing"], "transactional_id_pattern": "x.*"},
-    29: {"resource_type_filter": 1, "operation": 1, "permission_type": 1},
-    30: {
+    ApiKey.DESCRIBE_TRANSACTIONS: {"transactional_ids": ["x", ""]},
+    ApiKey.LIST_TRANSACTIONS: {"state_filters": ["Ongoing"], "transactional_id_pattern": "x.*"},
+    ApiKey.DESCRIBE_ACLS: {"resource_type_filter": 1, "operation": 1, "permission_type": 1},
+    ApiKey.CREATE_ACLS: {
         "creations": [
             {
                 "resource_type": 2,
@@ -132,14 +144,22 @@ REQUESTS: dict[int, dict[str, Any]] = {
             }
         ]
     },
-    31: {"filters": [{"resource_type_filter": 2, "operation": 3, "permission_type": 3}]},
-    36: {"auth_bytes": b"token"},
-    38: {"renewers": [{"principal_type": "User", "principal_name": "a"}], "max_lifetime": 9},
-    39: {"hmac": b"x", "renew_period": 9},
-    40: {"hmac": b"x", "expiry_time_period": 9},
-    41: {"owners": None},
-    48: {"components": [{"entity_type": "user", "match_type": 2}], "strict": True},
-    49: {
+    ApiKey.DELETE_ACLS: {
+        "filters": [{"resource_type_filter": 2, "operation": 3, "permission_type": 3}]
+    },
+    ApiKey.SASL_AUTHENTICATE: {"auth_bytes": b"token"},
+    ApiKey.CREATE_DELEGATION_TOKEN: {
+        "renewers": [{"principal_type": "User", "principal_name": "a"}],
+        "max_lifetime": 9,
+    },
+    ApiKey.RENEW_DELEGATION_TOKEN: {"hmac": b"x", "renew_period": 9},
+    ApiKey.EXPIRE_DELEGATION_TOKEN: {"hmac": b"x", "expiry_time_period": 9},
+    ApiKey.DESCRIBE_DELEGATION_TOKEN: {"owners": None},
+    ApiKey.DESCRIBE_CLIENT_QUOTAS: {
+        "components": [{"entity_type": "user", "match_type": 2}],
+        "strict": True,
+    },
+    ApiKey.ALTER_CLIENT_QUOTAS: {
         "entries": [
             {
                 "entity": [{"entity_type": "user", "entity_name": "a"}],
@@ -147,8 +167,8 @@ REQUESTS: dict[int, dict[str, Any]] = {
             }
         ]
     },
-    50: {"users": None},
-    51: {
+    ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS: {"users": None},
+    ApiKey.ALTER_USER_SCRAM_CREDENTIALS: {
         "deletions": [{"name": "a", "mechanism": 1}],
         "upsertions": [
             {
@@ -160,11 +180,11 @@ REQUESTS: dict[int, dict[str, Any]] = {
             }
         ],
     },
-    32: {
+    ApiKey.DESCRIBE_CONFIGS: {
         "resources": [{"resource_type": 2, "resource_name": "t", "configuration_keys": None}],
         "include_synonyms": True,
     },
-    33: {
+    ApiKey.ALTER_CONFIGS: {
         "resources": [
             {
                 "resource_type": 2,
@@ -173,15 +193,20 @@ REQUESTS: dict[int, dict[str, Any]] = {
             }
         ]
     },
-    34: {"dirs": [{"path": "/tmp/kafka-logs", "topics": [{"name": "t", "partitions": [0]}]}]},
-    35: {"topics": [{"topic": "t", "partitions": [0]}]},
-    37: {"topics": [{"name": "t", "count": 2, "assignments": None}], "timeout": 9},
-    43: {
+    ApiKey.ALTER_REPLICA_LOG_DIRS: {
+        "dirs": [{"path": "/tmp/kafka-logs", "topics": [{"name": "t", "partitions": [0]}]}]
+    },
+    ApiKey.DESCRIBE_LOG_DIRS: {"topics": [{"topic": "t", "partitions": [0]}]},
+    ApiKey.CREATE_PARTITIONS: {
+        "topics": [{"name": "t", "count": 2, "assignments": None}],
+        "timeout": 9,
+    },
+    ApiKey.ELECT_LEADERS: {
         "election_type": 0,
         "topic_partitions": [{"topic": "t", "partitions": [0]}],
         "timeout": 9,
     },
-    44: {
+    ApiKey.INCREMENTAL_ALTER_CONFIGS: {
         "resources": [
             {
                 "resource_type": 2,
@@ -190,24 +215,32 @@ REQUESTS: dict[int, dict[str, Any]] = {
             }
         ]
     },
-    45: {
+    ApiKey.ALTER_PARTITION_REASSIGNMENTS: {
         "timeout": 9,
         "allow_replication_factor_change": True,
         "topics": [{"name": "t", "partitions": [{"partition_index": 0, "replicas": [2]}]}],
     },
-    46: {"timeout": 9, "topics": [{"name": "t", "partition_indexes": [0]}]},
-    52: {"voter_id": 1, "topics": [{"topic_name": QUORUM, "partitions": [VOTE]}]},
-    53: {"voter_id": 1, "topics": [{"topic_name": QUORUM, "partitions": [LEADER]}]},
-    54: {"topics": [{"topic_name": QUORUM, "partitions": [LEADER]}]},
-    55: {"topics": [{"topic_name": QUORUM, "partitions": [{"partition_index": 0}]}]},
-    56: {
+    ApiKey.LIST_PARTITION_REASSIGNMENTS: {
+        "timeout": 9,
+        "topics": [{"name": "t", "partition_indexes": [0]}],
+    },
+    ApiKey.VOTE: {"voter_id": 1, "topics": [{"topic_name": QUORUM, "partitions": [VOTE]}]},
+    ApiKey.BEGIN_QUORUM_EPOCH: {
+        "voter_id": 1,
+        "topics": [{"topic_name": QUORUM, "partitions": [LEADER]}],
+    },
+    ApiKey.END_QUORUM_EPOCH: {"topics": [{"topic_name": QUORUM, "partitions": [LEADER]}]},
+    ApiKey.DESCRIBE_QUORUM: {
+        "topics": [{"topic_name": QUORUM, "partitions": [{"partition_index": 0}]}]
+    },
+    ApiKey.ALTER_PARTITION: {
         "broker_id": 1,
         "broker_epoch": 0,
         "topics": [
             {"partitions": [{"partition_index": 0, "new_isr": [1], "new_isr_with_epochs": ISR}]}
         ],
     },
-    59: {
+    ApiKey.FETCH_SNAPSHOT: {
         "topics": [
             {
                 "name": QUORUM,
@@ -221,31 +254,55 @@ REQUESTS: dict[int, dict[str, Any]] = {
             }
         ]
     },
-    61: {"topics": [{"name": "t", "partition_indexes": [0, 1]}]},
-    57: {"feature_updates": [{"feature": "group.version", "max_version_level": 1}]},
-    58: in_an_envelope(),
-    60: {"include_cluster_authorized_operations": True},
-    62: {
+    ApiKey.DESCRIBE_PRODUCERS: {"topics": [{"name": "t", "partition_indexes": [0, 1]}]},
+    ApiKey.UPDATE_FEATURES: {
+        "feature_updates": [{"feature": "group.version", "max_version_level": 1}]
+    },
+    ApiKey.ENVELOPE: in_an_envelope(),
+    ApiKey.DESCRIBE_CLUSTER: {"include_cluster_authorized_operations": True},
+    ApiKey.BROKER_REGISTRATION: {
         "broker_id": 4,
         "cluster_id": CLUSTER_ID,
         "listeners": [{"name": "PLAINTEXT", "host": "h", "port": 1, "security_protocol": 0}],
     },
-    63: {"broker_id": 1, "broker_epoch": 0, "current_metadata_offset": 99},
-    64: {"broker_id": 3},
-    67: {"broker_id": 1, "broker_epoch": 0},
-    68: {"group_id": "g", "member_id": "m", "member_epoch": 1, "topic_partitions": None},
-    69: {"group_ids": ["g"]},
-    71: {"client_instance_id": None},
-    72: {"client_instance_id": uuid.UUID(int=5), "subscription_id": 1, "metrics": b"x"},
-    74: {"resource_types": [2]},
-    75: {"topics": TOPIC_NAMES, "response_partition_limit": 10},
-    94: {"controller_id": 3},
-    80: {"voter_id": 2, "voter_directory_id": uuid.UUID(int=2), "listeners": LISTENERS},
-    81: {"voter_id": 1, "voter_directory_id": uuid.UUID(int=1)},
-    82: {"voter_id": 1, "voter_directory_id": uuid.UUID(int=1), "listeners": LISTENERS},
-    76: {"group_id": "g", "member_id": "m", "member_epoch": 0, "subscribed_topic_names": ["t"]},
-    77: {"group_ids": ["g"]},
-    78: {
+    ApiKey.BROKER_HEARTBEAT: {"broker_id": 1, "broker_epoch": 0, "current_metadata_offset": 99},
+    ApiKey.UNREGISTER_BROKER: {"broker_id": 3},
+    ApiKey.ALLOCATE_PRODUCER_IDS: {"broker_id": 1, "broker_epoch": 0},
+    ApiKey.CONSUMER_GROUP_HEARTBEAT: {
+        "group_id": "g",
+        "member_id": "m",
+        "member_epoch": 1,
+        "topic_partitions": None,
+    },
+    ApiKey.CONSUMER_GROUP_DESCRIBE: {"group_ids": ["g"]},
+    ApiKey.GET_TELEMETRY_SUBSCRIPTIONS: {"client_instance_id": None},
+    ApiKey.PUSH_TELEMETRY: {
+        "client_instance_id": uuid.UUID(int=5),
+        "subscription_id": 1,
+        "metrics": b"x",
+    },
+    ApiKey.LIST_CONFIG_RESOURCES: {"resource_types": [2]},
+    ApiKey.DESCRIBE_TOPIC_PARTITIONS: {"topics": TOPIC_NAMES, "response_partition_limit": 10},
+    ApiKey.UNREGISTER_CONTROLLER: {"controller_id": 3},
+    ApiKey.ADD_RAFT_VOTER: {
+        "voter_id": 2,
+        "voter_directory_id": uuid.UUID(int=2),
+        "listeners": LISTENERS,
+    },
+    ApiKey.REMOVE_RAFT_VOTER: {"voter_id": 1, "voter_directory_id": uuid.UUID(int=1)},
+    ApiKey.UPDATE_RAFT_VOTER: {
+        "voter_id": 1,
+        "voter_directory_id": uuid.UUID(int=1),
+        "listeners": LISTENERS,
+    },
+    ApiKey.SHARE_GROUP_HEARTBEAT: {
+        "group_id": "g",
+        "member_id": "m",
+        "member_epoch": 0,
+        "subscribed_topic_names": ["t"],
+    },
+    ApiKey.SHARE_GROUP_DESCRIBE: {"group_ids": ["g"]},
+    ApiKey.SHARE_FETCH: {
         "group_id": "g",
         "member_id": "m",
         "share_session_epoch": 0,
@@ -257,18 +314,34 @@ REQUESTS: dict[int, dict[str, Any]] = {
         "topics": OF_SHARES,
         "forgotten_topics_data": [],
     },
-    79: {"group_id": "g", "member_id": "m", "share_session_epoch": 1, "topics": OF_SHARES},
-    83: of_state(state_epoch=1, start_offset=0),
-    84: of_state(leader_epoch=0),
-    85: of_state(state_epoch=1, leader_epoch=0, start_offset=0, state_batches=[]),
-    86: of_state(),
-    87: of_state(),
-    88: {"group_id": "g", "member_id": "m", "member_epoch": -1},
-    89: {"group_ids": ["g"], "include_topology_description": True},
-    90: {"groups": [{"group_id": "g", "topics": [{"topic_name": "nope", "partitions": [0]}]}]},
-    91: {"group_id": "g", "topics": [{"topic_name": "t", "partitions": [ALTERED]}]},
-    92: {"group_id": "g", "topics": [{"topic_name": "t"}]},
-    93: {"group_id": "g", "member_id": "m", "topology_description": {}},
+    ApiKey.SHARE_ACKNOWLEDGE: {
+        "group_id": "g",
+        "member_id": "m",
+        "share_session_epoch": 1,
+        "topics": OF_SHARES,
+    },
+    ApiKey.INITIALIZE_SHARE_GROUP_STATE: of_state(state_epoch=1, start_offset=0),
+    ApiKey.READ_SHARE_GROUP_STATE: of_state(leader_epoch=0),
+    ApiKey.WRITE_SHARE_GROUP_STATE: of_state(
+        state_epoch=1, leader_epoch=0, start_offset=0, state_batches=[]
+    ),
+    ApiKey.DELETE_SHARE_GROUP_STATE: of_state(),
+    ApiKey.READ_SHARE_GROUP_STATE_SUMMARY: of_state(),
+    ApiKey.STREAMS_GROUP_HEARTBEAT: {"group_id": "g", "member_id": "m", "member_epoch": -1},
+    ApiKey.STREAMS_GROUP_DESCRIBE: {"group_ids": ["g"], "include_topology_description": True},
+    ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS: {
+        "groups": [{"group_id": "g", "topics": [{"topic_name": "nope", "partitions": [0]}]}]
+    },
+    ApiKey.ALTER_SHARE_GROUP_OFFSETS: {
+        "group_id": "g",
+        "topics": [{"topic_name": "t", "partitions": [ALTERED]}],
+    },
+    ApiKey.DELETE_SHARE_GROUP_OFFSETS: {"group_id": "g", "topics": [{"topic_name": "t"}]},
+    ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE: {
+        "group_id": "g",
+        "member_id": "m",
+        "topology_description": {},
+    },
 }
 HAND_WRITTEN = (ApiKey.PRODUCE, ApiKey.FETCH)
 
@@ -276,18 +349,19 @@ HAND_WRITTEN = (ApiKey.PRODUCE, ApiKey.FETCH)
 def in_version(api_key: int, version: int, fields: dict[str, Any]) -> dict[str, Any]:
     """Leave out what only the version's neighbours have."""
     drop = {
-        9: {"group_id", "topics"} if version >= 8 else {"groups"},
-        13: {"member_id"} if version >= 3 else {"members"},
-        24: {name for name in fields if name.startswith("v3") == (version > 3)},
-        10: {"key"} if version >= 4 else {"coordinator_keys"},
-        43: set() if version else {"election_type"},
-        20: {"topic_names"} if version >= 6 else {"topics"},
+        ApiKey.OFFSET_FETCH: {"group_id", "topics"} if version >= 8 else {"groups"},
+        ApiKey.LEAVE_GROUP: {"member_id"} if version >= 3 else {"members"},
+        ApiKey.ADD_PARTITIONS_TO_TXN: {
+            name for name in fields if name.startswith("v3") == (version > 3)
+        },
+        ApiKey.FIND_COORDINATOR: {"key"} if version >= 4 else {"coordinator_keys"},
+        ApiKey.ELECT_LEADERS: set() if version else {"election_type"},
+        ApiKey.DELETE_TOPICS: {"topic_names"} if version >= 6 else {"topics"},
     }.get(api_key, set())
     return {name: value for name, value in fields.items() if name not in drop}
 
 
 def test_each_served_api_has_one_handler_in_a_file_of_its_name() -> None:
-    """No file of a handler is left out, and none is missing."""
     assert [REGISTERED[key].key for key in SERVED] == list(ApiKey)
     folder = Path(registry.__file__).parent
     files = sorted(path.stem for path in folder.glob("k[0-9]*.py"))
@@ -297,8 +371,9 @@ def test_each_served_api_has_one_handler_in_a_file_of_its_name() -> None:
 
 @pytest.mark.parametrize("api_key", REQUESTS)
 @pytest.mark.slow
-async def test_success_is_said_in_every_version(api_key: int) -> None:
-    """A shape of success has no name that a version cannot drop, and lacks none it needs."""
+async def test_every_handler_returns_an_encodable_response_in_every_version(
+    api_key: int,
+) -> None:
     for version in registered(api_key):
         stub = BrokerStub()
         await stub.create("t", [[1]])
@@ -311,8 +386,7 @@ async def test_success_is_said_in_every_version(api_key: int) -> None:
 
 @pytest.mark.parametrize("api_key", REQUESTS)
 @pytest.mark.slow
-def test_refusal_of_the_whole_is_said_in_every_version(api_key: int) -> None:
-    """Every API can say that nothing of a request was done, with the code in the answer."""
+def test_every_api_can_encode_a_request_level_error_in_every_version(api_key: int) -> None:
     on_error = REGISTERED[api_key].on_error
     assert on_error is not None
     for version in registered(api_key):

@@ -8,6 +8,7 @@ import pytest
 
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, registered
 
 INITIALIZE, READ, WRITE, DELETE, SUMMARY = 83, 84, 85, 86, 87
@@ -40,8 +41,7 @@ async def begin(stub: BrokerStub) -> None:
 
 
 @pytest.mark.parametrize("version", registered(WRITE))
-async def test_what_is_written_is_read(version: int) -> None:
-    """With the epoch of the group and the start offset."""
+async def test_written_share_state_is_read_back(version: int) -> None:
     stub = await persisting()
     await begin(stub)
     batch = {"first_offset": 6, "last_offset": 8, "delivery_state": 2, "delivery_count": 1}
@@ -63,7 +63,7 @@ async def test_what_is_written_is_read(version: int) -> None:
     assert (state.delivery_state, state.delivery_count) == (2, 1)
 
 
-async def test_a_summary_says_how_far_it_has_come() -> None:
+async def test_share_state_summary_reports_the_start_offset() -> None:
     """The start offset is -1 before the state is initialized and after it is deleted."""
     stub = await persisting()
     assert (await ask(stub, SUMMARY)).start_offset == -1
@@ -75,8 +75,7 @@ async def test_a_summary_says_how_far_it_has_come() -> None:
     stub.close()
 
 
-async def test_each_share_partition_has_its_own_error() -> None:
-    """Here one that never began."""
+async def test_reading_an_uninitialized_share_partition_is_rejected() -> None:
     stub = await persisting()
     found = await ask(stub, READ, leader_epoch=0)
     stub.close()
@@ -84,8 +83,7 @@ async def test_each_share_partition_has_its_own_error() -> None:
     assert "uninitialized" in found.error_message
 
 
-async def test_who_coordinates_nothing_says_so() -> None:
-    """Every share-partition is NOT_COORDINATOR at a broker that does not lead its partition."""
+async def test_share_state_request_on_another_broker_gets_not_coordinator() -> None:
     stub = BrokerStub()
     await stub.create("t", [[1]])
     found = await ask(stub, SUMMARY)
@@ -93,8 +91,7 @@ async def test_who_coordinates_nothing_says_so() -> None:
     assert ErrorCode(int(found.error_code.value)) is ErrorCode.NOT_COORDINATOR
 
 
-async def test_without_a_group_there_is_no_answer() -> None:
-    """As without partitions."""
+async def test_empty_group_id_or_partition_list_returns_no_results() -> None:
     stub = await persisting()
     topic_id = stub.image.topics["t"].topic_id
     topics: list[Any] = [{"topic_id": topic_id, "partitions": []}]
@@ -108,6 +105,6 @@ async def test_the_share_coordinator_is_found_by_its_key() -> None:
     """The leader of the key's partition of the state topic."""
     stub = await persisting()
     key = "g:AAAAAAAAAAAAAAAAAAAAAQ:0"
-    answer = await stub.ask(10, 6, key_type=2, coordinator_keys=[key])
+    answer = await stub.ask(ApiKey.FIND_COORDINATOR, 6, key_type=2, coordinator_keys=[key])
     stub.close()
     assert [(each.error_code, each.node_id) for each in answer.coordinators] == [(0, 1)]

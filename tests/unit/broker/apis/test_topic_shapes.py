@@ -1,4 +1,4 @@
-"""What several answers have in common: the controller shown, absent topics, operations."""
+"""Fields shared by several responses: controller id, listeners and unknown topics."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import pytest
 from minikafka.broker.apis.topic_shapes import absent_topic_code, shown_controller, topic_shape
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code
 
 
@@ -17,7 +18,7 @@ from tests.support.broker_stub import BrokerStub, code
 async def test_controller_shown_is_a_live_broker(
     fenced: tuple[int, ...], controller_id: int | None, want: int
 ) -> None:
-    """Java's admin client needs an address it knows of, whoever the controller is (trap 10)."""
+    """Java's admin client needs a controller whose address it knows."""
     stub = BrokerStub()
     for broker_id in fenced:
         stub.fence(broker_id)
@@ -40,14 +41,16 @@ async def outside() -> BrokerStub:
     ("version", "want"),
     [(5, ErrorCode.LEADER_NOT_AVAILABLE), (6, ErrorCode.LISTENER_NOT_FOUND)],
 )
-async def test_partition_led_by_a_broker_without_the_listener(
+async def test_leader_without_the_clients_listener_is_reported_as_unavailable(
     version: int, want: ErrorCode
 ) -> None:
     """The client gets no address of this broker, so it gets no leader (KIP-103)."""
     stub = await outside()
-    shown = await stub.ask(3, version, topics=[{"name": "t"}])
-    described = await stub.ask(75, 0, topics=[{"name": "t"}], cursor=None)
-    cluster = await stub.ask(60, 0)
+    shown = await stub.ask(ApiKey.METADATA, version, topics=[{"name": "t"}])
+    described = await stub.ask(
+        ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0, topics=[{"name": "t"}], cursor=None
+    )
+    cluster = await stub.ask(ApiKey.DESCRIBE_CLUSTER, 0)
     stub.close()
     for brokers in (shown.brokers, cluster.brokers):
         assert [(each.host, each.port) for each in brokers] == [
@@ -63,12 +66,13 @@ async def test_partition_led_by_a_broker_without_the_listener(
 @pytest.mark.parametrize(
     ("listener", "want"), [("", "host2"), ("PLAINTEXT", "host2"), ("X", None)]
 )
-async def test_coordinator_has_the_listener(listener: str, want: str | None) -> None:
-    """A client that cannot reach the coordinator asks again."""
+async def test_coordinator_without_the_clients_listener_is_unavailable(
+    listener: str, want: str | None
+) -> None:
     stub = BrokerStub()
     await stub.create("__consumer_offsets", [[2]])
     stub.listener = listener
-    answer = await stub.ask(10, 3, key="g")
+    answer = await stub.ask(ApiKey.FIND_COORDINATOR, 3, key="g")
     stub.close()
     expected = (0, want) if want else (ErrorCode.COORDINATOR_NOT_AVAILABLE, "")
     assert (code(answer), answer.host) == expected
@@ -83,8 +87,10 @@ async def test_coordinator_has_the_listener(listener: str, want: str | None) -> 
         ("x" * 250, ErrorCode.INVALID_TOPIC_EXCEPTION),
     ],
 )
-def test_absent_topic_may_come_or_never(name: str, want: ErrorCode) -> None:
-    """A client waits for the one, and gives up on the other."""
+def test_missing_topic_error_distinguishes_unknown_from_invalid_names(
+    name: str, want: ErrorCode
+) -> None:
+    """A client retries an unknown topic, but not an invalid name."""
     assert absent_topic_code(name) == want
 
 
@@ -92,5 +98,5 @@ def test_absent_topic_may_come_or_never(name: str, want: ErrorCode) -> None:
     ("name", "want"), [("__consumer_offsets", True), ("t", False), (None, False)]
 )
 def test_internal_topics_are_marked(name: str | None, want: bool) -> None:
-    """Consumers leave marked topics out of a pattern (trap 14)."""
+    """Consumers exclude internal topics from pattern subscriptions."""
     assert topic_shape(name, None, ErrorCode.NONE)["is_internal"] is want

@@ -5,8 +5,7 @@ from __future__ import annotations
 from minikafka.broker.coordinators.group_registry import MEMBERS_MAX, ConnectedMembers
 
 
-def test_closed_connection_takes_all_its_members_along() -> None:
-    """A member that has sent its last request elsewhere stays."""
+def test_disconnect_forgets_the_members_last_seen_on_that_connection() -> None:
     members = ConnectedMembers()
     members.note("g", "first", 1)
     members.note("g", "second", 1)
@@ -17,14 +16,14 @@ def test_closed_connection_takes_all_its_members_along() -> None:
     assert ("g", "second") in members
 
 
-def test_request_within_the_process_has_no_connection() -> None:
+def test_in_process_member_is_not_tracked_as_connected() -> None:
     """A member without a connection is not tracked, so a clock advance expires its session."""
     members = ConnectedMembers()
     members.note("g", "m", 0)
     assert ("g", "m") not in members
 
 
-def test_connection_that_outlives_its_members_takes_no_more_memory() -> None:
+def test_tracked_members_per_connection_are_bounded() -> None:
     """The oldest entry is dropped first."""
     members = ConnectedMembers()
     for number in range(MEMBERS_MAX + 1):

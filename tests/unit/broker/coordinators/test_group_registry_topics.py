@@ -8,8 +8,7 @@ from minikafka.core.metadata.image_parts import MetadataDelta
 from tests.support.broker_stub import BrokerStub
 
 
-async def test_topics_come_change_and_go() -> None:
-    """Each change names the topics it is about."""
+async def test_group_topic_view_reports_created_and_deleted_topics() -> None:
     stub = BrokerStub()
     topics = GroupTopics()
     before = stub.image
@@ -28,7 +27,7 @@ async def test_topics_come_change_and_go() -> None:
     stub.close()
 
 
-async def test_other_leaders_change_nothing() -> None:
+async def test_fencing_a_broker_does_not_change_the_group_topic_view() -> None:
     """A group cares for partitions and racks; the hash is not computed again."""
     stub = BrokerStub()
     topics = GroupTopics()

@@ -1,4 +1,4 @@
-"""A led partition of `__consumer_offsets`: loading, writing, waiting, giving up."""
+"""The group coordinator of one `__consumer_offsets` partition: loading, writing and resigning."""
 
 from __future__ import annotations
 
@@ -57,8 +57,8 @@ async def test_commit_is_answered_when_all_in_sync_replicas_have_it() -> None:
     stub.close()
 
 
-async def test_records_of_one_decision_lie_in_one_batch() -> None:
-    """All or none of them are committed; their time is the broker's."""
+async def test_offsets_of_one_commit_are_written_in_one_batch() -> None:
+    """This makes the commit atomic."""
     stub = await coordinating()
     offsets = tuple(OffsetToCommit("t", index, 1) for index in (0, 1))
     command = CommitOffsets("g", -1, "", None, offsets)
@@ -70,7 +70,7 @@ async def test_records_of_one_decision_lie_in_one_batch() -> None:
     assert {each.timestamp_ms for each in records} == {stub.clock.wall_ms()}
 
 
-async def test_answers_come_in_the_order_of_the_log() -> None:
+async def test_responses_complete_in_log_order() -> None:
     """Reads are answered in log order too, because they may have seen uncommitted state."""
     stub = await coordinating(replicas=(1, 2))
     order: list[str] = []
@@ -85,8 +85,8 @@ async def test_answers_come_in_the_order_of_the_log() -> None:
     assert order == ["first", "reader", "second"]
 
 
-async def test_stable_read_waits_for_what_is_on_its_way() -> None:
-    """KIP-447's require_stable: the other kind shows what is committed now."""
+async def test_stable_read_waits_for_unreplicated_commits() -> None:
+    """This implements `require_stable` (KIP-447)."""
     stub = await coordinating(replicas=(1, 2))
     commit(stub, 5)
     stable = stub.groups.of("g").read_stable(
@@ -98,8 +98,7 @@ async def test_stable_read_waits_for_what_is_on_its_way() -> None:
     assert stable.result() == 5
 
 
-async def test_log_under_its_minimum_of_replicas_takes_nothing() -> None:
-    """NOT_ENOUGH_REPLICAS is COORDINATOR_NOT_AVAILABLE to a group's client."""
+async def test_commit_under_min_isr_gets_coordinator_not_available() -> None:
     stub = await coordinating(replicas=(1, 2), **{"min.insync.replicas": 2})
     stub.fence(2)
     assert error_of(commit(stub, 5)) == ErrorCode.COORDINATOR_NOT_AVAILABLE
@@ -122,8 +121,7 @@ async def test_write_that_is_not_committed_in_time_fails_and_may_be_seen_later()
     assert committed(stub) == 5
 
 
-async def test_who_waits_hears_when_the_leadership_goes() -> None:
-    """NOT_COORDINATOR for the write and for the member that waits for others."""
+async def test_pending_requests_get_not_coordinator_when_leadership_is_lost() -> None:
     stub = await coordinating(replicas=(1, 2), **{"group.initial.rebalance.delay.ms": 60_000})
     waiting = joining(stub, 3)
     await asyncio.sleep(0)
@@ -147,8 +145,7 @@ def again(stub: BrokerStub) -> GroupCoordinatorRunner:
     return stub.groups.of("g")
 
 
-async def test_new_leader_knows_what_the_old_one_had_committed() -> None:
-    """From the log, with the last word of each key."""
+async def test_new_coordinator_loads_the_latest_committed_offset() -> None:
     stub = await coordinating()
     for offset in (5, 9, 7):
         commit(stub, offset)
@@ -157,7 +154,7 @@ async def test_new_leader_knows_what_the_old_one_had_committed() -> None:
     stub.close()
 
 
-async def test_new_leader_is_loading_until_all_that_it_found_is_committed() -> None:
+async def test_coordinator_stays_loading_until_its_log_is_fully_replicated() -> None:
     """Its high watermark may lag behind what the old leader has answered."""
     stub = await coordinating(replicas=(1, 2))
     commit(stub, 5)
@@ -172,8 +169,7 @@ async def test_new_leader_is_loading_until_all_that_it_found_is_committed() -> N
     stub.close()
 
 
-async def test_isr_change_does_not_load_again() -> None:
-    """The same leader goes on: its members keep waiting."""
+async def test_isr_change_does_not_reload_the_coordinator() -> None:
     stub = await coordinating(replicas=(1, 2))
     before = stub.groups.of("g")
     stub.fence(2)
@@ -183,8 +179,7 @@ async def test_isr_change_does_not_load_again() -> None:
 
 
 @pytest.mark.realtime
-async def test_deadlines_are_met() -> None:
-    """A group's deadlines fire without a further request."""
+async def test_group_timers_fire_without_further_requests() -> None:
     stub = await coordinating(**{"group.initial.rebalance.delay.ms": 5})
     waiting = joining(stub, 3)
     await asyncio.sleep(0)
@@ -205,30 +200,27 @@ async def test_deadlines_are_met() -> None:
         (ErrorCode.ILLEGAL_GENERATION, ErrorCode.ILLEGAL_GENERATION),
     ],
 )
-def test_errors_of_the_log_are_said_in_the_words_of_groups(
-    code: ErrorCode, want: ErrorCode
-) -> None:
+def test_log_errors_are_mapped_to_coordinator_errors(code: ErrorCode, want: ErrorCode) -> None:
     """A consumer knows nothing of the partition behind its group."""
     assert coordinator_error(code) == want
 
 
 class Looking:
-    """Keeps what it hears."""
+    """An observer that records its calls."""
 
     def __init__(self) -> None:
         self.heard: list[object] = []
 
     def commanded(self, groups: object, command: object, now: object) -> None:
-        """Hear of a command."""
+        """Record a command."""
         self.heard.append(command)
 
     def coordinated(self, groups: object, decision: object, answer: object) -> None:
-        """Hear of what was done."""
+        """Record a decision, or progress of the log."""
         self.heard.append("decided" if decision is not None else "heard from the log")
 
 
-async def test_who_looks_on_hears_of_commands_decisions_and_the_log() -> None:
-    """A command, what was decided, and that it is committed; not of what is refused."""
+async def test_observer_sees_accepted_commands_decisions_and_log_commits() -> None:
     stub = await coordinating(replicas=(1, 2))
     looking = Looking()
     partition = hosted(stub)

@@ -1,4 +1,4 @@
-"""Blocks of producer ids: one request at a time, and what its failure means to who waits."""
+"""Requesting blocks of producer ids from the controller."""
 
 from __future__ import annotations
 
@@ -83,16 +83,14 @@ class Source:
         return answer
 
 
-async def test_block_is_used_up_before_the_next_is_asked_for() -> None:
-    """Ids go up through a block; the request names this broker and its registration."""
+async def test_producer_id_block_is_exhausted_before_the_next_is_requested() -> None:
     source = Source()
     given = [await source.ids.next() for _ in range(BLOCK + 1)]
     assert given == [1_000, 1_001, 1_002, 2_000]
     assert source.asked == [(2, BROKER_EPOCH)] * 2
 
 
-async def test_those_who_ask_together_share_blocks() -> None:
-    """More than a block holds: everybody gets an id, none twice, with as few requests as can be."""
+async def test_concurrent_callers_share_producer_id_blocks() -> None:
     source = Source()
     given = await asyncio.gather(*(source.ids.next() for _ in range(2 * BLOCK + 1)))
     assert sorted(given) == [1_000, 1_001, 1_002, 2_000, 2_001, 2_002, 3_000]
@@ -104,10 +102,9 @@ async def test_those_who_ask_together_share_blocks() -> None:
     [KafkaError(ErrorCode.REQUEST_TIMED_OUT), ErrorCode.STALE_BROKER_EPOCH],
     ids=["not reached", "refused"],
 )
-async def test_failure_reaches_all_who_wait_and_nobody_later(
+async def test_failed_block_request_fails_its_waiters_but_not_later_callers(
     failure: KafkaError | ErrorCode,
 ) -> None:
-    """Its code is raised to each of them; the next one asks again."""
     source = Source()
     source.failures.append(failure)
     results = await asyncio.gather(

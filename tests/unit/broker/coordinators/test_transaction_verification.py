@@ -1,4 +1,4 @@
-"""Leaders that ask before they append a batch of a transaction they do not know."""
+"""A leader verifies a transaction with the coordinator before it appends the first batch."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from minikafka.core.metadata.metadata_records import PartitionChanged
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub
 from tests.support.builders import batch_of, record
 from tests.unit.broker.apis.transacting import add, end, init, marks, transacting
@@ -28,7 +29,7 @@ T0 = TopicPartition("t", 0)
 async def outcome(
     stub: BrokerStub, producer: tuple[int, int], version: int, name: str = "x"
 ) -> ErrorCode:
-    """Return what a Produce of this version hears of partition 0."""
+    """Return the verification result of partition 0 for a Produce of this version."""
     asked = unverified(stub.hosted("t"), *producer)
     assert asked is not None
     refusals = await stub.verifier.verify(name, [asked], version)
@@ -44,8 +45,10 @@ async def outcome(
         (12, ErrorCode.NONE),
     ],
 )
-async def test_what_was_not_added_is_refused_or_added(version: int, want: ErrorCode) -> None:
-    """In the words of the version; from 12 on the partition is added then (KIP-890)."""
+async def test_partition_outside_the_transaction_is_rejected_or_added_from_version_12(
+    version: int, want: ErrorCode
+) -> None:
+    """See KIP-890."""
     stub = await transacting()
     _, producer_id, epoch = await init(stub)
     assert await outcome(stub, (producer_id, epoch), version) is want
@@ -54,8 +57,7 @@ async def test_what_was_not_added_is_refused_or_added(version: int, want: ErrorC
     stub.close()
 
 
-async def test_a_fenced_producer_hears_that_its_epoch_is_over() -> None:
-    """A fenced producer gets an epoch error, and an unknown one gets a mapping error."""
+async def test_verification_rejects_fenced_and_unknown_producers() -> None:
     stub = await transacting()
     _, producer_id, epoch = await init(stub)
     await init(stub)
@@ -146,14 +148,16 @@ async def test_the_next_transaction_begins_while_the_last_one_is_completing() ->
     stub.close()
 
 
-async def test_a_request_that_adds_its_partitions_needs_no_verification_config() -> None:
+async def test_produce_version_12_adds_the_partition_even_with_verification_disabled() -> None:
     """Without the coordinator the transaction would have no marker in the partition."""
     stub = await transacting()
     _, *ids = await init(stub)
     name = "transaction.partition.verification.enable"
     change = {"name": name, "config_operation": 0, "value": "false"}
     resource = {"resource_type": 4, "resource_name": "", "configs": [change]}
-    await stub.ask(44, 1, resources=[resource], validate_only=False)
+    await stub.ask(
+        ApiKey.INCREMENTAL_ALTER_CONFIGS, 1, resources=[resource], validate_only=False
+    )
     assert await transactional_batch(stub, (ids[0], ids[1]), 0, 12) is ErrorCode.NONE
     await end(stub, (ids[0], ids[1]), version=5)
     await stub.run_spawned()
@@ -161,16 +165,16 @@ async def test_a_request_that_adds_its_partitions_needs_no_verification_config()
     stub.close()
 
 
-async def test_without_a_coordinator_the_producer_tries_again() -> None:
-    """NOT_ENOUGH_REPLICAS is what every producer takes to be for a moment."""
+async def test_missing_coordinator_gets_retriable_not_enough_replicas() -> None:
+    """Every producer retries this error."""
     stub = BrokerStub()
     await stub.create("t", [[1]])
     assert await outcome(stub, (7, 0), 11) is ErrorCode.NOT_ENOUGH_REPLICAS
     stub.close()
 
 
-async def test_a_marker_that_came_meanwhile_makes_the_answer_void() -> None:
-    """The transaction that was verified has ended, and nobody would end another."""
+async def test_marker_written_during_verification_invalidates_it() -> None:
+    """Otherwise the batch would start a hanging transaction."""
     stub = await transacting()
     partition = stub.hosted("t")
     asked = unverified(partition, 7, 0)
@@ -191,7 +195,7 @@ def lead(stub: BrokerStub, leader: int) -> None:
     stub.replay((PartitionChanged(topic.topic_id, 0, now.isr, leader, *epochs),))
 
 
-async def test_a_marker_of_another_leader_makes_the_answer_void() -> None:
+async def test_marker_replicated_from_another_leader_invalidates_verification() -> None:
     """The leader changes twice while the coordinator is asked, and the transaction ends."""
     stub = await transacting()
     await stub.create("moved", [[1, 2]])
@@ -208,10 +212,10 @@ async def test_a_marker_of_another_leader_makes_the_answer_void() -> None:
 
 
 @pytest.mark.parametrize("version", [11, 12])
-async def test_a_leader_that_is_new_since_the_request_came_appends_nothing(
+async def test_broker_elected_during_verification_does_not_append_the_unverified_batch(
     version: int,
 ) -> None:
-    """It has not asked the coordinator, so nobody would end the transaction there."""
+    """The batch could start a hanging transaction."""
     stub = await transacting()
     await stub.create("moved", [[1, 2]])
     _, producer_id, epoch = await init(stub)
@@ -244,8 +248,8 @@ async def test_a_leader_that_is_new_since_the_request_came_appends_nothing(
     stub.close()
 
 
-async def test_batches_keep_their_order_while_the_coordinator_is_asked() -> None:
-    """The answer for a later one comes first; and the last one need not be asked for any more."""
+async def test_batches_keep_their_order_during_verification() -> None:
+    """The coordinator's response for the first batch arrives last."""
     stub = await transacting()
     _, producer_id, epoch = await init(stub)
     await add(stub, (producer_id, epoch), 0)

@@ -1,4 +1,4 @@
-"""One fetch under way: when it answers, with what, and what it leaves to the next one."""
+"""Delayed fetches: when they complete, and what they return."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def sizes(response: FetchResponse) -> list[tuple[int, int]]:
 # --- when ---
 
 
-def test_fetch_is_answered_by_the_append_it_waits_for(cell: Cell) -> None:
+def test_append_completes_a_delayed_fetch(cell: Cell) -> None:
     """A fetch waits for the append; without a session, its response lists every partition."""
     answer = fetch(cell, asked(0), asked(0, index=1))
     cell.loop.advance(WAIT_MS - 1)
@@ -58,7 +58,7 @@ def test_fetch_is_answered_by_the_append_it_waits_for(cell: Cell) -> None:
 
 
 def test_fetch_waits_until_min_bytes_are_there(cell: Cell) -> None:
-    """Less is given at the deadline only."""
+    """A smaller response is sent only when `max_wait_ms` has passed."""
     cell[1].produce(b"a")
     size = next(cell[1].partition().log.batches()).size
     both = fetch(cell, asked(0), min_bytes=2 * size)
@@ -71,7 +71,7 @@ def test_fetch_waits_until_min_bytes_are_there(cell: Cell) -> None:
     assert sizes(more.result()) == [(0, 2)]
 
 
-def test_partition_limit_fulfils_min_bytes(cell: Cell) -> None:
+def test_reaching_partition_max_bytes_satisfies_min_bytes(cell: Cell) -> None:
     """A response ends with a whole batch, so it can be smaller than a limit that is min_bytes."""
     for _ in range(3):
         cell[1].produce(b"a")
@@ -81,8 +81,7 @@ def test_partition_limit_fulfils_min_bytes(cell: Cell) -> None:
     assert sizes(answer.result()) == [(0, 2)]
 
 
-def test_response_limit_below_min_bytes_does_not_wait(cell: Cell) -> None:
-    """The logs count for min_bytes, and not what fits into the response."""
+def test_fetch_with_max_bytes_below_min_bytes_counts_the_available_bytes(cell: Cell) -> None:
     for index in (0, 1):
         cell[1].produce(b"a", index=index)
     size = next(cell[1].partition().log.batches()).size
@@ -91,8 +90,8 @@ def test_response_limit_below_min_bytes_does_not_wait(cell: Cell) -> None:
     assert sizes(answer.result()) == [(0, 1), (1, 0)]
 
 
-def test_records_of_an_older_segment_do_not_wait(cell: Cell) -> None:
-    """Kafka fills no response up across segments."""
+def test_fetch_from_an_older_segment_does_not_wait_for_min_bytes(cell: Cell) -> None:
+    """Kafka does not fill a response across segments."""
     cell[1].produce(b"a")
     cell[1].partition().log.roll()
     cell[1].produce(b"b")
@@ -101,13 +100,10 @@ def test_records_of_an_older_segment_do_not_wait(cell: Cell) -> None:
     assert not fetch(cell, asked(1), min_bytes=1_000_000).done
 
 
-def test_watermark_that_the_fetch_itself_has_moved_is_told(
+def test_response_includes_the_high_watermark_advanced_by_the_same_fetch(
     cell: Cell, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A session remembers what it told: what it left out would never be news again.
-
-    So it is for a fetch that came before the broker knew that it leads, and waited.
-    """
+    """This happens if the fetch arrives before the broker learns that it is the leader."""
 
     def unnoted(request: Any, context: Any, asked: dict[Any, Any], session: Any) -> None:
         for target in asked.values():
@@ -119,8 +115,7 @@ def test_watermark_that_the_fetch_itself_has_moved_is_told(
     assert [each.high_watermark for each in told(answer.result())] == [1]
 
 
-def test_error_in_one_partition_is_told_at_once(cell: Cell) -> None:
-    """The others are told along with it, however little they have."""
+def test_partition_error_completes_the_fetch_immediately(cell: Cell) -> None:
     answer = fetch(cell, asked(0), asked(9, index=1), min_bytes=1_000_000)
     assert [each.error_code for each in told(answer.result())] == [
         ErrorCode.NONE,
@@ -150,7 +145,7 @@ def test_followers_fetch_without_a_session_is_woken_by_an_append(cell: Cell) -> 
     assert not consumer.done, "nothing is committed"
 
 
-def test_parked_follower_hears_of_a_new_log_start_at_once(cell: Cell) -> None:
+def test_log_start_offset_change_completes_a_delayed_follower_fetch(cell: Cell) -> None:
     """DeleteRecords waits for its followers, so they must not wait for records."""
     cell[1].produce(b"a", topic="shared", acks=1)
     first = fetch(cell, asked(0), number=1, replica_id=2, session_epoch=0)
@@ -172,8 +167,10 @@ def test_parked_follower_hears_of_a_new_log_start_at_once(cell: Cell) -> None:
 # --- followers that know more than this broker ---
 
 
-def test_follower_is_kept_waiting_for_metadata_and_a_consumer_is_not(cell: Cell) -> None:
-    """It has applied a record that this broker applies in a moment."""
+def test_unknown_topic_id_delays_a_follower_fetch_but_fails_a_consumer_fetch(
+    cell: Cell,
+) -> None:
+    """The follower may have applied a metadata record that this broker is about to apply."""
     consumer = fetch(cell, asked(0), number=ABSENT)
     follower = fetch(cell, asked(0), number=ABSENT, replica_id=2)
     assert told(consumer.result())[0].error_code == ErrorCode.UNKNOWN_TOPIC_ID
@@ -186,8 +183,9 @@ def test_follower_is_kept_waiting_for_metadata_and_a_consumer_is_not(cell: Cell)
 
 
 @pytest.mark.parametrize("replica_id", [-1, 2], ids=["consumer", "follower"])
-def test_session_comes_round_to_what_found_no_room(cell: Cell, replica_id: int) -> None:
-    """With room for one batch only, each partition gets its turn, though nothing is appended."""
+def test_fetch_session_rotates_through_partitions_when_max_bytes_is_small(
+    cell: Cell, replica_id: int
+) -> None:
     topics = {"number": 2, "replica_id": replica_id, "max_bytes": 1}
     cell.create("full", number=2, replicas=(1, 2), partitions=3, run=False)
     cell.apply(1)
@@ -213,8 +211,7 @@ def test_session_comes_round_to_what_found_no_room(cell: Cell, replica_id: int) 
     assert not waiting.done
 
 
-def test_session_moves_only_partitions_with_records_behind_the_others(cell: Cell) -> None:
-    """An error keeps the place of its partition."""
+def test_fetch_session_moves_only_partitions_with_records_to_the_end(cell: Cell) -> None:
     cell[1].produce(b"a")
     session = fetch(cell, asked(0), session_epoch=0).result().session_id
     first = fetch(cell, asked(9, index=1), session_id=session, session_epoch=1)
@@ -223,8 +220,7 @@ def test_session_moves_only_partitions_with_records_behind_the_others(cell: Cell
     assert sizes(again.result()) == [(1, 0), (0, 1)]
 
 
-def test_next_request_of_a_session_releases_the_parked_one(cell: Cell) -> None:
-    """It is answered empty; a session has one fetch under way."""
+def test_next_session_request_completes_the_delayed_fetch_as_empty(cell: Cell) -> None:
     session = fetch(cell, asked(0), session_epoch=0, min_bytes=0).result().session_id
     parked = fetch(cell, session_id=session, session_epoch=1)
     assert not parked.done

@@ -1,4 +1,4 @@
-"""Incremental fetch sessions (KIP-227): what an answer names, and what a fetch costs."""
+"""Incremental fetch sessions (KIP-227): response contents, cost and eviction."""
 
 from __future__ import annotations
 
@@ -66,8 +66,7 @@ def code(response: FetchResponse) -> ErrorCode:
 # --- what is named ---
 
 
-def test_first_answer_of_a_session_names_everything(cell: Cell) -> None:
-    """News or not; and it carries the session's number."""
+def test_first_session_response_includes_all_partitions(cell: Cell) -> None:
     answer = cell[1].fetch(
         session_epoch=0, topics=by_id(*(asked(0, index=n) for n in range(PARTITIONS)))
     )
@@ -75,8 +74,7 @@ def test_first_answer_of_a_session_names_everything(cell: Cell) -> None:
     assert answer.result().session_id > 0
 
 
-def test_incremental_answer_names_only_what_changed(cell: Cell) -> None:
-    """Five partitions are followed; the one that was written to is named."""
+def test_incremental_response_includes_only_changed_partitions(cell: Cell) -> None:
     fetcher = Fetcher(cell)
     parked = fetcher.go_on()
     assert not parked.done
@@ -86,8 +84,7 @@ def test_incremental_answer_names_only_what_changed(cell: Cell) -> None:
     assert told(parked.result()) == {3: (1, size)}
 
 
-def test_answer_without_news_is_empty_and_comes_at_the_deadline(cell: Cell) -> None:
-    """Nothing changed: nothing is named, after max_wait_ms and not before."""
+def test_idle_incremental_fetch_returns_empty_after_max_wait(cell: Cell) -> None:
     parked = Fetcher(cell).go_on()
     cell.loop.advance(499)
     assert not parked.done
@@ -95,8 +92,7 @@ def test_answer_without_news_is_empty_and_comes_at_the_deadline(cell: Cell) -> N
     assert (told(parked.result()), code(parked.result())) == ({}, ErrorCode.NONE)
 
 
-def test_records_not_fetched_further_are_named_again(cell: Cell) -> None:
-    """A fetcher that does not move its offset gets the same records in each answer."""
+def test_records_are_resent_until_the_fetch_offset_advances(cell: Cell) -> None:
     fetcher = Fetcher(cell)
     cell[1].produce(b"x", index=3)
     assert list(told(fetcher.go_on().result())) == [3]
@@ -106,8 +102,7 @@ def test_records_not_fetched_further_are_named_again(cell: Cell) -> None:
     assert told(moved.result()) == {}
 
 
-def test_moved_log_start_is_news(cell: Cell) -> None:
-    """DeleteRecords is told though there is nothing to read."""
+def test_log_start_offset_change_appears_in_the_incremental_response(cell: Cell) -> None:
     cell[1].produce(b"x", index=2)
     fetcher = Fetcher(cell)
     fetcher.go_on(*by_id(asked(1, index=2)))
@@ -120,8 +115,7 @@ def test_moved_log_start_is_news(cell: Cell) -> None:
     assert list(told(answer.result())) == [2]
 
 
-def test_forgotten_partition_is_not_named_any_more(cell: Cell) -> None:
-    """Written to or not; the others still are."""
+def test_forgotten_partition_is_dropped_from_the_session(cell: Cell) -> None:
     fetcher = Fetcher(cell)
     parked = fetcher.go_on(forgotten=[ForgottenTopic(None, topic_id(0), [3])])
     cell[1].produce(b"x", index=3)
@@ -133,8 +127,7 @@ def test_forgotten_partition_is_not_named_any_more(cell: Cell) -> None:
     assert len(cell[1].partition(index=3).log_end_moved.watchers) == 0
 
 
-def test_next_request_releases_the_parked_one(cell: Cell) -> None:
-    """A session has one request waiting: the older is answered at once, empty."""
+def test_next_session_request_completes_the_delayed_fetch_as_empty(cell: Cell) -> None:
     fetcher = Fetcher(cell)
     first = fetcher.go_on()
     second = fetcher.go_on()
@@ -145,8 +138,7 @@ def test_next_request_releases_the_parked_one(cell: Cell) -> None:
     assert list(told(second.result())) == [0]
 
 
-def test_written_twice_in_one_turn_is_one_answer(cell: Cell) -> None:
-    """Appends in the same turn of the loop are returned in one response."""
+def test_appends_in_one_event_loop_turn_share_a_fetch_response(cell: Cell) -> None:
     parked = Fetcher(cell).go_on()
     cell[1].produce(b"x", index=1)
     cell[1].produce(b"y", index=2)
@@ -158,10 +150,9 @@ def test_written_twice_in_one_turn_is_one_answer(cell: Cell) -> None:
 # --- what it costs ---
 
 
-def test_fetch_costs_what_changed_not_what_is_followed(
+def test_incremental_fetch_reads_only_changed_partitions(
     cell: Cell, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Of the followed partitions only the changed one is read, in a hundred fetches."""
     fetcher = Fetcher(cell)
     reads: list[int] = []
     monkeypatch.setattr(fetch_operation, "read_target", watch_reads(reads.append))
@@ -200,22 +191,22 @@ def test_unknown_session_is_refused(cell: Cell) -> None:
 
 
 @pytest.mark.parametrize("epoch", [2, 7])
-def test_wrong_epoch_is_refused_and_changes_nothing(cell: Cell, epoch: int) -> None:
-    """A request lost or repeated on the way is noticed; the right one still counts."""
+def test_wrong_session_epoch_is_rejected_and_the_session_stays_valid(
+    cell: Cell, epoch: int
+) -> None:
     fetcher = Fetcher(cell)
     refused = fetcher.send([], epoch=epoch).result()
     assert code(refused) == ErrorCode.INVALID_FETCH_SESSION_EPOCH
     assert not fetcher.go_on().done
 
 
-def test_names_and_ids_do_not_mix_in_one_session(cell: Cell) -> None:
-    """A session that began with ids is not continued by a version that has names."""
+def test_session_with_topic_ids_rejects_a_fetch_by_topic_name(cell: Cell) -> None:
     fetcher = Fetcher(cell)
     answer = cell[1].fetch(version=12, session_id=fetcher.number, session_epoch=1)
     assert code(answer.result()) == ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR
 
 
-def test_epoch_wraps_to_one() -> None:
+def test_session_epoch_wraps_to_one() -> None:
     """0 means a new session, so it is never the next one."""
     assert [next_epoch(n) for n in (0, 1, 2**31 - 2, 2**31 - 1)] == [1, 2, 2**31 - 1, 1]
 
@@ -233,8 +224,7 @@ def test_final_epoch_closes_the_session(cell: Cell) -> None:
     assert code(fetcher.go_on().result()) == ErrorCode.FETCH_SESSION_ID_NOT_FOUND
 
 
-def test_closed_session_watches_nothing(cell: Cell) -> None:
-    """No partition keeps a session that is gone."""
+def test_closed_session_removes_its_partition_watchers(cell: Cell) -> None:
     fetcher = Fetcher(cell)
     cell[1].fetch_sessions.remove(fetcher.number)
     for index in range(PARTITIONS):
@@ -254,16 +244,14 @@ def make_room(cell: Cell, *, from_replica: bool, now_ms: int) -> int | None:
     return None if made is None else made.number
 
 
-def test_full_cache_serves_without_a_session(cell: Cell) -> None:
-    """The answer is as full as any first one, and says that there is no session."""
+def test_full_session_cache_falls_back_to_a_sessionless_fetch(cell: Cell) -> None:
     for _ in range(2):
         assert make_room(cell, from_replica=False, now_ms=cell.loop.clock.monotonic_ms())
     answer = cell[1].fetch(session_epoch=0, topics=by_id(asked(0))).result()
     assert (answer.session_id, list(told(answer))) == (0, [0])
 
 
-def test_session_unused_for_long_gives_way() -> None:
-    """After two minutes, and the one unused for longest first."""
+def test_least_recently_used_session_is_evicted_after_two_minutes() -> None:
     cell = Cell(brokers=1, max_incremental_fetch_session_cache_slots=2)
     first = make_room(cell, from_replica=False, now_ms=0)
     second = make_room(cell, from_replica=False, now_ms=10)
@@ -276,8 +264,7 @@ def test_session_unused_for_long_gives_way() -> None:
     assert second in kept
 
 
-def test_follower_takes_a_consumers_place_but_not_the_other_way_round() -> None:
-    """Replication goes first: consumers never push followers out."""
+def test_follower_session_evicts_a_consumer_session_but_not_vice_versa() -> None:
     cell = Cell(brokers=1, max_incremental_fetch_session_cache_slots=1)
     make_room(cell, from_replica=False, now_ms=0)
     follower = make_room(cell, from_replica=True, now_ms=1)

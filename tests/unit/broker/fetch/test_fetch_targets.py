@@ -1,4 +1,4 @@
-"""Reading one partition for one fetch: what it finds, what it may see, when it is quiet."""
+"""Reading one partition for a fetch: lookup, visibility and idle detection."""
 
 from __future__ import annotations
 
@@ -62,27 +62,23 @@ def refused(cell: Cell, made: FetchTarget, *, from_replica: bool = False) -> Err
 # --- finding ---
 
 
-def test_topic_that_was_made_anew_is_not_the_one_meant(cell: Cell) -> None:
-    """The name is the same, the id is not."""
+def test_fetch_of_a_recreated_topic_gets_inconsistent_topic_id(cell: Cell) -> None:
     made = FetchTarget("t", uuid.UUID(int=5), asked(0))
     assert refused(cell, made) == ErrorCode.INCONSISTENT_TOPIC_ID
 
 
-def test_id_without_a_name_is_unknown(cell: Cell) -> None:
-    """Nothing else can be said of it."""
+def test_unresolved_topic_id_gets_unknown_topic_id(cell: Cell) -> None:
     assert refused(cell, target(name=None)) == ErrorCode.UNKNOWN_TOPIC_ID
 
 
-def test_broker_without_a_replica_may_not_follow(cell: Cell) -> None:
-    """Its metadata is older or newer than ours."""
+def test_follower_fetch_from_a_non_replica_is_rejected(cell: Cell) -> None:
     assert refused(cell, target(replica=3), from_replica=True) == (
         ErrorCode.NOT_LEADER_OR_FOLLOWER
     )
     assert find_partition(cell[1].replicas, target(replica=2), from_replica=True).leader
 
 
-def test_found_partition_is_remembered_while_its_leadership_stands(cell: Cell) -> None:
-    """A deleted one is not used again, though the target still points to it."""
+def test_cached_partition_is_not_used_after_topic_deletion(cell: Cell) -> None:
     made = target(current_leader_epoch=0)
     found = find_partition(cell[1].replicas, made, from_replica=False)
     assert find_partition(cell[1].replicas, made, from_replica=False) is found
@@ -92,8 +88,7 @@ def test_found_partition_is_remembered_while_its_leadership_stands(cell: Cell) -
     assert refused(cell, made) == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 
 
-def test_remembered_partition_of_another_epoch_is_looked_up_anew(cell: Cell) -> None:
-    """A session that still says the old epoch is fenced."""
+def test_cached_partition_with_an_old_leader_epoch_is_fenced(cell: Cell) -> None:
     made = target(current_leader_epoch=0)
     find_partition(cell[1].replicas, made, from_replica=False)
     for epoch, leader in ((1, 2), (2, 1)):
@@ -104,7 +99,7 @@ def test_remembered_partition_of_another_epoch_is_looked_up_anew(cell: Cell) -> 
     assert refused(cell, made) == ErrorCode.FENCED_LEADER_EPOCH
 
 
-def test_client_gets_the_records_of_one_segment(cell: Cell) -> None:
+def test_consumer_fetch_stops_at_a_segment_boundary(cell: Cell) -> None:
     """A follower gets those of the next segment with them."""
     written(cell)
     log = find_partition(cell[1].replicas, target(), from_replica=False).log
@@ -117,8 +112,7 @@ def test_client_gets_the_records_of_one_segment(cell: Cell) -> None:
     assert [batch.base_offset for batch in follower.batches] == [0, 1]
 
 
-def test_only_what_metadata_may_bring_is_worth_waiting_for() -> None:
-    """A follower is never kept waiting for an offset that is out of range."""
+def test_only_stale_metadata_errors_can_delay_a_follower_fetch() -> None:
     worth = {code for code in ErrorCode if may_come_true(code)}
     assert worth == {
         ErrorCode.UNKNOWN_TOPIC_ID,
@@ -146,20 +140,19 @@ def test_consumer_reads_to_the_watermark_and_a_follower_to_the_end(cell: Cell) -
 
 
 def test_consumer_between_watermark_and_end_waits_without_an_error(cell: Cell) -> None:
-    """After an unclean look at another leader its offset may be there; beyond the end it is not."""
     written(cell, 2)
     assert read(cell, target(1)).error_code == 0
     assert read(cell, target(3)).error_code == ErrorCode.OFFSET_OUT_OF_RANGE
 
 
-def test_follower_out_of_range_is_told_where_the_log_starts(cell: Cell) -> None:
+def test_offset_out_of_range_gives_followers_the_log_start_offset(cell: Cell) -> None:
     """A follower gets the log start offset; a consumer does not, as it uses ListOffsets."""
     told = read(cell, target(9, replica=2), from_replica=True)
     assert (told.error_code, told.log_start_offset) == (ErrorCode.OFFSET_OUT_OF_RANGE, 0)
     assert read(cell, target(9)).log_start_offset == -1
 
 
-def test_first_batch_may_be_larger_than_what_is_left(cell: Cell) -> None:
+def test_first_batch_may_exceed_max_bytes(cell: Cell) -> None:
     """A batch may exceed the size limit only if the response is otherwise empty (KIP-74)."""
     written(cell)
     options = {"from_replica": True, "max_bytes": 1}
@@ -167,8 +160,7 @@ def test_first_batch_may_be_larger_than_what_is_left(cell: Cell) -> None:
     assert read(cell, target(replica=2), **options, at_least_one=False).size == 0
 
 
-def test_reader_of_committed_records_is_owed_a_list(cell: Cell) -> None:
-    """Empty and not null; null for everybody else."""
+def test_aborted_transactions_is_a_list_only_for_read_committed(cell: Cell) -> None:
     assert read(cell, target(), committed_only=True).aborted_transactions == []
     assert read(cell, target()).aborted_transactions is None
 
@@ -176,8 +168,7 @@ def test_reader_of_committed_records_is_owed_a_list(cell: Cell) -> None:
 # --- quiet ---
 
 
-def test_target_is_quiet_once_all_is_told_and_loud_with_every_change(cell: Cell) -> None:
-    """Log end, log start, epoch: each of them is news; a watermark is, for when it suits."""
+def test_partition_is_idle_until_its_offsets_or_leader_epoch_change(cell: Cell) -> None:
     made = target(replica=2)
     assert not is_quiet(made, from_replica=True), "never looked at"
     told = read(cell, made, from_replica=True)
@@ -206,8 +197,8 @@ def test_target_is_quiet_once_all_is_told_and_loud_with_every_change(cell: Cell)
     assert not is_quiet(made, from_replica=True), "an error is owed"
 
 
-def test_follower_whose_progress_the_leader_has_not_noted_is_not_quiet(cell: Cell) -> None:
-    """A new leadership must hear of its offset, or the watermark stands still."""
+def test_partition_is_not_idle_until_the_leader_records_the_follower_offset(cell: Cell) -> None:
+    """Otherwise a new leader's high watermark would not advance."""
     made = target(replica=2, current_leader_epoch=-1)
     told = read(cell, made, from_replica=True)
     made.cached_high_watermark = told.high_watermark

@@ -1,4 +1,4 @@
-"""Consumers that read from followers, and who sends them there (KIP-392)."""
+"""Fetching from followers, and the preferred read replica (KIP-392)."""
 
 from __future__ import annotations
 
@@ -42,10 +42,9 @@ def told(answer: Deferred[Any]) -> FetchPartitionResponse:
 
 
 @pytest.mark.parametrize(("version", "serves"), [(10, False), (11, True)])
-def test_follower_serves_consumers_that_know_of_it(
+def test_follower_serves_consumers_from_fetch_version_11(
     cell: Cell, version: int, serves: bool
 ) -> None:
-    """Older ones take a follower for a leader that is none any more."""
     answer = told(fetch(cell, 2, asked(0), version))
     if serves:
         assert (answer.error_code, len(answer.batches)) == (ErrorCode.NONE, 1)
@@ -76,8 +75,9 @@ def test_follower_checks_the_leader_epoch(cell: Cell) -> None:
 
 
 @pytest.mark.parametrize("session_epoch", [-1, 0], ids=["no session", "session"])
-def test_consumer_waits_at_a_follower_for_its_watermark(cell: Cell, session_epoch: int) -> None:
-    """It is answered as soon as the follower learns that the record is committed."""
+def test_consumer_fetch_on_a_follower_completes_when_the_high_watermark_advances(
+    cell: Cell, session_epoch: int
+) -> None:
     answer = fetch(cell, 2, asked(1), max_wait_ms=60_000, session_epoch=session_epoch)
     if session_epoch == 0:
         number = answer.result().session_id if answer.done else 0
@@ -93,8 +93,7 @@ def test_consumer_waits_at_a_follower_for_its_watermark(cell: Cell, session_epoc
     assert len(told(answer).batches) == 1
 
 
-def test_leader_sends_consumers_to_a_replica_nearby_at_once(cell: Cell) -> None:
-    """Without records, and without waiting for any."""
+def test_leader_returns_a_same_rack_preferred_read_replica_immediately(cell: Cell) -> None:
     answer = fetch(cell, 1, asked(1), max_wait_ms=60_000, rack_id="c")
     assert (told(answer).preferred_read_replica, told(answer).size) == (3, 0)
     assert told(answer).high_watermark == 1
@@ -102,8 +101,7 @@ def test_leader_sends_consumers_to_a_replica_nearby_at_once(cell: Cell) -> None:
     assert len(told(fetch(cell, 1, asked(0), rack_id="a")).batches) == 1
 
 
-def test_session_is_told_where_to_read_also_without_news(cell: Cell) -> None:
-    """The follower of the rack comes into the ISR while the consumer waits at the leader."""
+def test_idle_session_gets_a_preferred_read_replica_when_it_joins_the_isr(cell: Cell) -> None:
     cell.change(leader=1, leader_epoch=0, isr=(1, 2), partition_epoch=1)
     first = fetch(cell, 1, asked(1), rack_id="c", session_epoch=0)
     assert told(first).preferred_read_replica == -1
@@ -120,7 +118,7 @@ def test_session_is_told_where_to_read_also_without_news(cell: Cell) -> None:
     assert told(parked).preferred_read_replica == 3
 
 
-def test_follower_sends_nobody_elsewhere() -> None:
+def test_follower_returns_no_preferred_read_replica() -> None:
     """Only the leader knows how far the others are."""
     cell = Cell(racks=("a", "b", "c"), replica_selector_class=RACK_AWARE)
     cell.create()
@@ -129,8 +127,7 @@ def test_follower_sends_nobody_elsewhere() -> None:
     cell.close()
 
 
-def test_without_a_selector_everybody_stays_at_the_leader() -> None:
-    """Which is the default."""
+def test_no_preferred_read_replica_without_a_replica_selector() -> None:
     cell = Cell(racks=("a", "b", "c"))
     cell.create()
     answer = told(fetch(cell, 1, asked(0), rack_id="c"))

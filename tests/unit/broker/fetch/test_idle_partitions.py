@@ -1,4 +1,4 @@
-"""Idle partitions of a consumer without a fetch session are not read, and it cannot tell."""
+"""Sessionless fetches skip idle partitions, without changing the response."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ class History:
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_responses_equal_those_of_reading_every_partition(seed: int) -> None:
+def test_skipping_idle_partitions_does_not_change_fetch_responses(seed: int) -> None:
     """They also leave at the same moment, whatever changes during or between the fetches."""
     with closing(Cell()) as cell:
         history = History(cell, seed)

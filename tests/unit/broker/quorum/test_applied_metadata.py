@@ -1,4 +1,4 @@
-"""A broker acts on metadata from its own registration on, and on all of it then."""
+"""A broker publishes metadata only once the image contains its own registration."""
 
 from __future__ import annotations
 
@@ -34,16 +34,16 @@ def image(offset: int) -> MetadataImage:
 CHANGE = MetadataDelta(brokers_changed=(7,))
 
 
-def test_nothing_is_applied_before_the_registration() -> None:
-    """Old records are of a former life, in which this broker may have led."""
+def test_no_metadata_is_published_before_the_broker_registers() -> None:
+    """Older records may name a previous incarnation of this broker as a leader."""
     host = Host()
     host.publisher.publish(image(5), CHANGE)
     host.publisher.publish(image(9), CHANGE)
     assert host.applied == []
 
 
-def test_registration_beyond_the_image_is_waited_for() -> None:
-    """The answer may come before the record is applied: broker epoch 9 is its offset."""
+def test_publishing_waits_for_the_registration_record() -> None:
+    """The response can arrive first. The broker epoch is the offset of the record."""
     host = Host()
     host.broker_epoch = 9
     host.publisher.publish(image(9), CHANGE)
@@ -52,8 +52,7 @@ def test_registration_beyond_the_image_is_waited_for() -> None:
     assert host.offsets() == [10]
 
 
-def test_answer_may_come_after_its_record() -> None:
-    """If the registration response arrives after its record, the response starts publishing."""
+def test_late_registration_response_starts_metadata_publishing() -> None:
     host = Host()
     host.publisher.publish(image(10), CHANGE)
     host.broker_epoch = 9
@@ -61,8 +60,7 @@ def test_answer_may_come_after_its_record() -> None:
     assert host.offsets() == [10]
 
 
-def test_first_time_everything_changes_and_then_what_did() -> None:
-    """The first delta covers the whole image, so changes that were held back are not lost."""
+def test_first_published_delta_covers_the_whole_image() -> None:
     host = Host()
     host.broker_epoch = 3
     whole = image(4)

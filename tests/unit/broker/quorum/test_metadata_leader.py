@@ -25,14 +25,12 @@ def leading(**config: object) -> tuple[MetadataLeader, QuorumMachine, PartitionL
     return leader, machine, log
 
 
-def test_it_leads_in_the_quorums_epoch() -> None:
-    """The leader uses the quorum's epoch, so Fetch checks epochs against the right one."""
+def test_metadata_leader_uses_the_quorum_epoch() -> None:
     leader, machine, _ = leading()
     assert (leader.leader_epoch, leader.isr) == (machine.epoch, (1,))
 
 
-def test_any_broker_may_follow_and_moves_nothing() -> None:
-    """An observer is no replica, and what is committed does not depend on it."""
+def test_observer_fetch_does_not_move_the_high_watermark() -> None:
     leader, machine, log = leading()
     machine.append([b"a"], 0, 0)
     before = log.high_watermark
@@ -41,8 +39,8 @@ def test_any_broker_may_follow_and_moves_nothing() -> None:
     assert log.high_watermark == before == log.log_end_offset
 
 
-def test_what_is_not_durable_is_not_committed_by_a_partitions_rules() -> None:
-    """The sole member of the ISR holds the end of the log; only the machine commits it."""
+def test_isr_rules_do_not_advance_the_metadata_high_watermark() -> None:
+    """Only the quorum commits records of the metadata log."""
     leader, machine, log = leading()
     committed = log.high_watermark
     batch_end = log.log_end_offset
@@ -53,8 +51,7 @@ def test_what_is_not_durable_is_not_committed_by_a_partitions_rules() -> None:
     assert log.high_watermark == committed
 
 
-def test_fetch_says_that_the_machine_has_committed_more() -> None:
-    """A fetch that advances the high watermark returns True and notifies the driver."""
+def test_fetch_that_advances_the_high_watermark_notifies_the_driver() -> None:
     PROGRESS.clear()
     leader, machine, log = leading()
     machine.append([b"a"], 0, 0)
@@ -65,8 +62,7 @@ def test_fetch_says_that_the_machine_has_committed_more() -> None:
     assert PROGRESS == [1]
 
 
-def test_it_never_wishes_for_another_isr() -> None:
-    """However long nobody fetches."""
+def test_metadata_leader_never_proposes_an_isr_change() -> None:
     leader, _, _ = leading(min_insync_replicas=2)
     leader.on_fetch(OBSERVER, 0, -1)
     assert leader.isr_change(LONG_AFTER_MS) is None

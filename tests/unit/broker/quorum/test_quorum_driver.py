@@ -135,8 +135,7 @@ def writing(value: str) -> Any:
     return lambda controller, now_ms: Decision((record,), value)
 
 
-async def test_sole_voter_leads_once_it_has_started() -> None:
-    """It is the controller, and serves the log to who follows it."""
+async def test_single_voter_becomes_controller_on_start() -> None:
     host = Host()
     assert host.driver.controller is not None
     assert host.metadata.controller_id == 1
@@ -146,8 +145,7 @@ async def test_sole_voter_leads_once_it_has_started() -> None:
     assert host.driver.controller is None
 
 
-async def test_decision_is_published_before_it_is_answered() -> None:
-    """The published image and the controller's image agree when a decision returns."""
+async def test_metadata_change_is_published_before_the_response() -> None:
     host = Host()
     assert await host.driver.decide(writing("1234")) == "1234"
     assert host.published[-1] is host.metadata.image
@@ -182,7 +180,7 @@ async def test_large_topic_is_applied_in_parts() -> None:
     host.close()
 
 
-async def test_broker_without_roles_applies_a_large_topic_at_once() -> None:
+async def test_unregistered_broker_applies_a_large_topic_in_one_step() -> None:
     """It gets all roles together, when the image has its registration."""
     host = Host(request_timeout_ms=60_000)
     host.takes_roles = False
@@ -200,8 +198,7 @@ async def test_decision_without_records_publishes_nothing() -> None:
     host.close()
 
 
-async def test_refusal_of_a_decision_writes_nothing() -> None:
-    """The error is the asker's, the log stays as it is."""
+async def test_rejected_controller_operation_writes_no_records() -> None:
     host = Host()
     end = host.partition.log.log_end_offset
 
@@ -215,7 +212,7 @@ async def test_refusal_of_a_decision_writes_nothing() -> None:
 
 
 @pytest.mark.realtime
-async def test_decision_that_is_not_committed_times_out() -> None:
+async def test_uncommitted_controller_operation_times_out() -> None:
     """It may still be carried out; the answer is REQUEST_TIMED_OUT and not success."""
     host = Host()
     host.driver._applied.apply_committed = lambda: None  # type: ignore[method-assign]
@@ -231,8 +228,9 @@ def fetched(**fields: Any) -> FetchResponse:
     return FetchResponse(topics=[FetchTopicResponse(None, CLUSTER_METADATA_TOPIC_ID, [told])])
 
 
-async def test_observer_asks_a_voter_who_leads_and_decides_nothing() -> None:
-    """By an ordinary Fetch, which also says whom to ask instead."""
+async def test_observer_discovers_the_leader_by_fetch_and_rejects_controller_operations() -> (
+    None
+):
     host = Host(node_id=2)
     ((target, api_key, _, answer),) = host.sent
     assert (target, api_key) == (1, ApiKey.FETCH)
@@ -246,15 +244,16 @@ async def test_observer_asks_a_voter_who_leads_and_decides_nothing() -> None:
     host.close()
 
 
-async def test_silent_controller_is_given_up_after_seconds() -> None:
-    """By the raft client's timeout, and what a fetch may wait, but not replica.socket.timeout.ms."""
+async def test_metadata_fetch_times_out_after_the_quorum_request_timeout_plus_max_wait() -> (
+    None
+):
+    """`replica.socket.timeout.ms` does not apply."""
     host = Host(node_id=2)
     assert host.sent[0][2] == 500 + 2_000
     host.close()
 
 
-async def test_answer_that_comes_after_the_leader_changed_does_not_count() -> None:
-    """It was asked in another epoch (R17)."""
+async def test_metadata_fetch_response_from_before_a_leader_change_is_ignored() -> None:
     voter, host = Host(), Host(node_id=2)
     await voter.driver.decide(writing("1"))
     late = host.sent[0][3]
@@ -265,8 +264,8 @@ async def test_answer_that_comes_after_the_leader_changed_does_not_count() -> No
     host.close()
 
 
-async def test_deposed_controller_refuses_what_it_has_not_committed() -> None:
-    """The next one may commit it all the same; who asked has to look."""
+async def test_deposed_controller_fails_pending_operations_with_not_controller() -> None:
+    """The next controller may still commit them."""
     host = Host(voters=(1, 2, 3))
     for epoch in (0, 1):
         asked = [sent for sent in host.sent if sent[:2] == (2, ApiKey.VOTE)]
@@ -287,8 +286,7 @@ def vote_granted(epoch: int) -> Any:
     return build_response(ApiKey.VOTE, VOTE_VERSION, shape)
 
 
-async def test_observer_applies_what_is_committed_and_no_more() -> None:
-    """Records beyond the high watermark are in its log, and not in its image."""
+async def test_observer_applies_only_committed_metadata() -> None:
     voter, observer = Host(), Host(node_id=2)
     await voter.driver.decide(writing("1"))
     committed = voter.partition.log.log_end_offset
@@ -304,8 +302,7 @@ async def test_observer_applies_what_is_committed_and_no_more() -> None:
     observer.close()
 
 
-async def test_controller_that_starts_again_knows_what_was_decided() -> None:
-    """The log is replayed, in a new epoch of the quorum."""
+async def test_restarted_controller_replays_the_metadata_log_in_a_new_epoch() -> None:
     host = Host()
     await host.driver.decide(writing("1234"))
     epoch = host.partition.log.last_epoch
@@ -317,8 +314,7 @@ async def test_controller_that_starts_again_knows_what_was_decided() -> None:
 
 
 @pytest.mark.realtime
-async def test_silent_broker_is_fenced_at_its_deadline() -> None:
-    """By the controller's own timer: nobody has to ask."""
+async def test_broker_without_heartbeats_is_fenced_at_its_session_timeout() -> None:
     host = Host()
     command = RegisterBroker(5, uuid.UUID(int=5), "host5", 9_005)
     epoch = (

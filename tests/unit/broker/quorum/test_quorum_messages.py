@@ -1,4 +1,4 @@
-"""Messages of the quorum, taken apart."""
+"""Decoding the responses of quorum requests."""
 
 from __future__ import annotations
 
@@ -17,13 +17,12 @@ def answered(error: ErrorCode) -> VoteAnswer:
     return vote_answer(build_response(ApiKey.VOTE, VOTE_VERSION, shape))
 
 
-def test_candidate_that_is_behind_hears_who_leads() -> None:
-    """One that has lost its vote is told by nobody else: the leader speaks to voters only."""
+def test_fenced_vote_response_reveals_the_current_leader() -> None:
+    """A removed voter has no other source, because the leader contacts only voters."""
     assert answered(ErrorCode.FENCED_LEADER_EPOCH) == VoteAnswer(6, 1, False)
 
 
-def test_refusal_of_what_was_asked_says_nothing_of_leaders() -> None:
-    """The asker tries again."""
+def test_invalid_request_errors_in_a_vote_response_are_raised() -> None:
     for code in (ErrorCode.INVALID_VOTER_KEY, ErrorCode.INVALID_REQUEST):
         with pytest.raises(KafkaError):
             answered(code)

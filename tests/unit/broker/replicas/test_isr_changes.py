@@ -1,4 +1,4 @@
-"""The in-sync replicas of a running cluster: who leaves, who comes back, what acks=all says."""
+"""ISR shrinking and expansion, and the AlterPartition requests behind them."""
 
 from __future__ import annotations
 
@@ -57,10 +57,9 @@ def same_bytes(cluster: AsyncCluster) -> bool:
     ids=["both ways", "not heard", "not hearing"],
 )
 @pytest.mark.realtime
-async def test_cut_follower_leaves_the_isr_and_comes_back(
+async def test_partitioned_follower_leaves_the_isr_and_rejoins_after_healing(
     transport: Transport, source: int, target: int, oneway: bool
 ) -> None:
-    """After the lag time acks=all goes on without it; healed, it catches up and rejoins."""
     async with AsyncCluster(
         brokers=3, config=SHORT, transport=transport, seed=CONTROLLER_LEADS
     ) as cluster:
@@ -113,7 +112,7 @@ async def test_acks_all_is_refused_once_the_isr_is_under_the_minimum() -> None:
 @pytest.mark.parametrize("seed", [CONTROLLER_LEADS, OBSERVER_LEADS])
 @pytest.mark.realtime
 async def test_fenced_broker_leaves_the_isr_at_once_and_comes_back(seed: int) -> None:
-    """Nobody waits for the lag time: neither acks=all, nor the return once it is heard again."""
+    """Neither change waits for `replica.lag.time.max.ms`."""
     config = {**SHORT, "replica.lag.time.max.ms": 600_000, "broker.session.timeout.ms": 300}
     async with AsyncCluster(brokers=3, config=config, seed=seed) as cluster:
         leader = await led(cluster)
@@ -178,8 +177,7 @@ class Controller:
         self.answers[-1].set(build_response(ApiKey.ALTER_PARTITION, 3, shape))
 
 
-def test_wish_is_sent_once_with_all_epochs() -> None:
-    """Until it is answered no other one is sent; and each member stands with its epoch."""
+def test_isr_change_is_sent_once_with_leader_partition_and_broker_epochs() -> None:
     controller = Controller()
     controller.changes.consider(controller.partition)
     controller.changes.consider(controller.partition)
@@ -194,8 +192,7 @@ def test_wish_is_sent_once_with_all_epochs() -> None:
 @pytest.mark.parametrize(
     "code", [ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED]
 )
-def test_refused_wish_is_given_up_and_may_be_made_again(code: ErrorCode) -> None:
-    """The controller knew this state and has not changed it: the ISR stays as it was."""
+def test_rejected_isr_change_is_cleared_and_can_be_proposed_again(code: ErrorCode) -> None:
     controller = Controller()
     controller.changes.consider(controller.partition)
     controller.answer(code)
@@ -209,10 +206,10 @@ def test_refused_wish_is_given_up_and_may_be_made_again(code: ErrorCode) -> None
 @pytest.mark.parametrize(
     "code", [ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.INVALID_UPDATE_VERSION]
 )
-def test_wish_of_who_knows_less_than_the_controller_waits_for_the_record(
+def test_isr_change_with_a_stale_epoch_stays_pending(
     code: ErrorCode,
 ) -> None:
-    """An earlier try may have been granted: until the record is here, all of it count."""
+    """An earlier attempt may have succeeded, so the maximal ISR applies until metadata arrives."""
     controller = Controller()
     controller.changes.consider(controller.partition)
     controller.answer(code)
@@ -223,7 +220,7 @@ def test_wish_of_who_knows_less_than_the_controller_waits_for_the_record(
     assert len(controller.asked) == 1
 
 
-def test_granted_wish_waits_for_its_record() -> None:
+def test_accepted_isr_change_takes_effect_with_its_metadata_record() -> None:
     """The answer alone changes nothing: the ISR is what the metadata log says (KIP-497)."""
     controller = Controller()
     controller.changes.consider(controller.partition)
@@ -235,8 +232,8 @@ def test_granted_wish_waits_for_its_record() -> None:
     assert (leader.isr, leader.pending_isr) == ((1, 2, 3), None)
 
 
-def test_wish_whose_answer_is_lost_stays_pending_and_is_sent_again() -> None:
-    """It may have been granted: who is electable then must count for the watermark (KIP-497)."""
+def test_isr_change_with_a_lost_response_stays_pending_and_is_resent() -> None:
+    """It may have been accepted, so the high watermark must use the maximal ISR (KIP-497)."""
     controller = Controller()
     controller.changes.consider(controller.partition)
     controller.answers[-1].fail(ChannelClosed("cut"))
@@ -251,8 +248,7 @@ def test_wish_whose_answer_is_lost_stays_pending_and_is_sent_again() -> None:
     assert controller.asked[1].entity() == controller.asked[0].entity()
 
 
-def test_wish_that_a_record_has_answered_is_not_sent_again() -> None:
-    """The record is the answer."""
+def test_isr_change_confirmed_by_metadata_is_not_resent() -> None:
     controller = Controller()
     controller.changes.consider(controller.partition)
     controller.answers[-1].fail(ChannelClosed("cut"))
@@ -261,8 +257,7 @@ def test_wish_that_a_record_has_answered_is_not_sent_again() -> None:
     assert len(controller.asked) == 1
 
 
-def test_closed_it_asks_for_nothing_more() -> None:
-    """A broker that stops lets its wishes be."""
+def test_isr_change_is_not_resent_after_close() -> None:
     controller = Controller()
     controller.changes.consider(controller.partition)
     controller.answers[-1].fail(ChannelClosed("cut"))
@@ -271,7 +266,7 @@ def test_closed_it_asks_for_nothing_more() -> None:
     assert len(controller.asked) == 1
 
 
-def test_change_without_a_controller_is_sent_when_there_is_one() -> None:
+def test_isr_change_is_sent_once_a_controller_is_available() -> None:
     """It needs no further fetch, which would not name a quiet partition."""
     controller = Controller()
     controller.reachable = False
@@ -304,16 +299,14 @@ async def test_returning_broker_rejoins_many_isrs_with_few_requests(
     assert len(sizes) <= 4
 
 
-def test_unregistered_broker_wishes_nothing() -> None:
-    """Without a broker epoch the controller could not believe it."""
+def test_unregistered_broker_proposes_no_isr_change() -> None:
     controller = Controller()
     controller.broker_epoch = -1
     controller.changes.consider(controller.partition)
     assert controller.asked == []
 
 
-def test_follower_wishes_nothing() -> None:
-    """Only leaders ask."""
+def test_follower_proposes_no_isr_change() -> None:
     controller = Controller()
     controller.changes.consider(controller.cell[2].partition())
     assert controller.asked == []

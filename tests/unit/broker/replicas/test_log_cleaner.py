@@ -34,8 +34,7 @@ def _cleaner(
     return LogCleaner(cast("BrokerServices", services), cell[1].replicas)
 
 
-def test_followers_hear_of_what_retention_deletes() -> None:
-    """On an idle topic, too, whose followers wait for records that do not come."""
+def test_retention_advances_the_log_start_offset_of_idle_followers() -> None:
     cell = Cell()
     cell.create()
     cell.write(ConfigChanged(TOPIC, "t", "retention.ms", "1000"))
@@ -117,8 +116,7 @@ async def test_compaction_does_not_restore_a_deleted_log() -> None:
     cell.close()
 
 
-def test_producers_that_are_silent_are_forgotten() -> None:
-    """After producer.id.expiration.ms, by the clock of the broker; others stay."""
+def test_idle_producers_expire_after_producer_id_expiration_ms() -> None:
     cell = Cell()
     cell.create()
     log = cell[1].partition().log
@@ -149,7 +147,6 @@ def test_expiry_of_producers_follows_the_dynamic_config() -> None:
 
 
 def test_cleaner_starts_with_the_first_compacted_topic() -> None:
-    """A broker without one has nothing that wakes it up."""
     cell = Cell()
     cell.create()
     started: list[Coroutine[Any, Any, None]] = []

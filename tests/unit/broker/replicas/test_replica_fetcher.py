@@ -40,8 +40,7 @@ def ends(cell: Cell, topic: str = "t", index: int = 0) -> list[int]:
 # --- the ordinary course ---
 
 
-def test_followers_hold_what_the_leader_wrote(cell: Cell) -> None:
-    """Within the turn, byte for byte, and acks=all is answered then."""
+def test_followers_replicate_the_leaders_log_byte_for_byte(cell: Cell) -> None:
     cell.create()
     answer = cell[1].produce(b"a", b"b")
     assert not answer.done
@@ -51,7 +50,7 @@ def test_followers_hold_what_the_leader_wrote(cell: Cell) -> None:
     assert logs[0] == logs[1] == logs[2]
 
 
-def test_watermark_rides_along_or_comes_with_the_long_polls_end(cell: Cell) -> None:
+def test_idle_follower_learns_the_high_watermark_within_one_max_wait(cell: Cell) -> None:
     """A higher watermark alone wakes no follower, but it is told within one wait."""
     cell.create()
     cell[1].produce(b"a")
@@ -64,8 +63,7 @@ def test_watermark_rides_along_or_comes_with_the_long_polls_end(cell: Cell) -> N
     assert len(fetches(cell[1])) <= count + 4
 
 
-def test_watermark_comes_with_the_next_records(cell: Cell) -> None:
-    """Nobody waits where there is traffic."""
+def test_follower_learns_the_high_watermark_with_the_next_records(cell: Cell) -> None:
     cell.create()
     cell[1].produce(b"a")
     cell.loop.run()
@@ -74,8 +72,7 @@ def test_watermark_comes_with_the_next_records(cell: Cell) -> None:
     assert cell[2].partition().log.high_watermark == 1
 
 
-def test_one_session_per_leader_follows_all_its_partitions(cell: Cell) -> None:
-    """Thirty partitions are one full fetch; then only what is new is named."""
+def test_follower_uses_one_fetch_session_for_all_partitions_of_a_leader(cell: Cell) -> None:
     cell.create(partitions=30)
     first = fetches(cell[1])
     assert [len(r.topics[0].partitions) for r in first if r.session_epoch == 0] == [30, 30]
@@ -98,8 +95,7 @@ def test_partition_added_while_a_fetch_waits_is_followed_at_once(cell: Cell) -> 
     assert cell.loop.clock.monotonic_ms() == now_ms
 
 
-def test_idle_followers_ask_once_per_wait(cell: Cell) -> None:
-    """Nothing polls: ten seconds are twenty fetches of each follower."""
+def test_idle_followers_fetch_once_per_max_wait(cell: Cell) -> None:
     cell.create()
     cell.loop.advance(WAIT_MS)
     count = len(fetches(cell[1]))
@@ -111,7 +107,9 @@ def test_idle_followers_ask_once_per_wait(cell: Cell) -> None:
 
 
 @pytest.mark.parametrize("early", [(2, 3), (2,), (1,)])
-def test_who_applies_metadata_first_does_not_matter(cell: Cell, early: tuple[int, ...]) -> None:
+def test_replication_starts_whichever_broker_applies_metadata_first(
+    cell: Cell, early: tuple[int, ...]
+) -> None:
     """A follower ahead of its leader waits there, and is served as soon as the leader knows."""
     cell.create(run=False)
     cell.apply(*early)
@@ -123,7 +121,9 @@ def test_who_applies_metadata_first_does_not_matter(cell: Cell, early: tuple[int
     assert ends(cell) == [1, 1, 1]
 
 
-def test_two_topics_ahead_of_the_leader_are_both_followed_at_once(cell: Cell) -> None:
+def test_two_topics_fetched_before_the_leader_knows_them_replicate_without_backoff(
+    cell: Cell,
+) -> None:
     """The second fetch overtakes the first, which must not turn that one into an error."""
     cell.create("old", number=0)
     cell.create("a", number=1, run=False)
@@ -138,8 +138,9 @@ def test_two_topics_ahead_of_the_leader_are_both_followed_at_once(cell: Cell) ->
     assert [answer.done for answer in answers] == [True, True]
 
 
-def test_idle_follower_that_came_too_early_stays_in_the_isr(cell: Cell) -> None:
-    """The leader takes note of the waiting follower when it begins to lead."""
+def test_new_leader_records_the_offsets_of_follower_fetches_that_arrived_early(
+    cell: Cell,
+) -> None:
     cell.create(run=False)
     cell.apply(2, 3)
     cell.loop.run()
@@ -151,7 +152,6 @@ def test_idle_follower_that_came_too_early_stays_in_the_isr(cell: Cell) -> None:
 
 
 def test_new_leader_is_followed_at_once(cell: Cell) -> None:
-    """The log is the same, and what the new leader writes arrives."""
     cell.create()
     cell[1].produce(b"a")
     cell.loop.run()
@@ -184,8 +184,7 @@ def test_follower_truncates_what_the_new_leader_does_not_have(cell: Cell) -> Non
 # --- topics that go ---
 
 
-def test_deleted_topic_is_forgotten(cell: Cell) -> None:
-    """Nobody hosts it, asks for it, or tries again."""
+def test_deleted_topic_is_no_longer_hosted_or_fetched(cell: Cell) -> None:
     cell.create("t", number=0)
     cell.create("other", number=1)
     cell.delete(0)
@@ -199,7 +198,7 @@ def test_deleted_topic_is_forgotten(cell: Cell) -> None:
 
 @pytest.mark.parametrize("together", [True, False])
 @pytest.mark.parametrize("ids_only", [True, False])
-def test_topic_made_anew_under_its_name_is_followed_at_once(
+def test_recreated_topic_is_replicated_immediately(
     cell: Cell, together: bool, ids_only: bool
 ) -> None:
     """Followers use the new topic id, even if deletion and creation arrive in one update."""
@@ -219,8 +218,7 @@ def test_topic_made_anew_under_its_name_is_followed_at_once(
     assert b"new" in logs[0]
 
 
-def test_log_start_inside_a_batch_is_taken_over(cell: Cell) -> None:
-    """A follower that starts over begins where the leader's log does, inside a batch or not."""
+def test_follower_adopts_a_log_start_offset_inside_a_batch(cell: Cell) -> None:
     cell.create(replicas=(1, 2))
     cell.links.partition([1], [2])
     for _ in range(2):

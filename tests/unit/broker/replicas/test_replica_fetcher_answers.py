@@ -1,4 +1,4 @@
-"""What a fetcher asks after each kind of answer; the test is the leader."""
+"""How the replica fetcher handles each kind of response from a scripted leader."""
 
 from __future__ import annotations
 
@@ -100,7 +100,7 @@ class Following:
         return [p.fetch_offset for topic in self.last.topics for p in topic.partitions]
 
 
-def test_first_request_is_full_and_does_not_wait() -> None:
+def test_first_fetch_is_a_full_fetch_without_max_wait() -> None:
     """It names everything with its epochs, and the broker epoch for the ISR (KIP-903)."""
     following = Following()
     request = following.last
@@ -111,8 +111,7 @@ def test_first_request_is_full_and_does_not_wait() -> None:
     assert partition.last_fetched_epoch == -1
 
 
-def test_session_goes_on_and_names_what_is_new() -> None:
-    """After records the partition is named with its new offset; after none it is not."""
+def test_incremental_fetch_lists_only_partitions_whose_offset_changed() -> None:
     following = Following()
     following.answer(0, batches=[follower_batch(0, epoch=3)], high_watermark=1)
     assert (following.last.session_id, following.last.session_epoch) == (5, 1)
@@ -132,8 +131,7 @@ def test_session_goes_on_and_names_what_is_new() -> None:
         ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR,
     ],
 )
-def test_lost_session_begins_anew_at_once(code: ErrorCode) -> None:
-    """Everything is asked for again, without a pause."""
+def test_session_error_starts_a_new_session_without_backoff(code: ErrorCode) -> None:
     following = Following()
     following.answer(0)
     following.answer(1, whole_error=code, session_id=0)
@@ -153,8 +151,7 @@ def test_lost_connection_is_tried_again_after_the_backoff() -> None:
     assert (following.last.session_id, following.offsets()) == (0, [0])
 
 
-def test_refused_partition_is_left_alone_and_tried_again() -> None:
-    """It is dropped from the session, and asked for after the backoff; others go on."""
+def test_failed_partition_leaves_the_session_and_is_retried_after_backoff() -> None:
     following = Following()
     following.answer(0)
     following.answer(1, error_code=ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -164,8 +161,7 @@ def test_refused_partition_is_left_alone_and_tried_again() -> None:
     assert following.offsets() == [0]
 
 
-def test_refusal_of_all_there_is_does_not_spin() -> None:
-    """Where the leader ends the emptied session, nothing is asked until the backoff is over."""
+def test_fetcher_backs_off_when_all_partitions_have_failed() -> None:
     following = Following()
     following.answer(0)
     following.answer(1, error_code=ErrorCode.FENCED_LEADER_EPOCH)
@@ -175,8 +171,7 @@ def test_refusal_of_all_there_is_does_not_spin() -> None:
     assert (len(following.channel.asked), following.offsets()) == (4, [0])
 
 
-def test_leader_without_room_for_a_session_is_asked_in_full_and_waits() -> None:
-    """Each fetch names everything with epoch 0, and none but the first comes back at once."""
+def test_fetcher_without_a_session_sends_full_fetches_with_max_wait() -> None:
     following = Following()
     following.answer(0, session_id=0)
     assert (following.last.session_epoch, following.offsets()) == (0, [0])
@@ -185,8 +180,7 @@ def test_leader_without_room_for_a_session_is_asked_in_full_and_waits() -> None:
     assert (following.last.session_id, following.last.session_epoch) == (9, 1)
 
 
-def test_answer_from_an_earlier_epoch_does_not_count() -> None:
-    """A response for an old leader epoch is ignored, and the fetch is sent again (R17)."""
+def test_fetch_response_for_an_old_leader_epoch_is_ignored() -> None:
     following = Following()
     following.answer(0)
     following.follow(epoch=4)
@@ -198,8 +192,7 @@ def test_answer_from_an_earlier_epoch_does_not_count() -> None:
     assert following.offsets() == [0]
 
 
-def test_divergence_truncates_and_asks_from_the_new_end() -> None:
-    """With the epoch of what is left."""
+def test_diverging_epoch_truncates_and_fetches_from_the_new_log_end() -> None:
     following = Following()
     log = following.partition.log
     append(log, 1, epoch=1)
@@ -213,7 +206,7 @@ def test_divergence_truncates_and_asks_from_the_new_end() -> None:
     assert following.last.topics[0].partitions[0].last_fetched_epoch == 1
 
 
-def test_what_divergence_takes_below_the_watermark_is_counted() -> None:
+def test_truncation_below_the_high_watermark_counts_as_lost_records() -> None:
     """It was committed, and an unclean leader lacks it."""
     following = Following()
     log = following.partition.log
@@ -227,8 +220,7 @@ def test_what_divergence_takes_below_the_watermark_is_counted() -> None:
     assert (log.log_end_offset, following.partition.records_lost) == (1, 2)
 
 
-def test_out_of_range_starts_over_at_the_leaders_start() -> None:
-    """Where the leader's log begins behind the end of ours."""
+def test_offset_out_of_range_resets_to_the_leaders_log_start_offset() -> None:
     following = Following()
     following.answer(0, error_code=ErrorCode.OFFSET_OUT_OF_RANGE, log_start_offset=7)
     assert following.partition.log.log_start_offset == 7
@@ -236,8 +228,7 @@ def test_out_of_range_starts_over_at_the_leaders_start() -> None:
 
 
 @pytest.mark.parametrize("position", [10, 65], ids=["frame", "body"])
-def test_corrupt_records_are_not_appended_and_tried_again(position: int) -> None:
-    """The partition is left alone for the backoff; the fetcher goes on (S4)."""
+def test_corrupt_records_are_discarded_and_refetched_after_backoff(position: int) -> None:
     following = Following()
     following.answer(0)
     data = bytearray(follower_batch(0, epoch=3).view)
@@ -249,8 +240,7 @@ def test_corrupt_records_are_not_appended_and_tried_again(position: int) -> None
     assert following.offsets() == [0]
 
 
-def test_records_as_bytes_are_checked_and_appended() -> None:
-    """Records from a socket are split into batches that equal the leader's byte for byte."""
+def test_raw_record_bytes_are_split_into_batches_and_appended() -> None:
     following = Following()
     data = bytes(follower_batch(0, 2, epoch=3).view) + bytes(follower_batch(2, epoch=3).view)
     following.answer(0, records=memoryview(bytearray(data)), high_watermark=2)
@@ -258,8 +248,7 @@ def test_records_as_bytes_are_checked_and_appended() -> None:
     assert (log.all_bytes(), log.log_end_offset, log.high_watermark) == (data, 3, 2)
 
 
-def test_removed_partition_is_forgotten_and_its_answers_pass() -> None:
-    """Nothing is appended for it any more."""
+def test_removed_partition_leaves_the_session_and_late_responses_are_ignored() -> None:
     following = Following()
     following.answer(0)
     following.fetcher.remove(TopicPartition("orders", 0))
@@ -270,8 +259,7 @@ def test_removed_partition_is_forgotten_and_its_answers_pass() -> None:
     assert following.partition.log.log_end_offset == 0
 
 
-def test_closed_fetcher_asks_nothing_and_leaves_no_timer() -> None:
-    """Its channel is closed with it, and late answers are passed over."""
+def test_closed_fetcher_sends_no_requests_and_leaves_no_timer() -> None:
     following = Following()
     following.answer(0)
     following.answer(1, error_code=ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -284,8 +272,8 @@ def test_closed_fetcher_asks_nothing_and_leaves_no_timer() -> None:
     assert len(following.channel.asked) == count
 
 
-def test_records_that_cannot_be_taken_yet_are_asked_for_again() -> None:
-    """The leader's session takes them for told, and would never come back to them."""
+def test_records_after_an_offset_gap_are_refetched_after_backoff() -> None:
+    """The leader's session treats them as delivered, and would not send them again."""
     following = Following()
     following.answer(0, batches=[follower_batch(0, epoch=3)], high_watermark=1)
     following.answer(1, batches=[follower_batch(5, epoch=3)], high_watermark=1)

@@ -85,7 +85,7 @@ class Replication(RuleBasedStateMachine):
 
     @rule()
     def change_isr(self) -> None:
-        """The controller grants what the leader wishes, if it is still the leader."""
+        """Accept the leader's ISR change, if it is still the leader."""
         now = self.decided()
         leader = self.cell[now.leader].partition().leader
         if leader is None or leader.partition_epoch != now.partition_epoch:

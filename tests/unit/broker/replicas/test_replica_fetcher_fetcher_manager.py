@@ -10,7 +10,7 @@ from tests.support.replica_cell import topic_id
 
 
 class Fetcher:
-    """Writes down what it was told."""
+    """A fetcher that records its calls."""
 
     def __init__(self, leader_id: int, told: list[str]) -> None:
         self.leader_id = leader_id
@@ -52,29 +52,26 @@ class Manager:
         return list(self.told)
 
 
-def test_fetcher_is_made_when_it_is_needed_and_kept() -> None:
-    """One for each leader, though partitions come and go."""
+def test_fetcher_is_created_on_demand_and_reused() -> None:
     manager = Manager()
     assert manager.follow(1) == ["1 made", "1 add orders-0"]
     assert manager.follow(None) == ["1 remove orders-0"]
     assert manager.follow(1, 1) == ["1 add orders-0"]
 
 
-def test_new_leader_takes_over_from_the_old_ones_fetcher() -> None:
-    """Never two that follow the same partition."""
+def test_leader_change_moves_the_partition_to_another_fetcher() -> None:
     manager = Manager()
     manager.follow(1)
     assert manager.follow(2, 1) == ["1 remove orders-0", "2 made", "2 add orders-0"]
 
 
-def test_new_epoch_of_the_same_leader_is_told_to_its_fetcher() -> None:
-    """It asks anew, with the new epoch."""
+def test_leader_epoch_bump_adds_the_partition_to_the_same_fetcher_again() -> None:
     manager = Manager()
     manager.follow(1)
     assert manager.follow(1, 1) == ["1 add orders-0"]
 
 
-def test_unchanged_role_is_no_news() -> None:
+def test_unchanged_role_does_not_touch_the_fetcher() -> None:
     """A new ISR alone must not make the follower start over."""
     manager = Manager()
     manager.follow(1)
@@ -84,7 +81,6 @@ def test_unchanged_role_is_no_news() -> None:
 
 
 def test_close_ends_all_fetchers() -> None:
-    """Of every leader."""
     manager = Manager()
     manager.follow(1)
     manager.follow(2, 1)

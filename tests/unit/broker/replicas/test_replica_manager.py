@@ -39,8 +39,7 @@ def produced(response: ProduceResponse) -> ErrorCode:
     return ErrorCode(response.topics[0].partitions[0].error_code)
 
 
-def test_roles_follow_the_metadata(cell: Cell) -> None:
-    """One leads, the others follow it; never both, and a new leader changes all."""
+def test_leader_and_follower_roles_match_the_metadata(cell: Cell) -> None:
     for leader, epoch in ((1, 0), (3, 1)):
         if epoch:
             cell.change(leader=leader, leader_epoch=epoch, isr=(1, 2, 3), partition_epoch=1)
@@ -53,8 +52,7 @@ def test_roles_follow_the_metadata(cell: Cell) -> None:
                 assert partition.follower.leader_epoch == epoch
 
 
-def test_partition_without_a_leader_has_no_role(cell: Cell) -> None:
-    """Nobody leads it and nobody follows it; the log is kept."""
+def test_leaderless_partition_keeps_its_log_and_rejects_requests(cell: Cell) -> None:
     cell[1].produce(b"a")
     cell.loop.run()
     cell.change(leader=-1, leader_epoch=1, isr=(1,), partition_epoch=1)
@@ -65,8 +63,7 @@ def test_partition_without_a_leader_has_no_role(cell: Cell) -> None:
         assert refused(member, "t", 0) == ErrorCode.NOT_LEADER_OR_FOLLOWER
 
 
-def test_new_isr_does_not_make_a_new_leadership(cell: Cell) -> None:
-    """The leader keeps the state of its followers as long as the leader epoch is the same."""
+def test_isr_change_keeps_the_leader_state(cell: Cell) -> None:
     before = cell[1].partition().leader
     cell.change(leader=1, leader_epoch=0, isr=(1, 2), partition_epoch=1)
     after = cell[1].partition().leader
@@ -75,8 +72,8 @@ def test_new_isr_does_not_make_a_new_leadership(cell: Cell) -> None:
     assert (after.isr, after.partition_epoch) == ((1, 2), 1)
 
 
-def test_who_caught_up_while_a_wish_was_pending_is_thought_of_at_once(cell: Cell) -> None:
-    """Its session says what changes, and its position does not: the leader hears no more of it."""
+def test_isr_update_rechecks_caught_up_followers_immediately(cell: Cell) -> None:
+    """An incremental fetch omits an unchanged offset, so it would not trigger the check."""
     leader = cell[1]
     leader.wishes.clear()
     cell.change(leader=1, leader_epoch=0, isr=(1, 2), partition_epoch=1)
@@ -85,8 +82,7 @@ def test_who_caught_up_while_a_wish_was_pending_is_thought_of_at_once(cell: Cell
     assert leader.wishes == [leader.partition()]
 
 
-def test_leadership_begins_at_the_log_end(cell: Cell) -> None:
-    """The new epoch is noted in the log before anything is written in it."""
+def test_new_leader_epoch_starts_at_the_log_end_offset(cell: Cell) -> None:
     cell[1].produce(b"a")
     cell.loop.run()
     cell.change(leader=2, leader_epoch=1, isr=(1, 2, 3), partition_epoch=1)
@@ -94,8 +90,7 @@ def test_leadership_begins_at_the_log_end(cell: Cell) -> None:
     assert log.epochs.entries[-1] == (1, 1)
 
 
-def test_broker_that_is_no_replica_hosts_nothing() -> None:
-    """It knows the partition and says where not to look."""
+def test_non_replica_broker_returns_not_leader_or_follower() -> None:
     cell = Cell()
     cell.create(replicas=(1, 2))
     assert cell[3].replicas.partition(("t", 0)) is None
@@ -113,12 +108,11 @@ def test_broker_that_is_no_replica_hosts_nothing() -> None:
 def test_unknown_partition_is_refused(
     cell: Cell, arguments: tuple[str, int], code: ErrorCode
 ) -> None:
-    """Topic or number: the metadata has neither."""
     assert refused(cell[1], *arguments) == code
 
 
-def test_leader_epoch_is_checked_where_it_is_given(cell: Cell) -> None:
-    """An older one is fenced, a newer one unknown, -1 is no question (KIP-320)."""
+def test_older_leader_epoch_is_fenced_and_newer_is_unknown(cell: Cell) -> None:
+    """An epoch of -1 skips the check (KIP-320)."""
     cell.change(leader=2, leader_epoch=1, isr=(1, 2, 3), partition_epoch=1)
     replicas = cell[2].replicas
     assert replicas.leading("t", 0, -1) is replicas.leading("t", 0, 1)
@@ -129,8 +123,7 @@ def test_leader_epoch_is_checked_where_it_is_given(cell: Cell) -> None:
     assert refused(cell[1], "t", 0, 1) == ErrorCode.NOT_LEADER_OR_FOLLOWER
 
 
-def test_deleted_topic_answers_who_waits_for_it(cell: Cell) -> None:
-    """A waiting acks=all produce and a waiting fetch end with an error, not by their deadline."""
+def test_topic_deletion_fails_delayed_produces_and_fetches(cell: Cell) -> None:
     cell.links.partition([1], [2, 3])
     produce = cell[1].produce(b"a")
     old_client = cell[2].call(ApiKey.FETCH, 10, long_poll())
@@ -153,8 +146,7 @@ def long_poll() -> FetchRequest:
     )
 
 
-def test_lost_leadership_answers_who_waits_for_it(cell: Cell) -> None:
-    """An acks=all produce that was not committed in time must not be called a success."""
+def test_leadership_loss_fails_a_delayed_produce(cell: Cell) -> None:
     cell.links.partition([1], [2, 3])
     produce = cell[1].produce(b"a")
     cell.change(leader=2, leader_epoch=1, isr=(1, 2, 3), partition_epoch=1)
@@ -172,7 +164,9 @@ def test_config_change_reaches_the_logs(cell: Cell) -> None:
     assert cell[1].partition().log.config.max_message_bytes == 777
 
 
-def test_fenced_follower_holds_no_watermark_back(cell: Cell) -> None:
+def test_fenced_follower_outside_the_isr_does_not_hold_back_the_high_watermark(
+    cell: Cell,
+) -> None:
     """Out of the ISR and fenced, it need not be waited for until it lags (KIP-841)."""
     cell.links.partition([3], [1, 2])
     answer = cell[1].produce(b"a")
@@ -184,8 +178,8 @@ def test_fenced_follower_holds_no_watermark_back(cell: Cell) -> None:
     assert produced(answer.result()) == ErrorCode.NONE
 
 
-def test_unfenced_follower_is_considered_at_once(cell: Cell) -> None:
-    """An idle one has nothing new to fetch, so its return is the moment to look."""
+def test_unfencing_a_follower_triggers_isr_expansion(cell: Cell) -> None:
+    """An idle follower sends no new fetch offset that could trigger it."""
     cell.write(BrokerFenced(3, BROKER_EPOCH + 3))
     cell.change(leader=1, leader_epoch=0, isr=(1, 2), partition_epoch=1)
     leader = cell[1].partition().leader
@@ -200,8 +194,7 @@ def test_unfenced_follower_is_considered_at_once(cell: Cell) -> None:
     assert wanted.isr == (1, 2, 3)
 
 
-def test_leaders_are_looked_at_for_lag(cell: Cell) -> None:
-    """Only what this broker leads can have followers that lag."""
+def test_periodic_isr_check_covers_only_leader_partitions(cell: Cell) -> None:
     cell[1].wishes.clear()
     cell[2].wishes.clear()
     at_once(cell[1].replicas.check_isr())
@@ -209,8 +202,7 @@ def test_leaders_are_looked_at_for_lag(cell: Cell) -> None:
     assert (cell[1].wishes, cell[2].wishes) == ([cell[1].partition()], [])
 
 
-def test_delete_records_waits_for_the_living_followers(cell: Cell) -> None:
-    """The answer is the least log start of all that are alive."""
+def test_delete_records_waits_for_live_followers(cell: Cell) -> None:
     cell[1].produce(b"a", b"b", b"c")
     cell.loop.run()
     cell.links.partition([1], [2])
@@ -226,7 +218,7 @@ def test_delete_records_waits_for_the_living_followers(cell: Cell) -> None:
     assert cell[2].partition().log.log_start_offset == 2
 
 
-def test_delete_records_ends_with_its_deadline(cell: Cell) -> None:
+def test_delete_records_times_out_if_followers_are_unreachable(cell: Cell) -> None:
     """REQUEST_TIMED_OUT, though the records are gone on the leader."""
     cell[1].produce(b"a")
     cell.loop.run()
@@ -241,8 +233,7 @@ def test_delete_records_ends_with_its_deadline(cell: Cell) -> None:
     assert cell[1].partition().log.log_start_offset == 1
 
 
-def test_produce_that_waits_hears_that_its_topic_is_deleted(cell: Cell) -> None:
-    """UNKNOWN_TOPIC_OR_PARTITION, where a lost leadership would be NOT_LEADER_OR_FOLLOWER."""
+def test_delayed_produce_gets_unknown_topic_when_the_topic_is_deleted(cell: Cell) -> None:
     answer = cell[1].produce(b"a")
     assert not answer.done
     cell.delete(run=False)
@@ -250,7 +241,7 @@ def test_produce_that_waits_hears_that_its_topic_is_deleted(cell: Cell) -> None:
     assert produced(answer.result()) == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 
 
-def test_produce_that_waits_hears_that_another_leads(cell: Cell) -> None:
+def test_delayed_produce_gets_not_leader_after_a_leader_change(cell: Cell) -> None:
     """The new leader may not have its batch."""
     answer = cell[1].produce(b"a")
     cell.change(leader=2, leader_epoch=1, isr=(1, 2, 3), partition_epoch=1, run=False)

@@ -1,4 +1,4 @@
-"""Replicas of one broker while partitions come to it and go from it."""
+"""The replicas of a broker during partition reassignments."""
 
 from __future__ import annotations
 
@@ -34,8 +34,7 @@ def moved(
     )
 
 
-def test_added_replica_follows_in_the_same_leader_epoch(cell: Cell) -> None:
-    """It gets all there is, the leadership goes on, and the leader would take it in."""
+def test_added_replica_catches_up_without_a_leader_epoch_bump(cell: Cell) -> None:
     cell[1].produce(b"a")
     cell.loop.run()
     leader = cell[1].partition().leader
@@ -51,7 +50,6 @@ def test_added_replica_follows_in_the_same_leader_epoch(cell: Cell) -> None:
 
 
 def test_removed_replica_deletes_its_log(cell: Cell) -> None:
-    """Nothing of it is left, and who asks there is sent on."""
     cell[1].produce(b"a")
     cell.loop.run()
     cell.write(moved(1, 1, 1, (1, 2), (1, 2)))
@@ -63,8 +61,9 @@ def test_removed_replica_deletes_its_log(cell: Cell) -> None:
     assert code == ErrorCode.NOT_LEADER_OR_FOLLOWER
 
 
-def test_removed_and_added_in_one_change_has_to_show_what_it_holds(cell: Cell) -> None:
-    """The leader that applies both records at once forgets what it knew of the follower."""
+def test_leader_resets_the_progress_of_a_replica_removed_and_added_in_one_delta(
+    cell: Cell,
+) -> None:
     cell[1].produce(b"a")
     cell.loop.run()
     cell.write(
@@ -79,8 +78,7 @@ def test_removed_and_added_in_one_change_has_to_show_what_it_holds(cell: Cell) -
     assert leader.isr_change(cell.loop.clock.monotonic_ms()) is None
 
 
-def test_produce_that_waits_outlives_a_new_epoch_of_the_same_leader(cell: Cell) -> None:
-    """A replica was removed; what was appended is still there, and the others confirm it."""
+def test_delayed_produce_survives_an_epoch_bump_of_the_same_leader(cell: Cell) -> None:
     answer = cell[1].produce(b"a")
     cell.write(moved(1, 1, 1, (1, 2), (1, 2)), run=False)
     cell.apply(1)
@@ -90,8 +88,7 @@ def test_produce_that_waits_outlives_a_new_epoch_of_the_same_leader(cell: Cell) 
     assert answer.result().topics[0].partitions[0].error_code == ErrorCode.NONE
 
 
-def test_produce_that_waits_hears_that_the_partition_has_moved_away(cell: Cell) -> None:
-    """The topic is still there: NOT_LEADER_OR_FOLLOWER, so that the client looks for the leader."""
+def test_delayed_produce_gets_not_leader_when_the_partition_is_reassigned(cell: Cell) -> None:
     answer = cell[1].produce(b"a")
     cell.write(moved(2, 1, 1, (2, 3), (2, 3)), run=False)
     cell.apply(1)
@@ -99,8 +96,8 @@ def test_produce_that_waits_hears_that_the_partition_has_moved_away(cell: Cell) 
     assert code == ErrorCode.NOT_LEADER_OR_FOLLOWER
 
 
-def test_log_of_a_partition_that_moved_meanwhile_is_gone_after_a_restart(cell: Cell) -> None:
-    """A broker that was down finds it is no replica any more, and clears up (KAFKA-14616)."""
+def test_log_reassigned_while_the_broker_was_down_is_deleted_on_restart(cell: Cell) -> None:
+    """See KAFKA-14616."""
     cell[1].produce(b"a")
     cell.loop.run()
     down = cell[3]

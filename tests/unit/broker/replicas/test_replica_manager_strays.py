@@ -1,4 +1,4 @@
-"""What is left of partitions that live elsewhere now."""
+"""Deleting stray logs of partitions that were reassigned."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from minikafka.sim.simulation import Simulation
 SEGMENT = f"{0:020}.log"
 
 
-def test_only_own_files_of_partitions_that_are_not_hosted_go() -> None:
-    """The metadata log has no claim of a topic, and a user's copies and notes stay."""
+def test_stray_cleanup_deletes_only_log_files_of_unassigned_partitions() -> None:
+    """The metadata log and a user's own files are kept."""
     storage, topic_id = MemoryStorage(), uuid.UUID(int=7)
     for name in ("t-0", "t-1", "t-0.bak", "backup/t-0", "t-0-copy-2"):
         claim_directory(storage, name, topic_id)

@@ -51,8 +51,7 @@ def pass_time(cell: Cell, ms: int) -> None:
         cell.loop.advance(100)
 
 
-def test_configs_come_and_go(cell: Cell) -> None:
-    """The rate of one broker wins over that of all; a topic's list may be taken back."""
+def test_throttle_configs_can_be_set_overridden_per_broker_and_removed(cell: Cell) -> None:
     cell.write(*throttle("leader", 100), *throttle("leader", 7, broker="1"))
     assert [cell[each].replicas.throttles.leader.bound for each in (1, 2)] == [7, 100]
     assert cell[1].replicas.throttles.leader.is_throttled("t", 0)
@@ -63,8 +62,7 @@ def test_configs_come_and_go(cell: Cell) -> None:
     assert cell[1].replicas.throttles.leader.bound == 100
 
 
-def test_topic_that_is_gone_throttles_nothing(cell: Cell) -> None:
-    """One of the same name begins without."""
+def test_deleting_a_topic_removes_its_throttle(cell: Cell) -> None:
     cell.write(*throttle("follower", 100))
     assert cell[1].replicas.throttles.follower.active
     cell.delete()
@@ -72,8 +70,7 @@ def test_topic_that_is_gone_throttles_nothing(cell: Cell) -> None:
     assert not cell[1].replicas.throttles.follower.active
 
 
-def test_leader_leaves_out_replicas_out_of_sync_while_over_quota(cell: Cell) -> None:
-    """A replica in sync gets everything; the new one gets the rest once the rate has fallen."""
+def test_leader_over_quota_throttles_only_out_of_sync_replicas(cell: Cell) -> None:
     cell.write(*throttle("leader", 10))
     cell[1].produce(b"v" * 1_000)
     cell.loop.run()
@@ -89,8 +86,7 @@ def test_leader_leaves_out_replicas_out_of_sync_while_over_quota(cell: Cell) -> 
     assert end(cell, 3) == 2
 
 
-def test_unthrottled_replica_does_not_wait(cell: Cell) -> None:
-    """The same with another partition's replica throttled."""
+def test_throttle_of_another_partition_does_not_delay_replication(cell: Cell) -> None:
     cell.write(
         ConfigChanged(TOPIC, "t", "leader.replication.throttled.replicas", "5:1"),
         ConfigChanged(BROKER, "", LEADER_RATE, "10"),
@@ -102,8 +98,7 @@ def test_unthrottled_replica_does_not_wait(cell: Cell) -> None:
     assert end(cell, 3) == 1
 
 
-def test_follower_does_not_ask_while_over_quota(cell: Cell) -> None:
-    """It leaves the partition alone until the rate has fallen."""
+def test_follower_does_not_fetch_while_over_quota(cell: Cell) -> None:
     cell.write(*throttle("follower", 10))
     for _ in range(3):
         cell[1].produce(b"v" * 1_000)

@@ -34,8 +34,7 @@ def pushed(data: bytes) -> PushedMetrics:
     return PushedMetrics(1, "app", uuid.UUID(int=5), 0, False, data)
 
 
-def test_numbers_and_labels_are_decoded() -> None:
-    """A value has the labels of its client, too."""
+def test_metric_values_and_labels_are_decoded() -> None:
     assert list(decode_metrics(payload())) == [
         ClientMetric("sent", 7, {"rack": "a", "topic": "t"}),
         ClientMetric("rate", 0.5, {"rack": "a"}),
@@ -45,7 +44,7 @@ def test_numbers_and_labels_are_decoded() -> None:
 
 
 @pytest.mark.parametrize("data", [b"xyz", payload()[:-3], b"\x0a\xff"])
-def test_other_data_is_a_value_error(data: bytes) -> None:
+def test_malformed_metrics_payload_raises_value_error(data: bytes) -> None:
     """A client may push anything; the test that reads it gets the error."""
     with pytest.raises(ValueError, match="no MetricsData"):
         _ = pushed(data).metrics

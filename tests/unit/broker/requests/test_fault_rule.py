@@ -45,13 +45,14 @@ def test_error_is_found_by_each_of_its_names(error: str | int) -> None:
         ({"throttle": 1.0, "after": True}, "always takes effect"),
     ],
 )
-def test_impossible_rule_is_refused(arguments: dict[str, Any], message: str) -> None:
-    """The message names the problem and the fix."""
+def test_invalid_fault_rule_is_rejected_with_a_helpful_message(
+    arguments: dict[str, Any], message: str
+) -> None:
     with pytest.raises(ValueError, match=message):
         FaultRule(**arguments)
 
 
-def test_rule_shows_the_arguments_that_were_given() -> None:
+def test_fault_rule_repr_shows_the_given_arguments() -> None:
     """A report of a failed test prints it."""
     rule = FaultRule("produce", error=6, topic="orders", times=1)
     shown = "FaultRule('Produce', error='NOT_LEADER_OR_FOLLOWER', topic='orders', times=1)"

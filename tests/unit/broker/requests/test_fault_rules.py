@@ -38,15 +38,16 @@ def met(table: FaultRules, count: int, **request: Any) -> str:
         ({"nth": 3, "times": 2}, "--xx--"),
     ],
 )
-def test_rule_fires_as_often_as_asked(trigger: dict[str, int], pattern: str) -> None:
-    """Always, N times, or from the nth time on."""
+def test_times_and_nth_select_the_requests_that_fail(
+    trigger: dict[str, int], pattern: str
+) -> None:
     table = rules()
     fault = table.add(FaultRule("Produce", drop=True, **trigger))
     assert met(table, 6) == pattern
     assert fault.fired == pattern.count("x")
 
 
-def test_rule_rests_while_its_condition_is_false() -> None:
+def test_fault_rule_is_inactive_while_its_condition_is_false() -> None:
     """The requests meanwhile do not count."""
     table, on = rules(), [False]
     table.add(FaultRule(drop=True, nth=2, when=lambda: on[0]))
@@ -55,8 +56,7 @@ def test_rule_rests_while_its_condition_is_false() -> None:
     assert met(table, 3) == "-x-"
 
 
-def test_chance_follows_the_seed() -> None:
-    """Equal seeds choose the same requests; about a third of them here."""
+def test_fault_probability_is_reproducible_from_the_seed() -> None:
     first, second = rules(), rules()
     for table in (first, second):
         table.add(FaultRule(drop=True, chance=0.3))
@@ -81,14 +81,15 @@ def test_chance_follows_the_seed() -> None:
         ({"transactional_id": "t"}, False),
     ],
 )
-def test_rule_leaves_other_requests_alone(filters: dict[str, Any], matches: bool) -> None:
-    """Each filter that is given must match."""
+def test_fault_rule_applies_only_if_all_filters_match(
+    filters: dict[str, Any], matches: bool
+) -> None:
     table = rules()
     table.add(FaultRule(drop=True, **filters))
     assert (met(table, 1) == "x") is matches
 
 
-def test_request_gets_the_error_of_one_rule() -> None:
+def test_only_one_error_rule_fires_per_request() -> None:
     """Two rules that each fire once fail two consecutive requests."""
     table = rules()
     faults = [table.add(FaultRule(error=code, times=1)) for code in (6, 7)]
@@ -98,7 +99,7 @@ def test_request_gets_the_error_of_one_rule() -> None:
     assert table.active == ()
 
 
-def test_rules_count_the_requests_of_other_rules() -> None:
+def test_nth_counts_requests_failed_by_other_rules() -> None:
     """Rules for the second and third request fail those two, not the second and fourth."""
     table = rules()
     for nth in (2, 3):
@@ -106,8 +107,7 @@ def test_rules_count_the_requests_of_other_rules() -> None:
     assert met(table, 5) == "-xx--"
 
 
-def test_rules_for_different_partitions_share_a_request() -> None:
-    """Each partition gets the error of its own rule."""
+def test_rules_for_different_partitions_apply_to_the_same_request() -> None:
     table = rules()
     for partition in (0, 1):
         table.add(FaultRule(error=6 + partition, partition=partition, times=1))
@@ -119,8 +119,7 @@ def test_rules_for_different_partitions_share_a_request() -> None:
     ]
 
 
-def test_removed_rule_lets_its_requests_go() -> None:
-    """The end of a `with` block does the same."""
+def test_removing_a_hold_rule_releases_its_requests() -> None:
     table, woken = rules(), []
     with table.add(FaultRule(hold=True)) as fault:
         fault.on_release.append(lambda: woken.append(True))

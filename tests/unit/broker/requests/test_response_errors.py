@@ -1,4 +1,4 @@
-"""Errors of single parts find their place in the responses of all APIs and versions."""
+"""Injecting an error for one topic, partition or group, in all APIs and versions."""
 
 from __future__ import annotations
 
@@ -97,8 +97,7 @@ def sent(key: ApiKey, version: int) -> Any:
 
 
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
-def test_error_of_one_part_is_in_the_response_alone(key: ApiKey, version: int) -> None:
-    """The response has the error for that part, and the broker's own answer for the others."""
+def test_injected_error_affects_only_its_own_response_entry(key: ApiKey, version: int) -> None:
     parts = list(parts_of(sent(key, version)))
     assert len(parts) >= 2
     wrong, code = parts[1], ErrorCode.NOT_LEADER_OR_FOLLOWER
@@ -127,7 +126,7 @@ def codes_in(value: Any) -> list[int]:
 
 
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
-def test_request_without_a_part_keeps_the_others(key: ApiKey, version: int) -> None:
+def test_removing_one_request_entry_keeps_the_others(key: ApiKey, version: int) -> None:
     """A part that fails is removed from the request before the request runs."""
     request = sent(key, version)
     parts = list(parts_of(request))
@@ -138,7 +137,7 @@ def test_request_without_a_part_keeps_the_others(key: ApiKey, version: int) -> N
     assert encode_request(key, version, 1, "c", rest)
 
 
-def test_produce_has_no_place_for_the_error_of_a_transaction() -> None:
+def test_produce_response_has_no_transaction_level_error_field() -> None:
     """Produce has errors only for partitions, so a rule without a topic fails each of them."""
     partition = Part(transactional_id="t", topic="a", partition=0)
     assert has_place_for(ApiKey.PRODUCE, 9, [partition])

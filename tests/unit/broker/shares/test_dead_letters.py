@@ -6,6 +6,7 @@ import pytest
 
 from minikafka.core.metadata.image import GROUP_RESOURCE, TOPIC_RESOURCE
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub
 from tests.support.share_stub import acknowledge, fetch, join, sharing
 
@@ -22,7 +23,9 @@ async def configure(stub: BrokerStub, kind: int, name: str, **configs: str) -> N
         for each, value in configs.items()
     ]
     resource = {"resource_type": kind, "resource_name": name, "configs": changes}
-    answer = await stub.ask(44, 1, resources=[resource], validate_only=False)
+    answer = await stub.ask(
+        ApiKey.INCREMENTAL_ALTER_CONFIGS, 1, resources=[resource], validate_only=False
+    )
     assert answer.responses[0].error_code == 0, answer.responses[0].error_message
 
 
@@ -52,7 +55,7 @@ def is_archived(stub: BrokerStub) -> bool:
 
 
 @pytest.mark.parametrize("copies", [True, False])
-async def test_a_rejected_record_is_written(copies: bool) -> None:
+async def test_rejected_record_is_written_to_the_dead_letter_topic(copies: bool) -> None:
     """With Kafka's headers, and with key and value if the group copies them."""
     stub = await sharing()
     await stub.create(LETTERS, [[1]])
@@ -79,8 +82,7 @@ async def test_a_rejected_record_is_written(copies: bool) -> None:
     }
 
 
-async def test_a_topic_that_is_missing_gets_nothing() -> None:
-    """The record is archived all the same, as in Kafka, unless brokers may create the topic."""
+async def test_record_is_archived_even_if_the_dead_letter_topic_is_missing() -> None:
     stub = await sharing()
     await configure(stub, GROUP_RESOURCE, "g", errors_deadletterqueue_topic_name=LETTERS)
     letters = await rejecting(stub)
@@ -90,7 +92,7 @@ async def test_a_topic_that_is_missing_gets_nothing() -> None:
 
 
 @pytest.mark.parametrize("name", ["letters", "dlq.closed"])
-async def test_a_topic_that_does_not_permit_it_gets_nothing(name: str) -> None:
+async def test_topic_not_enabled_for_dead_letters_receives_none(name: str) -> None:
     """A topic gets no dead letters if its name or its config forbids them."""
     stub = await sharing()
     await stub.create(name, [[1]])

@@ -1,4 +1,4 @@
-"""How often share coordinators are asked."""
+"""Retries of requests to the share coordinator."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ KEY = ShareKey("g", UUID(int=7), 0)
 
 
 class Refused(Persister):
-    """One whose coordinator is always another."""
+    """A persister whose requests always fail with NOT_COORDINATOR."""
 
     def __init__(self) -> None:
         services = SimpleNamespace(purgatory=SimpleNamespace(pause=self._go_on))
@@ -32,8 +32,10 @@ class Refused(Persister):
 
 
 @pytest.mark.parametrize(("wanted_for", "attempts"), [(0, 1), (2, 3), (99, 5)])
-async def test_what_nobody_wants_is_not_tried_again(wanted_for: int, attempts: int) -> None:
-    """A leader that is none any more would write what is old by the time it comes."""
+async def test_share_state_write_is_retried_only_while_it_is_still_needed(
+    wanted_for: int, attempts: int
+) -> None:
+    """Otherwise a former leader would write stale state."""
     persister = Refused()
     with pytest.raises(KafkaError):
         await persister.write(KEY, 1, 0, 0, 0, (), lambda: persister.attempts <= wanted_for)

@@ -1,4 +1,4 @@
-"""A share-partition at its leader: what it has written down before it goes, and who comes after."""
+"""Reopening a share partition while its state is being written."""
 
 from __future__ import annotations
 
@@ -53,8 +53,7 @@ async def holding() -> tuple[BrokerStub, SlowPersister, ShareKey]:
     return stub, SlowPersister(stub), key
 
 
-async def test_what_was_sent_before_it_went_is_known_to_the_next() -> None:
-    """An acknowledged record is not delivered again after the share partition is reopened."""
+async def test_reopened_share_partition_sees_an_acknowledgement_that_was_in_flight() -> None:
     stub, persister, key = await holding()
     answer = stub.shares.acknowledge(key, MEMBER, [AcknowledgementBatch(0, 0, (1,))])
     running = asyncio.get_running_loop().create_task(stub.run_spawned())
@@ -79,8 +78,7 @@ async def test_what_was_sent_before_it_went_is_known_to_the_next() -> None:
     assert live.share.start_offset == 1
 
 
-async def test_who_comes_after_one_that_never_began_waits_as_that_one_did() -> None:
-    """A share partition waits for an earlier pending write, even if it was reopened twice."""
+async def test_share_partition_reopened_twice_still_waits_for_the_pending_write() -> None:
     stub, persister, key = await holding()
     stub.shares.acknowledge(key, MEMBER, [AcknowledgementBatch(0, 0, (1,))])
     running = [asyncio.get_running_loop().create_task(stub.run_spawned())]
@@ -103,8 +101,7 @@ async def test_who_comes_after_one_that_never_began_waits_as_that_one_did() -> N
     assert stub.shares._ending == {}
 
 
-async def test_who_follows_at_once_where_nothing_is_on_its_way() -> None:
-    """It has nothing to wait for; the group begins at the end, as nothing is written down yet."""
+async def test_share_partition_without_pending_writes_reopens_immediately() -> None:
     stub, _, key = await holding()
     former = stub.shares.find(key)
     assert former is not None
